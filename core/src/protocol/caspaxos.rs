@@ -10,11 +10,10 @@
 //! requests to it. If the leader does not answer, they submit the requests to the next leader (see `client_side`). Two nodes may therefore
 //! propose the same change. To apply it only once, the register records which requests it has served.
 
-use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::base::value::Value;
@@ -30,6 +29,7 @@ mod register;
 pub use acceptor::{Acceptor, Ballot};
 use client_side::ClientRequests;
 use proposal::{PaxosPhase, Proposal};
+use register::BatchId;
 pub use register::{Answer, Ask, Batch, Register};
 
 /// Settings of caspaxos.
@@ -148,12 +148,12 @@ pub enum Timer {
 struct KeyState {
     /// Requests of this node's clients.
     client_requests: ClientRequests,
-    /// As a proposer: batches for the next proposal.
+    /// Batches that wait for this node's next proposal.
     queue: Vec<Batch>,
     proposal: Option<Proposal>,
     /// This node's last proposal, if a majority accepted it.
     ///
-    /// The next proposal reuses its promises and skips phase 1. If another node has proposed since, the acceptors refuse.
+    /// The next proposal reuses the promises for this one, and skips phase 1. If another node has proposed since, the acceptors refuse.
     last_decided: Option<(Ballot, Register)>,
     /// The greatest round number seen so far.
     round: u64,
@@ -162,11 +162,11 @@ struct KeyState {
 /// A CASPaxos node. It is a proposer and an acceptor.
 #[derive(Debug)]
 pub struct CasPaxos {
-    /// Identifies this incarnation. Drawn at each start, below 2^53, so that JSON readers that use floats do not round it.
+    /// A random number that is drawn at each start. It is below 2^53, so that JSON readers that use floats do not round it.
     incarnation: u64,
     acceptor: Acceptor,
     /// The state of each key. Timers identify a key by its index here.
-    keys: IndexMap<Value, KeyState, BuildWordHasher>,
+    keys: IndexMap<Value, KeyState>,
 }
 
 impl Node for CasPaxos {
@@ -182,13 +182,13 @@ impl Node for CasPaxos {
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
-        let (key, ask) = match request {
+        let (key, operation) = match request {
             Request::Read { key } => (key, Ask::Read),
             Request::Write { key, value } => (key, Ask::Write(value)),
             Request::Cas { key, from, to } => (key, Ask::Cas(from, to)),
         };
         let key_index = self.intern_key(key);
-        self.keys[key_index].client_requests.push(ask, call);
+        self.keys[key_index].client_requests.waiting.push((operation, call));
         self.submit_waiting(key_index, ctx);
     }
 
@@ -199,9 +199,9 @@ impl Node for CasPaxos {
                 let key_index = self.intern_key(key);
                 self.enqueue(key_index, batch, ctx);
             }
-            Message::Served { key, number, life, answers } => {
+            Message::Served { key, number: seq, life: incarnation, answers } => {
                 let key_index = self.intern_key(key);
-                self.handle_answers(key_index, (life, number), &answers, ctx);
+                self.handle_answers(key_index, BatchId { incarnation, seq }, &answers, ctx);
             }
             Message::Prepare { key, ballot } => {
                 let reply = match self.acceptor.promise(&key, ballot) {
@@ -245,16 +245,7 @@ impl Node for CasPaxos {
         match timer {
             Timer::Submit(key_index) => self.submit_to_next_leader(key_index as usize, ctx),
             Timer::GiveUp(key_index) => self.time_out_requests(key_index as usize, ctx),
-            Timer::Propose(key_index) => {
-                let proposal = self.keys[key_index as usize].proposal.as_ref();
-                match proposal.map(|proposal| &proposal.phase) {
-                    Some(PaxosPhase::Defeated) => self.start_phase_1(key_index as usize, ctx),
-                    Some(PaxosPhase::Preparing { .. } | PaxosPhase::Accepting { .. }) => {
-                        self.send_proposal(key_index as usize, ctx)
-                    }
-                    None => {}
-                }
-            }
+            Timer::Propose(key_index) => self.retry_proposal(key_index as usize, ctx),
             Timer::Leave(key_index) => {
                 ctx.cancel_timer(Timer::Propose(key_index));
                 self.keys[key_index as usize].proposal = None;
@@ -277,7 +268,7 @@ impl CasPaxos {
         key_index
     }
 
-    /// Returns the index of the key and its proposal in progress, or `None` if no such proposal has this ballot.
+    /// Returns the index of the key and its proposal in progress, if that proposal has this ballot.
     fn find_proposal(&mut self, key: &Value, ballot: Ballot) -> Option<(usize, &mut Proposal)> {
         let (key_index, _, state) = self.keys.get_full_mut(key)?;
         let proposal = state.proposal.as_mut().filter(|proposal| proposal.ballot == ballot)?;
@@ -301,14 +292,19 @@ impl CasPaxos {
             return;
         }
         ctx.set_timer(Timer::Leave(key_index as u32), ctx.config().patience);
-        let mut new_proposal = Proposal::new(std::mem::take(queue));
-        let Some((ballot, register)) = last_decided.take() else {
-            *proposal = Some(new_proposal);
-            return self.start_phase_1(key_index, ctx);
-        };
-        new_proposal.skip_phase_1(ballot, register);
-        *proposal = Some(new_proposal);
+        let proposal = proposal.insert(Proposal::new(std::mem::take(queue)));
+        let Some((ballot, register)) = last_decided.take() else { return self.start_phase_1(key_index, ctx) };
+        proposal.skip_phase_1(ballot, register);
         self.start_phase_2(key_index, ctx);
+    }
+
+    /// Restarts a defeated proposal with a greater ballot, or else repeats the proposal's messages.
+    fn retry_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
+        match self.keys[key_index].proposal {
+            Some(Proposal { phase: PaxosPhase::Defeated, .. }) => self.start_phase_1(key_index, ctx),
+            Some(_) => self.send_proposal(key_index, ctx),
+            None => {}
+        }
     }
 
     /// Starts phase 1 with a ballot that is greater than all seen so far.
@@ -348,9 +344,8 @@ impl CasPaxos {
         let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index(key_index) else {
             return;
         };
-        let Some((message, answered)) = proposal.message(key) else { return };
-        let me = ctx.me();
-        for peer in ctx.nodes().iter().filter(|peer| *peer != me && !answered.contains(peer)) {
+        let Some((message, responders)) = proposal.current_message(key) else { return };
+        for peer in ctx.peers().filter(|peer| !responders.contains(peer)) {
             ctx.send(peer, message.clone());
         }
         ctx.set_timer(Timer::Propose(key_index as u32), ctx.config().retry);
@@ -359,7 +354,7 @@ impl CasPaxos {
     /// Continues with the next phase once a majority has answered.
     fn advance_phase(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some(proposal) = &mut self.keys[key_index].proposal else { return };
-        let majority = majority(ctx.nodes().present_count() as usize);
+        let majority = ctx.nodes().majority() as usize;
         if proposal.try_start_phase_2(majority) {
             self.start_phase_2(key_index, ctx);
         } else if proposal.is_accepted(majority) {
@@ -379,12 +374,14 @@ impl CasPaxos {
         ctx.cancel_timer(Timer::Propose(key_index as u32));
         ctx.cancel_timer(Timer::Leave(key_index as u32));
         let mut own_answers = None;
-        for Batch { node, life, number, .. } in batches {
-            let Some(answers) = register.answers((node, life, number)) else { continue };
-            let answers = answers.to_vec();
-            match node == ctx.me() {
-                true => own_answers = Some(((life, number), answers)),
-                false => ctx.send(node, Message::Served { key: key.clone(), number, life, answers }),
+        for batch in batches {
+            let Some(answers) = register.answers(batch.node, batch.id()).map(<[_]>::to_vec) else { continue };
+            if batch.node == ctx.me() {
+                own_answers = Some((batch.id(), answers));
+            } else {
+                let reply =
+                    Message::Served { key: key.clone(), number: batch.number, life: batch.life, answers };
+                ctx.send(batch.node, reply);
             }
         }
         state.last_decided = Some((ballot, register));
@@ -405,19 +402,13 @@ impl CasPaxos {
         let state = &mut self.keys[key_index];
         state.round = state.round.max(promised.round);
         let Some(proposal) = &mut state.proposal else { return };
-        let node_count = ctx.nodes().present_count() as usize;
-        let max_refusals = node_count - majority(node_count);
+        let max_refusals = (ctx.nodes().present_count() - ctx.nodes().majority()) as usize;
         let Some(max_backoff) = proposal.record_refusal(from, max_refusals, ctx.config().retry) else {
             return;
         };
         let backoff = ctx.rng().span(Span::from_nanos(1), max_backoff);
         ctx.set_timer(Timer::Propose(key_index as u32), backoff);
     }
-}
-
-/// Returns the size of a majority. Any two majorities have at least one node in common.
-const fn majority(nodes: usize) -> usize {
-    nodes / 2 + 1
 }
 
 #[cfg(test)]

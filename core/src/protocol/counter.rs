@@ -17,6 +17,7 @@ use crate::workload::counter::sums::clamp;
 use crate::workload::counter::{self as workload, Any, Deltas, Event, Growing, Request, Response, Slot};
 
 pub use super::knobs::{Config, Timer};
+use super::knobs::{set_timer_with_jitter, start_exchange};
 
 /// The totals of one slot: the part of the counter that a single node updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -30,8 +31,8 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Returns the sum of increments and decrements. It only grows, so it serves as the version of the slot.
-    fn extent(&self) -> u64 {
+    /// Returns the version of the slot: the sum of increments and decrements, which only grows.
+    fn version(&self) -> u64 {
         self.up.saturating_add(self.down)
     }
 }
@@ -48,23 +49,24 @@ impl Tallies {
     }
 
     /// Merges totals from another node. Returns the new totals of the slot if they changed.
-    fn merge(&mut self, other: Tally) -> Option<Tally> {
-        let ours = self.get(other.slot);
-        let merged = Tally { slot: other.slot, up: ours.up.max(other.up), down: ours.down.max(other.down) };
+    fn merge(&mut self, theirs: Tally) -> Option<Tally> {
+        let ours = self.get(theirs.slot);
+        let merged =
+            Tally { slot: theirs.slot, up: ours.up.max(theirs.up), down: ours.down.max(theirs.down) };
         if merged == ours {
             return None;
         }
-        match self.0.binary_search_by_key(&other.slot, |tally| tally.slot) {
+        match self.0.binary_search_by_key(&theirs.slot, |tally| tally.slot) {
             Ok(index) => self.0[index] = merged,
             Err(index) => self.0.insert(index, merged),
         }
         Some(merged)
     }
 
-    /// Returns the slots that are newer here than in `others`.
-    fn newer_than(&self, others: &Tallies) -> Vec<Tally> {
+    /// Returns the slots that are newer here than in `peer_tallies`.
+    fn newer_than(&self, peer_tallies: &Tallies) -> Vec<Tally> {
         let is_newer = |ours: &&Tally| {
-            let theirs = others.get(ours.slot);
+            let theirs = peer_tallies.get(ours.slot);
             ours.up > theirs.up || ours.down > theirs.down
         };
         self.0.iter().filter(is_newer).copied().collect()
@@ -115,7 +117,6 @@ pub enum Message {
 /// A counter node. `D` defines which deltas it accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counter<D> {
-    config: Config,
     own_slot: Slot,
     disk: Disk,
     deltas: PhantomData<fn() -> D>,
@@ -137,17 +138,16 @@ impl<D: Deltas> Node for Counter<D> {
     type Durable = Disk;
 
     fn start(config: &Config, mut disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
-        // Below 2^53, so that JSON readers that use floats do not round it.
+        // The nonce is below 2^53, so that JSON readers that use floats do not round it.
         let nonce = *disk.nonce.get_or_insert_with(|| ctx.rng().below(1 << 53));
-        config.set_first_timer(ctx);
-        let own_slot = Slot { node: ctx.me(), nonce };
-        Counter { config: config.clone(), own_slot, disk, deltas: PhantomData }
+        set_timer_with_jitter(Timer::AntiEntropy, config.anti_entropy, ctx);
+        Counter { own_slot: Slot { node: ctx.me(), nonce }, disk, deltas: PhantomData }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Add { delta } => match D::refusal(delta) {
-                Some(text) => ctx.reject(call, ErrorCode::MalformedRequest, text),
+                Some(reason) => ctx.reject(call, ErrorCode::MalformedRequest, reason),
                 None => self.add(delta, call, ctx),
             },
             Request::Read => ctx.reply(call, Response::ReadOk { value: self.disk.tallies.sum() }),
@@ -158,7 +158,7 @@ impl<D: Deltas> Node for Counter<D> {
         match message {
             Message::News(tally) => {
                 if let Some(tally) = self.merge_from_peer(*tally, ctx) {
-                    self.gossip(tally, Some(from), ctx);
+                    Self::gossip(tally, Some(from), ctx);
                 }
             }
             Message::Digest { hash } => {
@@ -166,7 +166,7 @@ impl<D: Deltas> Node for Counter<D> {
                     ctx.send(from, Message::Differ { tallies: self.disk.tallies.0.clone() });
                 }
             }
-            Message::Differ { tallies } => self.repair(from, tallies, ctx),
+            Message::Differ { tallies } => self.exchange_tallies(from, tallies, ctx),
             Message::Repair { tallies } => {
                 tallies.into_iter().for_each(|tally| _ = self.merge_from_peer(tally, ctx))
             }
@@ -174,8 +174,8 @@ impl<D: Deltas> Node for Counter<D> {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
-        let Timer::AntiEntropy = timer;
-        self.config.start_exchange(Message::Digest { hash: self.disk.tallies.fingerprint() }, ctx);
+        let digest = Message::Digest { hash: self.disk.tallies.fingerprint() };
+        start_exchange(digest, timer, ctx.config().anti_entropy, ctx);
     }
 
     fn snapshot(&self) -> Option<Self> {
@@ -192,7 +192,7 @@ impl<D: Deltas> Counter<D> {
     fn add(&mut self, delta: i64, call: Call, ctx: &mut Context<'_, Self>) {
         let mut tally = self.disk.tallies.get(self.own_slot);
         let magnitude = delta.unsigned_abs();
-        let Some(extent) = tally.extent().checked_add(magnitude) else {
+        let Some(version) = tally.version().checked_add(magnitude) else {
             ctx.reject(call, ErrorCode::Abort, format!("{delta} is more than this node can still count"));
             return;
         };
@@ -202,26 +202,26 @@ impl<D: Deltas> Counter<D> {
             tally.up += magnitude;
         }
         if self.disk.tallies.merge(tally).is_some() {
-            self.gossip(tally, None, ctx);
+            Self::gossip(tally, None, ctx);
         }
-        ctx.emit(Event::Added { slot: self.own_slot, delta, extent });
+        ctx.emit(Event::Added { slot: self.own_slot, delta, extent: version });
         ctx.reply(call, Response::AddOk);
     }
 
     /// Merges totals from a peer. If this changes the totals of the slot, emits an event and returns the new totals.
     fn merge_from_peer(&mut self, tally: Tally, ctx: &mut Context<'_, Self>) -> Option<Tally> {
         let merged = self.disk.tallies.merge(tally)?;
-        ctx.emit(Event::Learned { slot: merged.slot, extent: merged.extent() });
+        ctx.emit(Event::Learned { slot: merged.slot, extent: merged.version() });
         Some(merged)
     }
 
     /// Sends the new totals of a slot to `fanout` random peers other than `except`.
-    fn gossip(&self, tally: Tally, except: Option<NodeId>, ctx: &mut Context<'_, Self>) {
-        ctx.send_to_peers(self.config.fanout as usize, except, Message::News(Box::new(tally)));
+    fn gossip(tally: Tally, except: Option<NodeId>, ctx: &mut Context<'_, Self>) {
+        ctx.send_to_peers(ctx.config().fanout as usize, except, Message::News(Box::new(tally)));
     }
 
     /// Merges all slots of a peer, and sends back those that are newer here.
-    fn repair(&mut self, from: NodeId, tallies: Vec<Tally>, ctx: &mut Context<'_, Self>) {
+    fn exchange_tallies(&mut self, from: NodeId, tallies: Vec<Tally>, ctx: &mut Context<'_, Self>) {
         let mut theirs = Tallies::default();
         for tally in tallies {
             theirs.merge(tally);

@@ -1,18 +1,10 @@
 //! Echo: each node replies at once with the value that it received. Nodes do not communicate with each other.
 
-use serde::{Deserialize, Serialize};
-
 use crate::base::id::NodeId;
 use crate::node::{Call, Context, Node};
 use crate::workload::echo::{Echo, Request, Response};
 
-/// An empty type: nodes send no messages to each other.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Message {}
-
-/// An empty type: there are no timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {}
+pub use super::unique_ids::{Message, Timer};
 
 /// A node that echoes requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,9 +23,8 @@ impl Node for Echoer {
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Echoer>) {
-        match request {
-            Request::Echo { echo } => ctx.reply(call, Response::EchoOk { echo }),
-        }
+        let Request::Echo { echo } = request;
+        ctx.reply(call, Response::EchoOk { echo });
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Echoer>) {

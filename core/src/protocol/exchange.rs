@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::value::{Value, ValueSet};
+use crate::workload::deliveries::Event;
 
 /// The fingerprints of the sender's values in the buckets that differ.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -43,14 +44,14 @@ pub enum Step {
 impl Step {
     /// Begins an exchange.
     pub(super) fn start(seen: &mut ValueSet) -> Step {
-        Step::Sums(sums(seen))
+        Step::Sums(bucket_sums(seen))
     }
 
     /// Returns the reply to this message. Calls `on_value` with each value in the message and whether it was new.
     pub(super) fn reply(self, seen: &mut ValueSet, mut on_value: impl FnMut(Value, bool)) -> Option<Step> {
         match self {
-            Step::Sums(sums) => compare(seen, &sums).map(Step::Differ),
-            Step::Differ(differ) => repair(seen, differ).map(Step::Repair),
+            Step::Sums(sums) => compare_sums(seen, &sums).map(Step::Differ),
+            Step::Differ(differ) => compare_fingerprints(seen, differ).map(Step::Repair),
             Step::Repair(repair) => {
                 for value in repair.messages {
                     let (_, is_new) = seen.insert_cloned(&value);
@@ -62,14 +63,19 @@ impl Step {
     }
 }
 
+/// Returns the event for a value that has arrived in a [`Repair`].
+pub(super) fn repair_event(value: Value, is_new: bool) -> Event {
+    if is_new { Event::Repaired { value } } else { Event::Redundant { value } }
+}
+
 /// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per bucket.
-pub(super) fn sums(seen: &mut ValueSet) -> Vec<u64> {
+pub(super) fn bucket_sums(seen: &mut ValueSet) -> Vec<u64> {
     let bucket_count = (seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS);
     seen.sums(bucket_count)
 }
 
 /// Compares the sums of a peer with those of this node. Returns the fingerprints in the buckets that differ, if there are any.
-pub(super) fn compare(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
+pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
     if sums.is_empty() {
         return None;
     }
@@ -80,7 +86,7 @@ pub(super) fn compare(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> {
     }
     let mut fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted fingerprint for a missing value.
-    // The half to drop is chosen by the pseudorandom sums, so that every bucket gets its turn.
+    // The pseudorandom sums select the half to drop, so that no bucket is dropped in every exchange.
     let mut random_bits = sums.iter().fold(0, |bits, sum| bits ^ sum);
     while fingerprints.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
         let half = buckets.len() / 2;
@@ -114,33 +120,33 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
 }
 
 /// Compares a peer's fingerprints with `seen`. Returns the values that the peer lacks and the fingerprints that this node lacks.
-pub(super) fn repair(
+pub(super) fn compare_fingerprints(
     seen: &mut ValueSet,
-    Differ { of: bucket_count, buckets, have }: Differ,
+    Differ { of: bucket_count, buckets, have: peer_fingerprints }: Differ,
 ) -> Option<Repair> {
     if bucket_count == 0 {
         return None;
     }
-    let (values, mut want) = seen.diff_buckets(bucket_count, &buckets, &have);
-    want.sort_unstable();
-    want.truncate(MAX_FINGERPRINTS);
-    bounded_repair(values, want)
+    let (values, mut missing) = seen.diff_buckets(bucket_count, &buckets, &peer_fingerprints);
+    missing.sort_unstable();
+    missing.truncate(MAX_FINGERPRINTS);
+    bounded_repair(values, missing)
 }
 
-/// Returns a repair with the values whose fingerprints a peer asked for in `want`.
-pub(super) fn requested_values(seen: &mut ValueSet, want: &[u64]) -> Option<Repair> {
-    bounded_repair(seen.values_with_fingerprints(want), Vec::new())
+/// Returns a repair with the values that a peer has requested by fingerprint.
+pub(super) fn requested_values(seen: &mut ValueSet, fingerprints: &[u64]) -> Option<Repair> {
+    bounded_repair(seen.values_with_fingerprints(fingerprints), Vec::new())
 }
 
-/// Returns a repair with as many of `values` as fit, and the requested fingerprints `want`. Returns `None` if it would be empty.
-fn bounded_repair(mut values: Vec<Value>, want: Vec<u64>) -> Option<Repair> {
+/// Returns a repair with as many of `values` as fit, and the `requested` fingerprints. Returns `None` if the repair would be empty.
+fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
     values.retain(|value| {
         let is_first = bytes == 0;
         bytes += value.size();
         is_first || bytes < MAX_REPAIR_BYTES
     });
-    (!values.is_empty() || !want.is_empty()).then_some(Repair { messages: values, want })
+    (!values.is_empty() || !requested.is_empty()).then_some(Repair { messages: values, want: requested })
 }
 
 /// Maximum number of buckets in a digest.
@@ -159,14 +165,11 @@ mod tests {
     #[test]
     fn a_comparison_of_many_values_finds_only_missing_ones() {
         let values = |step: usize| (0..80_000_i64).filter(move |value| step == 0 || value % step as i64 != 0);
-        let [mut complete, mut partial] = [0, 20].map(|step| {
-            let mut seen = ValueSet::default();
-            values(step).for_each(|value| _ = seen.insert_cloned(&value.into()));
-            seen
-        });
-        let differ = compare(&mut partial, &sums(&mut complete)).unwrap();
+        let [mut complete, mut partial] =
+            [0, 20].map(|step| values(step).map(Value::from).collect::<ValueSet>());
+        let differ = compare_sums(&mut partial, &bucket_sums(&mut complete)).unwrap();
         assert!(differ.have.len() > 10_000 && differ.have.len() <= MAX_FINGERPRINTS);
-        let repair = repair(&mut complete, differ).unwrap();
+        let repair = compare_fingerprints(&mut complete, differ).unwrap();
         assert!(repair.messages.len() > 1_000 && repair.want.is_empty());
         let all_are_new = repair.messages.iter().all(|value| partial.insert_cloned(value).1);
         assert!(all_are_new, "the peer has this value already");

@@ -23,10 +23,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeId;
-use crate::base::ratio::Quotient;
 use crate::base::time::{Span, Time};
 pub use crate::former_names::flood::*;
 use crate::node::{Call, Context, Neighbours, Node};
+use crate::protocol::gossip::stats_response;
 use crate::protocol::knobs::{null_as_zero, period};
 use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
@@ -39,7 +39,7 @@ mod unacked;
 use disk::Disk;
 pub use disk::{Durable, Safeguard};
 pub use inline_list::InlineList;
-use message::{MAX_TELL_BYTES, size, split_by_size};
+use message::{MAX_TELL_BYTES, encoded_size, split_by_size};
 pub use message::{Message, Receipt, Told};
 pub use overlay::Overlay;
 use overlay::{hub, overlay_peers};
@@ -95,7 +95,7 @@ pub struct Flood {
     /// The neighbours in the overlay. Empty if the topology defines them, or if all nodes are neighbours.
     overlay_peers: Vec<NodeId>,
     durable: Durable,
-    /// Values for the next flush. Each has the neighbour that it came from, which is skipped.
+    /// Values for the next flush, each with the neighbour that sent it. The flush skips that neighbour.
     pending: Vec<(Told, Option<NodeId>)>,
     /// Neighbours that get a full resync (all stored values) at the next flush.
     needs_all_values: BTreeSet<NodeId>,
@@ -151,26 +151,26 @@ impl Node for Flood {
                 self.flush_unless_batching(ctx);
                 ctx.reply(call, Response::BroadcastOk);
             }
-            Request::Read => {
-                let messages = self.durable.values.list();
-                ctx.reply(call, Response::ReadOk { messages });
+            Request::Read => ctx.reply(call, Response::ReadOk { messages: self.durable.values.list() }),
+            Request::GossipStats => {
+                let stats = stats_response(self.broadcasts_received, self.tells_sent, &self.durable.values);
+                ctx.reply(call, stats);
             }
-            Request::GossipStats => ctx.reply(call, self.stats()),
         }
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
-            Message::Tell { messages, receipt } => {
-                // Values are normally not forwarded back to their sender. But if the receipt names an old disk, the sender was wiped
-                // after sending and no longer has them. Without the safeguard `DoubtOldDisks`, this check is skipped.
+            Message::Tell { messages: values, receipt } => {
+                // Values are normally not sent back to their sender. But if the receipt names an old disk, the sender has lost them.
+                // This check is the safeguard `DoubtOldDisks`.
                 let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
                     || receipt
                         .as_ref()
                         .is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
-                for entry in messages {
-                    let value = entry.message.clone();
-                    if !self.store_and_queue(entry, sender_has_values.then_some(from), ctx) {
+                for received in values {
+                    let value = received.message.clone();
+                    if !self.store_and_queue(received, sender_has_values.then_some(from), ctx) {
                         ctx.emit(Event::Redundant { value });
                     }
                 }
@@ -179,7 +179,7 @@ impl Node for Flood {
                 }
                 self.flush_unless_batching(ctx);
             }
-            Message::Ack { numbers } => self.handle_ack(from, &numbers, ctx),
+            Message::Ack { numbers: seqs } => self.handle_ack(from, &seqs, ctx),
             Message::Hello { disk } => self.handle_hello(from, disk, ctx),
             Message::Welcome { disk } => self.handle_welcome(from, disk, ctx),
         }
@@ -228,26 +228,35 @@ impl Flood {
         }
     }
 
-    /// Adds a value and queues it for all neighbours except `except`. Returns `false` if the value is already known.
-    fn store_and_queue(&mut self, entry: Told, except: Option<NodeId>, ctx: &mut Context<'_, Flood>) -> bool {
-        let Told { message: value, hops } = entry;
+    /// Stores a value, and queues it for all neighbours but `except`. Returns `false` if the value is already known.
+    fn store_and_queue(
+        &mut self,
+        Told { message: value, hops }: Told,
+        except: Option<NodeId>,
+        ctx: &mut Context<'_, Flood>,
+    ) -> bool {
         let (_, is_new) = self.durable.values.insert_cloned(&value);
         if !is_new {
             return false;
         }
         if self.neighbours(ctx).iter().any(|peer| Some(peer) != except) {
-            let starts_batch = self.pending.is_empty() && self.needs_all_values.is_empty();
-            if starts_batch && self.batch > Span::ZERO {
+            if self.is_batch_empty() && self.batch > Span::ZERO {
                 ctx.set_timer(Timer::Flush, self.batch);
             }
-            let next = Told { message: value.clone(), hops: hops.map(|hops| hops.saturating_add(1)) };
-            self.pending.push((next, except));
+            let outgoing = Told { message: value.clone(), hops: hops.map(|hops| hops.saturating_add(1)) };
+            self.pending.push((outgoing, except));
         }
         ctx.emit(match hops {
             Some(hops) => Event::Delivered { value, hops },
             None => Event::Repaired { value },
         });
         true
+    }
+
+    /// Returns whether the next flush has nothing to send.
+    #[inline]
+    fn is_batch_empty(&self) -> bool {
+        self.pending.is_empty() && self.needs_all_values.is_empty()
     }
 
     /// Flushes now if batching is off. With batching, [`Timer::Flush`] does it later.
@@ -259,28 +268,28 @@ impl Flood {
 
     /// Sends each neighbour the values queued for it.
     fn flush(&mut self, ctx: &mut Context<'_, Flood>) {
-        if self.pending.is_empty() && self.needs_all_values.is_empty() {
+        if self.is_batch_empty() {
             return;
         }
         let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
             let pending = self.pending.iter().filter(|(_, except)| *except != Some(peer));
-            let messages: InlineList<Told> = match self.needs_all_values.contains(&peer) {
+            let values: InlineList<Told> = match self.needs_all_values.contains(&peer) {
                 true => self.all_values().collect(),
-                false => pending.map(|(entry, _)| entry.clone()).collect(),
+                false => pending.map(|(value, _)| value.clone()).collect(),
             };
-            if !messages.is_empty() {
-                outbox.push((peer, messages));
+            if !values.is_empty() {
+                outbox.push((peer, values));
             }
         }
         self.pending.clear();
         self.needs_all_values.clear();
-        for (peer, messages) in outbox.drain(..) {
-            match messages.len() {
-                1 => self.send_values(peer, messages, ctx),
-                _ => split_by_size(messages)
+        for (peer, values) in outbox.drain(..) {
+            match values.len() {
+                1 => self.send_values(peer, values, ctx),
+                _ => split_by_size(values)
                     .into_iter()
-                    .for_each(|messages| self.send_values(peer, messages.into(), ctx)),
+                    .for_each(|chunk| self.send_values(peer, chunk.into(), ctx)),
             }
         }
         self.outbox = outbox;
@@ -291,7 +300,7 @@ impl Flood {
     }
 
     /// Sends values in one message. In reliable mode, assigns a sequence number and keeps a copy for retransmission.
-    fn send_values(&mut self, peer: NodeId, messages: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
+    fn send_values(&mut self, peer: NodeId, values: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
         let receipt = self.retry.map(|retry| {
             let seq = self.next_seq;
@@ -300,25 +309,16 @@ impl Flood {
             if in_flight.is_empty() {
                 ctx.set_timer(Timer::Retry(peer), retry);
             }
-            in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), messages: messages.clone() });
+            in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), values: values.clone() });
             Receipt { disk: self.durable.disk.nonce(), numbers: InlineList::one(seq) }
         });
-        ctx.send(peer, Message::Tell { messages, receipt });
-    }
-
-    fn stats(&self) -> Response {
-        Response::GossipStatsOk {
-            broadcasts_received: self.broadcasts_received,
-            gossip_messages_sent: self.tells_sent,
-            messages_per_op: Quotient::of(self.tells_sent, self.broadcasts_received),
-            unique_messages: self.durable.values.len() as u64,
-        }
+        ctx.send(peer, Message::Tell { messages: values, receipt });
     }
 }
 
 /// Acknowledgements and retransmissions.
 impl Flood {
-    /// Handles an Ack, and stops the retry timer if nothing else is unacknowledged. Unknown sequence numbers are ignored.
+    /// Handles an Ack. Stops the retry timer once the peer has acknowledged all messages. Unknown sequence numbers are ignored.
     fn handle_ack(&mut self, from: NodeId, seqs: &[u64], ctx: &mut Context<'_, Flood>) {
         if self.unacked.acknowledge(from, seqs) == AckOutcome::Emptied {
             ctx.cancel_timer(Timer::Retry(from));
@@ -327,7 +327,7 @@ impl Flood {
 
     /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible.
     ///
-    /// A message is due after half of `retry`, so that retries coalesce. It keeps its sequence number, so a late Ack still counts.
+    /// A message is due after half of `retry`, so that several retries can be merged. Sequence numbers are kept, so a late Ack still counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
@@ -339,24 +339,24 @@ impl Flood {
         let is_due = |sent_at: Time| sent_at > now || sent_at + min_age <= now;
         for unacked in in_flight.iter_mut().filter(|unacked| is_due(unacked.sent_at)) {
             unacked.sent_at = now;
-            let size: usize = unacked.messages.iter().map(size).sum();
+            let size: usize = unacked.values.iter().map(encoded_size).sum();
             if size > bytes_left || merged.is_empty() {
                 merged.push((Vec::new(), Vec::new()));
                 bytes_left = MAX_TELL_BYTES;
             }
             bytes_left = bytes_left.saturating_sub(size);
-            if let Some((numbers, messages)) = merged.last_mut() {
-                numbers.push(unacked.seq);
-                messages.extend_from_slice(&unacked.messages);
+            if let Some((seqs, values)) = merged.last_mut() {
+                seqs.push(unacked.seq);
+                values.extend_from_slice(&unacked.values);
             }
         }
         if let Some(earliest) = in_flight.iter().map(|unacked| unacked.sent_at).min() {
             ctx.set_timer(Timer::Retry(peer), (earliest + retry).since(now));
         }
-        for (numbers, messages) in merged {
+        for (seqs, values) in merged {
             self.tells_sent += 1;
-            let receipt = Some(Receipt { disk, numbers: numbers.into() });
-            ctx.send(peer, Message::Tell { messages: messages.into(), receipt });
+            let receipt = Some(Receipt { disk, numbers: seqs.into() });
+            ctx.send(peer, Message::Tell { messages: values.into(), receipt });
         }
     }
 }
@@ -396,7 +396,7 @@ impl Flood {
         if self.unacked.forget(peer) {
             ctx.cancel_timer(Timer::Retry(peer));
         }
-        if self.pending.is_empty() && self.needs_all_values.is_empty() {
+        if self.is_batch_empty() {
             ctx.set_timer(Timer::Flush, self.batch);
         }
         self.needs_all_values.insert(peer);
@@ -405,17 +405,18 @@ impl Flood {
     /// Sends Hello, which requests all values, to each neighbour that has not yet replied. Ends the recovery if all have replied.
     fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
         let (Some(retry), Disk::Recovering(disk)) = (self.retry, self.durable.disk) else { return };
-        let awaited = self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
-        if awaited.is_empty() {
+        let silent_peers =
+            self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
+        if silent_peers.is_empty() {
             self.durable.disk = Disk::Complete(disk);
             return;
         }
-        awaited.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
+        silent_peers.iter().for_each(|peer| ctx.send(*peer, Message::Hello { disk }));
         ctx.set_timer(Timer::Hello, retry);
-        self.awaiting_welcome = Some(awaited);
+        self.awaiting_welcome = Some(silent_peers);
     }
 
-    /// Handles a Hello from a peer with the blank disk `disk`: replies with Welcome, and resends all values unless the Hello is a repeat.
+    /// Replies to a Hello with Welcome, and resends all values unless the Hello is a duplicate. `disk` is the nonce of the peer's blank disk.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
         let is_duplicate = self.durable.peer_disks.insert(from, disk) == Some(disk);
@@ -428,11 +429,12 @@ impl Flood {
 
     /// Handles the acknowledgement of a Hello. Recovery from the disk loss is complete once all neighbours have acknowledged.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
-        let (Some(awaited), Disk::Recovering(own_disk)) = (&mut self.awaiting_welcome, self.durable.disk)
+        let (Some(silent_peers), Disk::Recovering(own_disk)) =
+            (&mut self.awaiting_welcome, self.durable.disk)
         else {
             return;
         };
-        if disk == own_disk && awaited.remove(&from) && awaited.is_empty() {
+        if disk == own_disk && silent_peers.remove(&from) && silent_peers.is_empty() {
             self.awaiting_welcome = None;
             self.durable.disk = Disk::Complete(own_disk);
             ctx.cancel_timer(Timer::Hello);

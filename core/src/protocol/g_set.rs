@@ -35,7 +35,7 @@ impl Node for GSet {
                 self.rumors.add(element, ctx);
                 ctx.reply(call, Response::AddOk);
             }
-            Request::Read => ctx.reply(call, Response::ReadOk { value: self.rumors.read() }),
+            Request::Read => ctx.reply(call, Response::ReadOk { value: self.rumors.seen.list() }),
         }
     }
 
@@ -52,7 +52,7 @@ impl Node for GSet {
     }
 
     fn durable(&self) -> &ValueSet {
-        self.rumors.seen()
+        &self.rumors.seen
     }
 }
 

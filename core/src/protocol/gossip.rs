@@ -41,8 +41,11 @@ impl Node for Gossip {
                 self.rumors.add(message, ctx);
                 ctx.reply(call, Response::BroadcastOk);
             }
-            Request::Read => ctx.reply(call, Response::ReadOk { messages: self.rumors.read() }),
-            Request::GossipStats => ctx.reply(call, self.stats()),
+            Request::Read => ctx.reply(call, Response::ReadOk { messages: self.rumors.seen.list() }),
+            Request::GossipStats => {
+                let Rumors { seen, sent_count } = &self.rumors;
+                ctx.reply(call, stats_response(self.broadcasts_received, *sent_count, seen));
+            }
         }
     }
 
@@ -59,18 +62,17 @@ impl Node for Gossip {
     }
 
     fn durable(&self) -> &ValueSet {
-        self.rumors.seen()
+        &self.rumors.seen
     }
 }
 
-impl Gossip {
-    fn stats(&self) -> Response {
-        Response::GossipStatsOk {
-            broadcasts_received: self.broadcasts_received,
-            gossip_messages_sent: self.rumors.sent_count(),
-            messages_per_op: Quotient::of(self.rumors.sent_count(), self.broadcasts_received),
-            unique_messages: self.rumors.seen().len() as u64,
-        }
+/// Returns the reply to [`Request::GossipStats`].
+pub(super) fn stats_response(broadcasts_received: u64, messages_sent: u64, values: &ValueSet) -> Response {
+    Response::GossipStatsOk {
+        broadcasts_received,
+        gossip_messages_sent: messages_sent,
+        messages_per_op: Quotient::of(messages_sent, broadcasts_received),
+        unique_messages: values.len() as u64,
     }
 }
 
@@ -93,36 +95,8 @@ mod tests {
     #[test]
     fn a_new_value_is_acknowledged_first_and_sent_to_two_peers() {
         let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(1), 5, 7);
-        expect![[r#"
-            [
-                Reply(
-                    Call(
-                        0,
-                    ),
-                    BroadcastOk,
-                ),
-                Send(
-                    n3,
-                    Rumor {
-                        message: 42,
-                        hops: 1,
-                    },
-                ),
-                Send(
-                    n0,
-                    Rumor {
-                        message: 42,
-                        hops: 1,
-                    },
-                ),
-                Emit(
-                    Delivered {
-                        value: 42,
-                        hops: 0,
-                    },
-                ),
-            ]"#]]
-        .assert_eq(&format!("{:#?}", node.request(Request::Broadcast { message: value("42") })));
+        let effects = node.request(Request::Broadcast { message: value("42") });
+        expect!["[Reply(Call(0), BroadcastOk), Send(n3, Rumor { message: 42, hops: 1 }), Send(n0, Rumor { message: 42, hops: 1 }), Emit(Delivered { value: 42, hops: 0 })]"].assert_eq(&format!("{effects:?}"));
         expect!["[Reply(Call(1), BroadcastOk)]"]
             .assert_eq(&format!("{:?}", node.request(Request::Broadcast { message: value("42") })));
     }

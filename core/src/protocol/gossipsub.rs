@@ -4,11 +4,11 @@
 //! A node forwards each new value to its mesh, a few of its neighbours. At each heartbeat it announces recent values to other neighbours,
 //! which request those that they lack. All nodes are honest, so there are no peer scores. `docs/gossipsub.md` has the rules.
 
-use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
 
-use super::exchange::Step;
-use crate::base::hash::BuildWordHasher;
+use super::exchange::{Step, repair_event};
+use super::knobs::{set_timer_with_jitter, start_exchange};
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::base::value::{Value, ValueSet, fingerprint};
@@ -76,18 +76,18 @@ pub enum Message {
 pub enum Timer {
     /// Time to maintain the mesh and to announce recent values.
     Heartbeat,
-    /// The check of the value with this id is complete.
+    /// The validation of the value with this id is complete.
     Validated(u64),
     /// Time to compare values with a random peer.
     AntiEntropy,
 }
 
-/// A node.
+/// A GossipSub node.
 #[derive(Clone, Debug)]
 pub struct GossipSub {
     seen: ValueSet,
     /// The ids of the values in `seen`.
-    seen_ids: IndexSet<u64, BuildWordHasher>,
+    seen_ids: IndexSet<u64>,
     mesh: Mesh,
     cache: Cache,
     /// Whether the node has filled its mesh since its start.
@@ -104,14 +104,8 @@ impl Node for GossipSub {
     type Durable = ValueSet;
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Ctx<'_>) -> Self {
-        let intervals =
-            [(Timer::Heartbeat, Some(config.heartbeat)), (Timer::AntiEntropy, config.anti_entropy)];
-        for (timer, interval) in intervals {
-            if let Some(interval) = interval {
-                let phase = ctx.rng().span(Span::from_nanos(1), interval);
-                ctx.set_timer(timer, phase);
-            }
-        }
+        set_timer_with_jitter(Timer::Heartbeat, Some(config.heartbeat), ctx);
+        set_timer_with_jitter(Timer::AntiEntropy, config.anti_entropy, ctx);
         let seen_ids = seen.iter().map(fingerprint).collect();
         GossipSub { seen, seen_ids, mesh: Mesh::default(), cache: Cache::default(), has_joined: false }
     }
@@ -143,13 +137,13 @@ impl Node for GossipSub {
             Message::Prune => self.mesh.on_prune(from, ctx),
             Message::IHave { ids } => self.request_missing(from, ids, ctx),
             Message::IWant { ids } => {
-                for (message, hops) in ids.into_iter().filter_map(|id| self.cache.answer(id, from)) {
+                for (message, hops) in ids.into_iter().filter_map(|id| self.cache.serve_request(id, from)) {
                     ctx.send(from, Message::Answer { message, hops: hops.saturating_add(1) });
                 }
             }
             Message::IDontWant { id } => self.cache.entry(id).add_holder(from),
             Message::Alive => self.mesh.confirm(from, ctx.now()),
-            Message::Compare { step } => self.compare(from, step, ctx),
+            Message::Compare { step } => self.handle_anti_entropy(from, step, ctx),
         }
     }
 
@@ -159,7 +153,7 @@ impl Node for GossipSub {
                 self.has_joined = true;
                 self.mesh.maintain(ctx);
                 self.announce_recent_values(ctx);
-                self.cache.shift(ctx.config().windows);
+                self.cache.age_entries(ctx.config().windows);
                 ctx.set_timer(Timer::Heartbeat, ctx.config().heartbeat);
             }
             Timer::Validated(id) => {
@@ -168,8 +162,8 @@ impl Node for GossipSub {
                 }
             }
             Timer::AntiEntropy => {
-                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
-                ctx.set_timer(Timer::AntiEntropy, ctx.config().anti_entropy.unwrap_or(Span::FOREVER));
+                let digest = Message::Compare { step: Step::start(&mut self.seen) };
+                start_exchange(digest, timer, ctx.config().anti_entropy, ctx);
             }
         }
     }
@@ -212,14 +206,14 @@ impl GossipSub {
         self.seen_ids.contains(&id) || self.cache.is_validating(id)
     }
 
-    /// Delivers and sends the value of a client, unless the node has it already.
+    /// Delivers and forwards a value from a client, if the value is new.
     fn publish(&mut self, value: Value, ctx: &mut Ctx<'_>) {
         if !self.seen.contains(&value) {
             self.deliver(Arrival { value, hops: 0, route: Route::Client }, ctx);
         }
     }
 
-    /// Handles a copy of a value. If the value is new, tells the mesh to send no further copies, and begins to check the value.
+    /// Handles a copy of a value. If the value is new, tells the mesh to send no further copies, and starts validating the value.
     fn receive(&mut self, from: NodeId, arrival: Arrival, ctx: &mut Ctx<'_>) {
         let (id, config) = (fingerprint(&arrival.value), ctx.config());
         self.cache.entry(id).add_holder(from);
@@ -238,9 +232,9 @@ impl GossipSub {
         ctx.set_timer(Timer::Validated(id), config.validation);
     }
 
-    /// Stores a checked value, and forwards it to the peers that are not known to have it.
+    /// Stores a validated value, and forwards it to the peers that may lack it.
     fn deliver(&mut self, Arrival { value, hops, route }: Arrival, ctx: &mut Ctx<'_>) {
-        // A value that comes before the first heartbeat would otherwise find an empty mesh.
+        // Before the first heartbeat the mesh may be empty, so fill it now.
         if !std::mem::replace(&mut self.has_joined, true) {
             self.mesh.maintain(ctx);
         }
@@ -259,7 +253,7 @@ impl GossipSub {
             ctx.send(peer, Message::Publish { message: value.clone(), hops: hops.saturating_add(1) });
         }
         self.seen_ids.insert(id);
-        // Anti-entropy may have brought the value while it was being checked.
+        // Anti-entropy may have brought the value while it was being validated.
         let is_new = self.seen.insert(value.clone());
         ctx.emit(match route {
             _ if !is_new => Event::Redundant { value },
@@ -268,7 +262,7 @@ impl GossipSub {
         });
     }
 
-    /// Requests the announced values that the node neither has nor has just requested from another peer.
+    /// Requests the announced values that the node lacks, unless a request for them is already open.
     fn request_missing(&mut self, from: NodeId, mut ids: Vec<u64>, ctx: &mut Ctx<'_>) {
         ids.retain(|id| !self.has_received(*id) && self.cache.try_request(*id));
         if !ids.is_empty() {
@@ -283,20 +277,18 @@ impl GossipSub {
         if ids.is_empty() {
             return;
         }
-        let mut peers: Vec<NodeId> =
-            ctx.neighbours().iter().filter(|peer| !self.mesh.contains(*peer)).collect();
-        let by_factor = (config.gossip_factor.as_f64() * peers.len() as f64) as usize;
-        ctx.rng().shuffle(&mut peers);
-        for peer in peers.into_iter().take(by_factor.max(config.d_lazy as usize)) {
+        let peers: Vec<NodeId> = ctx.neighbours().iter().filter(|peer| !self.mesh.contains(*peer)).collect();
+        let count_by_factor = (config.gossip_factor.as_f64() * peers.len() as f64) as usize;
+        for peer in ctx.rng().pick_many(peers, count_by_factor.max(config.d_lazy as usize)) {
             ctx.send(peer, Message::IHave { ids: ids.clone() });
         }
     }
 
-    /// Handles a step of the anti-entropy exchange. Values that it brings are not forwarded.
-    fn compare(&mut self, from: NodeId, step: Step, ctx: &mut Ctx<'_>) {
+    /// Handles a step of the anti-entropy exchange. Values that arrive this way are not forwarded.
+    fn handle_anti_entropy(&mut self, from: NodeId, step: Step, ctx: &mut Ctx<'_>) {
         let reply = step.reply(&mut self.seen, |value, is_new| {
             self.seen_ids.insert(fingerprint(&value));
-            ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
+            ctx.emit(repair_event(value, is_new));
         });
         if let Some(step) = reply {
             ctx.send(from, Message::Compare { step });

@@ -135,14 +135,12 @@ impl Node for Heartbeat {
         // Continue above all counter values that earlier incarnations may have used, and reserve the next block.
         let counter = disk.reserved + 1;
         let disk = Disk { reserved: disk.reserved + COUNTERS_PER_WRITE, ..disk };
-        let now = ctx.now();
-        let is_member = |node: u32| ctx.nodes().contains(NodeId(node));
-        let peer = |node| MonitoredPeer {
+        let new_peer = |id| MonitoredPeer {
             counter: 0,
-            is_member: is_member(node),
-            arrivals: ArrivalWindow::new(now),
+            is_member: ctx.nodes().contains(NodeId(id)),
+            arrivals: ArrivalWindow::new(ctx.now()),
         };
-        let peers = (0..ctx.nodes().id_count()).map(peer).collect();
+        let peers = (0..ctx.nodes().id_count()).map(new_peer).collect();
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
             let delay = ctx.rng().span(Span::ZERO, config.period);
@@ -172,7 +170,7 @@ impl Node for Heartbeat {
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
-        let Message::Heartbeats { counters, left } = message;
+        let Message::Heartbeats { counters, left: reported_left } = message;
         if self.disk.has_left {
             return;
         }
@@ -184,7 +182,8 @@ impl Node for Heartbeat {
                 continue;
             }
             let peer = &mut self.peers[node.index()];
-            if counter > peer.counter && !left.contains(&node.0) && !self.departed.contains(&node.0) {
+            if counter > peer.counter && !reported_left.contains(&node.0) && !self.departed.contains(&node.0)
+            {
                 peer.counter = counter;
                 peer.arrivals.record(now);
                 if !peer.is_member {
@@ -194,7 +193,7 @@ impl Node for Heartbeat {
                 }
             }
         }
-        for node in left {
+        for node in reported_left {
             let Some(peer) = self.peers.get_mut(node as usize) else { continue };
             if self.departed.insert(node) && peer.is_member {
                 peer.is_member = false;

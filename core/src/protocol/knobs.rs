@@ -17,10 +17,15 @@ pub struct Config {
     pub anti_entropy: Option<Span>,
 }
 
+/// Deserializes a duration or null. An error mentions that null means never.
+fn optional_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
+    Option::deserialize(deserializer)
+        .map_err(|error| de::Error::custom(format!("{error}, or null for never")))
+}
+
 /// Deserializes the period of a repeated action, or null for never. Rejects zero.
 pub(super) fn period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
-    let add_hint = |error| de::Error::custom(format!("{error}, or null for never"));
-    match Option::deserialize(deserializer).map_err(add_hint)? {
+    match optional_span(deserializer)? {
         Some(Span::ZERO) => Err(de::Error::custom(
             "a period of 0s would repeat the action without end; write a longer period, or null for never",
         )),
@@ -36,13 +41,12 @@ pub(super) fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Spa
     }
 }
 
-/// Deserializes a delay, or null for never, which is [`Span::FOREVER`] in Rust.
+/// Deserializes a delay. Null means never, and becomes [`Span::FOREVER`].
 pub(super) fn delay_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    let add_hint = |error| de::Error::custom(format!("{error}, or null for never"));
-    Ok(Option::deserialize(deserializer).map_err(add_hint)?.unwrap_or(Span::FOREVER))
+    Ok(optional_span(deserializer)?.unwrap_or(Span::FOREVER))
 }
 
-/// Deserializes the interval of a repeated action, or null for never, which is [`Span::FOREVER`] in Rust. Rejects zero.
+/// Deserializes the interval of a repeated action. Null means never, and becomes [`Span::FOREVER`]. Rejects zero.
 pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
     Ok(period(deserializer)?.unwrap_or(Span::FOREVER))
 }
@@ -53,11 +57,9 @@ pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Resul
 }
 
 /// Deserializes null as zero, for settings where zero means disabled.
-pub(super) fn null_as_zero<'de, T, D>(deserializer: D) -> Result<T, D::Error>
-where
-    T: Default + Deserialize<'de>,
-    D: Deserializer<'de>,
-{
+pub(super) fn null_as_zero<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<T, D::Error> {
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
@@ -74,26 +76,30 @@ pub enum Timer {
     AntiEntropy,
 }
 
-impl Config {
-    /// Schedules the first anti-entropy exchange, unless anti-entropy is off.
-    pub(super) fn set_first_timer<N: Node<Timer = Timer>>(&self, ctx: &mut Context<'_, N>) {
-        if let Some(period) = self.anti_entropy {
-            // Add jitter, so that nodes that start together do not all run anti-entropy at the same time.
-            let phase = ctx.rng().span(Span::from_nanos(1), period);
-            ctx.set_timer(Timer::AntiEntropy, phase);
-        }
+/// Sets a periodic timer for the first time, unless `period` is `None`.
+///
+/// The delay is a random part of the period, so that the timers of nodes that start together do not all fire at the same time.
+pub(super) fn set_timer_with_jitter<N: Node>(
+    timer: N::Timer,
+    period: Option<Span>,
+    ctx: &mut Context<'_, N>,
+) {
+    if let Some(period) = period {
+        let delay = ctx.rng().span(Span::from_nanos(1), period);
+        ctx.set_timer(timer, delay);
     }
+}
 
-    /// Starts an anti-entropy exchange by sending `message` to one random peer, and schedules the next exchange.
-    pub(super) fn start_exchange<N: Node<Timer = Timer>>(
-        &self,
-        message: N::Message,
-        ctx: &mut Context<'_, N>,
-    ) {
-        ctx.send_to_peers(1, None, message);
-        if let Some(period) = self.anti_entropy {
-            ctx.set_timer(Timer::AntiEntropy, period);
-        }
+/// Starts an anti-entropy exchange by sending `message` to one random peer. Sets `timer` for the next exchange, unless `period` is `None`.
+pub(super) fn start_exchange<N: Node>(
+    message: N::Message,
+    timer: N::Timer,
+    period: Option<Span>,
+    ctx: &mut Context<'_, N>,
+) {
+    ctx.send_to_peers(1, None, message);
+    if let Some(period) = period {
+        ctx.set_timer(timer, period);
     }
 }
 

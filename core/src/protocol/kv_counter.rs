@@ -9,12 +9,12 @@
 //! Nodes store nothing themselves and never send messages to each other, so partitions and lost disks do no harm. For this reason nodes
 //! emit no events, and the judge counts every lost acknowledged add as a failure.
 
-use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::mem;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 use crate::node::service::{Answer, Ask, Service};
@@ -65,7 +65,8 @@ pub struct KvCounter<D> {
     /// The client requests that wait for the update in flight; `None` if no update is in flight.
     in_flight: Option<UpdateBatch>,
     waiting: UpdateBatch,
-    fetches: BTreeMap<u64, SumFetch>,
+    /// Reads in progress, by the id of their requests to seq-kv.
+    fetches: IndexMap<u64, SumFetch>,
     next_fetch_id: u64,
     deltas: PhantomData<fn() -> D>,
 }
@@ -90,7 +91,7 @@ impl<D: Deltas> Node for KvCounter<D> {
             own_sum: NodeSum::default(),
             in_flight: None,
             waiting: UpdateBatch::default(),
-            fetches: BTreeMap::new(),
+            fetches: IndexMap::default(),
             next_fetch_id: FIRST_FETCH,
             deltas: PhantomData,
         }
@@ -99,8 +100,8 @@ impl<D: Deltas> Node for KvCounter<D> {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Add { delta } => {
-                if let Some(text) = D::refusal(delta) {
-                    return ctx.reject(call, ErrorCode::MalformedRequest, text);
+                if let Some(reason) = D::refusal(delta) {
+                    return ctx.reject(call, ErrorCode::MalformedRequest, reason);
                 }
                 self.waiting.delta += i128::from(delta);
                 self.waiting.adds.push(call);
@@ -132,7 +133,7 @@ impl<D: Deltas> Node for KvCounter<D> {
                 }
                 Err(error) => self.reject_update(&error, ctx),
             },
-            (fetch, answer) => self.add_fetched_sum(fetch, parse_sum(answer), ctx),
+            (fetch_id, answer) => self.add_fetched_sum(fetch_id, parse_sum(answer), ctx),
         }
     }
 
@@ -163,7 +164,7 @@ impl<D: Deltas> KvCounter<D> {
         NodeSum { sum: self.own_sum.sum + delta, version: self.own_sum.version + 1 }
     }
 
-    /// Completes an update: acknowledges its adds, and fetches the other nodes' sums for its reads. These can no longer be stale.
+    /// Completes an update: acknowledges its adds, and fetches the other nodes' sums for its reads. After an update, seq-kv returns no stale sums.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
@@ -176,16 +177,17 @@ impl<D: Deltas> KvCounter<D> {
 
     fn reject_update(&mut self, error: &Rejection, ctx: &mut Context<'_, Self>) {
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
-        reject_all(adds.into_iter().chain(reads), error, ctx);
+        reject_all(adds, error, ctx);
+        reject_all(reads, error, ctx);
         self.start_update(ctx);
     }
 
     /// Requests the sums of all other nodes from seq-kv, to answer `reads`.
     fn start_fetch(&mut self, reads: Vec<Call>, ctx: &mut Context<'_, Self>) {
-        let (me, id) = (ctx.me(), self.next_fetch_id);
+        let id = self.next_fetch_id;
         self.next_fetch_id += 1;
         let mut outstanding = 0;
-        for peer in ctx.nodes().iter().filter(|node| *node != me) {
+        for peer in ctx.peers() {
             ctx.ask(Service::SeqKv, id, Ask::Read { key: sum_key(peer) });
             outstanding += 1;
         }
@@ -203,7 +205,7 @@ impl<D: Deltas> KvCounter<D> {
             }
             (Err(error), Some(fetch)) => {
                 reject_all(mem::take(&mut fetch.reads), &error, ctx);
-                self.fetches.remove(&id);
+                self.fetches.swap_remove(&id);
             }
             (_, None) => {}
         }
@@ -212,7 +214,7 @@ impl<D: Deltas> KvCounter<D> {
     /// Answers the clients of a read once all sums have arrived.
     fn try_finish_fetch(&mut self, id: u64, ctx: &mut Context<'_, Self>) {
         if self.fetches.get(&id).is_some_and(|fetch| fetch.outstanding == 0)
-            && let Some(SumFetch { sum, reads, .. }) = self.fetches.remove(&id)
+            && let Some(SumFetch { sum, reads, .. }) = self.fetches.swap_remove(&id)
         {
             reads.into_iter().for_each(|read| ctx.reply(read, Response::ReadOk { value: clamp(sum) }));
         }
@@ -241,11 +243,7 @@ fn parse_sum(answer: Result<Answer, Rejection>) -> Result<NodeSum, Rejection> {
 }
 
 /// Rejects requests with the error that the service returned.
-fn reject_all<D: Deltas>(
-    calls: impl IntoIterator<Item = Call>,
-    error: &Rejection,
-    ctx: &mut Context<'_, KvCounter<D>>,
-) {
+fn reject_all<D: Deltas>(calls: Vec<Call>, error: &Rejection, ctx: &mut Context<'_, KvCounter<D>>) {
     calls.into_iter().for_each(|call| ctx.reject(call, error.code, error.text.clone()));
 }
 

@@ -10,31 +10,24 @@
 
 use std::collections::BTreeMap;
 
-use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, ValueError};
 use crate::node::service::{Answer, Ask, Service};
 use crate::node::{Call, Context, ErrorCode, Node, Rejection};
 use crate::workload::kafka::{Entries, Kafka, Request, Response};
 
-/// An empty type: nodes send no messages to each other.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Message {}
-
-/// An empty type: there are no timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {}
+pub use super::unique_ids::{Message, Timer};
 
 /// A node that serves logs.
 #[derive(Debug, Default)]
 pub struct Log {
     /// The logs that this node's clients have used. A log's index here is also the id of its requests to `lin-kv`.
-    topics: IndexMap<Value, Topic, BuildWordHasher>,
+    topics: IndexMap<Value, Topic>,
     /// Client requests in progress, by id.
-    requests: BTreeMap<u64, LogRequest>,
+    requests: IndexMap<u64, LogRequest>,
     next_id: u64,
 }
 
@@ -50,7 +43,7 @@ struct LogRequest {
 /// This node's copy of the log of one key.
 #[derive(Debug, Default)]
 struct Topic {
-    record: Record,
+    log: StoredLog,
     /// The log as stored in `lin-kv`; `None` if the key does not exist.
     stored: Option<Value>,
     /// Whether another node may have changed the log since it was read.
@@ -62,7 +55,7 @@ struct Topic {
 
 /// The value of a key in `lin-kv`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Record {
+struct StoredLog {
     /// The index of a message is its offset.
     messages: Vec<Value>,
     committed: Option<i64>,
@@ -82,9 +75,9 @@ enum LogKvRequest {
     #[default]
     None,
     Read,
-    /// A compare-and-set that stores `record`, serialized as `value`. It completes the first `op_count` waiting operations.
+    /// A compare-and-set that stores `log`, serialized as `value`. It completes the first `op_count` waiting operations.
     Cas {
-        record: Record,
+        log: StoredLog,
         value: Value,
         op_count: usize,
     },
@@ -114,9 +107,9 @@ impl Node for Log {
             return self.reply(id, 0, ctx);
         }
         for (key, op) in ops {
-            let entry = self.topics.entry(key);
-            let index = entry.index();
-            entry.or_default().waiting.push((id, op));
+            let topic_entry = self.topics.entry(key);
+            let index = topic_entry.index();
+            topic_entry.or_default().waiting.push((id, op));
             self.send_next_kv_request(index, ctx);
         }
     }
@@ -149,22 +142,25 @@ impl Node for Log {
 
 /// Returns the key of a log in `lin-kv`.
 fn kv_key(key: &str) -> Result<Value, ValueError> {
-    Value::parse(&serde_json::to_string(key).expect("a string can be written as JSON"))
+    Value::of(&key)
 }
 
 impl Log {
     /// Splits a client request into operations on single logs.
     fn split_request(request: &Request) -> Result<Vec<(Value, LogOp)>, ValueError> {
+        let mut ops = Vec::new();
+        let mut add_op = |key: &str, op: LogOp| kv_key(key).map(|key| ops.push((key, op)));
         match request {
-            Request::Send { key, msg } => Ok(vec![(kv_key(key)?, LogOp::Append(msg.clone()))]),
-            Request::Poll { offsets } => offsets.keys().map(|key| Ok((kv_key(key)?, LogOp::Read))).collect(),
+            Request::Send { key, msg } => add_op(key, LogOp::Append(msg.clone())),
+            Request::Poll { offsets } => offsets.keys().try_for_each(|key| add_op(key, LogOp::Read)),
             Request::CommitOffsets { offsets } => {
-                offsets.iter().map(|(key, offset)| Ok((kv_key(key)?, LogOp::Commit(*offset)))).collect()
+                offsets.iter().try_for_each(|(key, offset)| add_op(key, LogOp::Commit(*offset)))
             }
             Request::ListCommittedOffsets { keys } => {
-                keys.iter().map(|key| Ok((kv_key(key)?, LogOp::Read))).collect()
+                keys.iter().try_for_each(|key| add_op(key, LogOp::Read))
             }
-        }
+        }?;
+        Ok(ops)
     }
 
     /// Sends the next request for a log to `lin-kv`, if operations are waiting and no request is in flight.
@@ -174,30 +170,26 @@ impl Log {
         if topic.waiting.is_empty() || !matches!(topic.in_flight, LogKvRequest::None) {
             return;
         }
-        let mut record = topic.record.clone();
-        topic.waiting.iter().for_each(|(_, op)| _ = record.apply(op));
-        let ask = if topic.is_stale || record == topic.record {
+        let mut log = topic.log.clone();
+        topic.waiting.iter().for_each(|(_, op)| _ = log.apply(op));
+        let kv_request = if topic.is_stale || log == topic.log {
             topic.in_flight = LogKvRequest::Read;
             Ask::Read { key: key.clone() }
-        } else if let Some(to) = record.to_value() {
-            // To create the key, compare with 0: a stored record is never a number, so this fails if another node has created the log.
+        } else if let Some(to) = log.to_value() {
+            // To create the key, compare with 0: a stored log is never a number, so this fails if another node has created the log.
             let from = topic.stored.clone().unwrap_or(Value::from(0));
-            topic.in_flight = LogKvRequest::Cas { record, value: to.clone(), op_count: topic.waiting.len() };
+            topic.in_flight = LogKvRequest::Cas { log, value: to.clone(), op_count: topic.waiting.len() };
             Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
         } else {
             return self.reject_writes(index, ctx);
         };
-        ctx.ask(Service::LinKv, index as u64, ask);
+        ctx.ask(Service::LinKv, index as u64, kv_request);
     }
 
     /// Rejects the waiting changes of a log that has reached its maximum size.
     fn reject_writes(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
-        let topic = &mut self.topics[index];
-        let (reads, writes): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut topic.waiting).into_iter().partition(|(_, op)| *op == LogOp::Read);
-        topic.waiting = reads;
-        for (id, _) in writes {
-            if let Some(LogRequest { call, .. }) = self.requests.remove(&id) {
+        for (id, _) in self.topics[index].waiting.extract_if(.., |(_, op)| *op != LogOp::Read) {
+            if let Some(LogRequest { call, .. }) = self.requests.swap_remove(&id) {
                 ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the log of this key is full");
             }
         }
@@ -207,22 +199,29 @@ impl Log {
     /// Replies to a client request whose operations are all complete. `offset` is used only for `Send`: the offset of its message.
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
-            self.requests.remove(&id).expect("each client request is answered only once");
-        let record =
-            |key: &str| kv_key(key).ok().and_then(|key| self.topics.get(&key)).map(|topic| &topic.record);
+            self.requests.swap_remove(&id).expect("each client request is answered only once");
+        let find_log = |key: &str| Some(&self.topics.get(&kv_key(key).ok()?)?.log);
         let response = match request {
             Request::Send { .. } => Response::SendOk { offset },
             Request::Poll { offsets } => {
-                let poll = |(key, from): (String, i64)| {
-                    let entries = record(&key)?.entries_from(from);
-                    (!entries.is_empty()).then_some((key, entries))
-                };
-                Response::PollOk { msgs: offsets.into_iter().filter_map(poll).collect() }
+                let mut msgs = BTreeMap::new();
+                for (key, first_offset) in offsets {
+                    let entries = find_log(&key).map(|log| log.entries_from(first_offset));
+                    if let Some(entries) = entries.filter(|entries| !entries.is_empty()) {
+                        msgs.insert(key, entries);
+                    }
+                }
+                Response::PollOk { msgs }
             }
             Request::CommitOffsets { .. } => Response::CommitOffsetsOk,
             Request::ListCommittedOffsets { keys } => {
-                let committed = |key: String| record(&key)?.committed.map(|offset| (key, offset));
-                Response::ListCommittedOffsetsOk { offsets: keys.into_iter().filter_map(committed).collect() }
+                let mut offsets = BTreeMap::new();
+                for key in keys {
+                    if let Some(committed) = find_log(&key).and_then(|log| log.committed) {
+                        offsets.insert(key, committed);
+                    }
+                }
+                Response::ListCommittedOffsetsOk { offsets }
             }
         };
         ctx.reply(call, response);
@@ -233,19 +232,19 @@ impl Topic {
     /// Handles a reply of `lin-kv`. Returns (client request id, offset of the appended message) for each operation that is now complete.
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
         match (std::mem::take(&mut self.in_flight), answer) {
-            (LogKvRequest::Cas { record, value, op_count }, Ok(Answer::Swapped)) => {
-                // Replay the operations on the old record, to find the offset of each appended message.
-                let mut old_record = std::mem::replace(&mut self.record, record);
+            (LogKvRequest::Cas { log, value, op_count }, Ok(Answer::Swapped)) => {
+                // Replay the operations on the old log, to find the offset of each appended message.
+                let mut old_log = std::mem::replace(&mut self.log, log);
                 self.stored = Some(value);
-                return self.waiting.drain(..op_count).map(|(id, op)| (id, old_record.apply(&op))).collect();
+                return self.waiting.drain(..op_count).map(|(id, op)| (id, old_log.apply(&op))).collect();
             }
             (LogKvRequest::Read, Ok(Answer::Value(value))) => {
-                // A value that is not a record was not written by this protocol, and is overwritten.
-                self.record = serde_json::from_str(&value.text()).unwrap_or_default();
+                // A value that is not a valid log was not written by this protocol, and is overwritten.
+                self.log = value.read().unwrap_or_default();
                 self.stored = Some(value);
             }
             (LogKvRequest::Read, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
-                (self.record, self.stored) = (Record::default(), None);
+                (self.log, self.stored) = (StoredLog::default(), None);
             }
             // Another node changed the log first, or the outcome is unknown. Read the log again.
             _ => {
@@ -254,13 +253,13 @@ impl Topic {
             }
         }
         self.is_stale = false;
-        // Operations that would not change the fresh record are complete. They append nothing, so their offset is unused.
-        let record = &self.record;
-        self.waiting.extract_if(.., |(_, op)| record.is_unchanged_by(op)).map(|(id, _)| (id, 0)).collect()
+        // Operations that would not change the fresh log are complete. They append nothing, so their offset is unused.
+        let log = &self.log;
+        self.waiting.extract_if(.., |(_, op)| log.is_unchanged_by(op)).map(|(id, _)| (id, 0)).collect()
     }
 }
 
-impl Record {
+impl StoredLog {
     /// Applies an operation. Returns the offset of the last message afterwards.
     fn apply(&mut self, op: &LogOp) -> i64 {
         match op {
@@ -271,7 +270,7 @@ impl Record {
         self.messages.len() as i64 - 1
     }
 
-    /// Whether applying the operation would leave the record unchanged.
+    /// Whether applying the operation would leave the log unchanged.
     fn is_unchanged_by(&self, op: &LogOp) -> bool {
         match op {
             LogOp::Read => true,
@@ -286,9 +285,9 @@ impl Record {
         (0..).zip(self.messages.iter().cloned()).skip(first).collect()
     }
 
-    /// Serializes the record. Returns `None` if it is too long for a value, or if a message in it is nested too deeply.
+    /// Serializes the log. Returns `None` if it is too long for a value, or if a message in it is nested too deeply.
     fn to_value(&self) -> Option<Value> {
-        serde_json::to_string(self).ok().and_then(|text| Value::parse(&text).ok())
+        Value::of(self).ok()
     }
 }
 

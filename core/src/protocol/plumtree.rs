@@ -8,13 +8,14 @@
 //! The neighbours are those of the topology, or of [HyParView](view). The paper relies on reliable connections. Here messages can be lost, and
 //! disks too, so nodes also compare their values with random peers from time to time, as [`gossip`](super::gossip) does.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::exchange::Step;
-use super::knobs::{delay_or_never, never_as_null, period};
+use super::exchange::{Step, repair_event};
+use super::knobs::{delay_or_never, never_as_null, period, set_timer_with_jitter, start_exchange};
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::base::value::{Value, ValueSet, fingerprint};
@@ -102,13 +103,15 @@ pub enum Timer {
 #[derive(Clone, Debug)]
 pub struct Plumtree {
     seen: ValueSet,
+    /// Neighbours that get each new value.
     eager: BTreeSet<NodeId>,
+    /// Neighbours that get only announcements.
     lazy: BTreeSet<NodeId>,
-    /// Values that were announced but have not arrived, by fingerprint. Each has a queue of (announcer, hop count) to request it from.
-    missing: BTreeMap<u64, VecDeque<(NodeId, u32)>>,
+    /// Values that were announced but have not arrived, by fingerprint. Each has a queue of its announcements: (sender, hop count).
+    missing: IndexMap<u64, VecDeque<(NodeId, u32)>>,
     view: PartialView,
     /// Fingerprints of the values that arrived by anti-entropy before they arrived over the tree.
-    repaired_early: BTreeSet<u64>,
+    repaired_early: IndexSet<u64>,
 }
 
 impl Node for Plumtree {
@@ -120,19 +123,13 @@ impl Node for Plumtree {
     type Durable = ValueSet;
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
-        let (eager, lazy) = (BTreeSet::new(), BTreeSet::new());
-        let missing = BTreeMap::new();
-        let view = PartialView::default();
-        let mut node = Plumtree { seen, eager, lazy, missing, view, repaired_early: BTreeSet::new() };
-        if let Some(interval) = config.anti_entropy {
-            let delay = ctx.rng().span(Span::from_nanos(1), interval);
-            ctx.set_timer(Timer::AntiEntropy, delay);
-        }
+        let (eager, lazy, missing, view, repaired_early) = Default::default();
+        let mut node = Plumtree { seen, eager, lazy, missing, view, repaired_early };
+        set_timer_with_jitter(Timer::AntiEntropy, config.anti_entropy, ctx);
         match &config.hyparview {
             Some(views) => {
                 node.view.join(views, ctx);
-                let delay = ctx.rng().span(Span::from_nanos(1), views.period);
-                ctx.set_timer(Timer::View, delay);
+                set_timer_with_jitter(Timer::View, Some(views.period), ctx);
             }
             None => node.on_topology(ctx),
         }
@@ -164,19 +161,19 @@ impl Node for Plumtree {
         self.view.record_contact(from, ctx.now());
         match message {
             Message::Gossip { message, hops } => self.handle_gossip(from, message, hops, ctx),
-            Message::IHave { print, hops } => {
-                if !self.seen.values_with_fingerprints(&[print]).is_empty() {
+            Message::IHave { print: hash, hops } => {
+                if !self.seen.values_with_fingerprints(&[hash]).is_empty() {
                     return;
                 }
-                let announcers = self.missing.entry(print).or_default();
+                let announcers = self.missing.entry(hash).or_default();
                 if announcers.is_empty() {
-                    ctx.set_timer(Timer::Missing(print), ctx.config().graft_after);
+                    ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
                 }
                 announcers.push_back((from, hops));
             }
-            Message::Graft { print, hops } => {
+            Message::Graft { print: hash, hops } => {
                 self.make_eager(from);
-                for message in self.seen.values_with_fingerprints(&[print]) {
+                for message in self.seen.values_with_fingerprints(&[hash]) {
                     ctx.send(from, Message::Gossip { message, hops });
                 }
             }
@@ -184,8 +181,8 @@ impl Node for Plumtree {
             Message::Compare { step } => self.handle_anti_entropy(from, step, ctx),
             Message::View { message } => {
                 if let Some(views) = &ctx.config().hyparview {
-                    let changes = self.view.on_message(views, from, message, ctx);
-                    self.apply_neighbour_changes(&changes);
+                    self.view.on_message(views, from, message, ctx);
+                    self.apply_neighbour_changes();
                 }
             }
         }
@@ -201,19 +198,17 @@ impl Node for Plumtree {
                         ctx.send(announcer, Message::Graft { print: hash, hops });
                         ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
                     }
-                    None => _ = self.missing.remove(&hash),
+                    None => _ = self.missing.swap_remove(&hash),
                 }
             }
             Timer::AntiEntropy => {
-                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
-                if let Some(interval) = ctx.config().anti_entropy {
-                    ctx.set_timer(Timer::AntiEntropy, interval);
-                }
+                let digest = Message::Compare { step: Step::start(&mut self.seen) };
+                start_exchange(digest, timer, ctx.config().anti_entropy, ctx);
             }
             Timer::View => {
                 if let Some(views) = &ctx.config().hyparview {
-                    let changes = self.view.on_period(views, ctx);
-                    self.apply_neighbour_changes(&changes);
+                    self.view.on_period(views, ctx);
+                    self.apply_neighbour_changes();
                     ctx.set_timer(Timer::View, views.period);
                 }
             }
@@ -236,7 +231,7 @@ impl Plumtree {
         if is_new {
             self.make_eager(from);
             self.deliver(value, hops, Some(from), ctx);
-        } else if self.repaired_early.remove(&fingerprint(&value)) {
+        } else if self.repaired_early.swap_remove(&fingerprint(&value)) {
             // Anti-entropy delivered the value first, but the link still belongs to the tree.
             self.make_eager(from);
             self.forward(&value, hops, Some(from), ctx);
@@ -258,7 +253,7 @@ impl Plumtree {
             if is_new {
                 self.repaired_early.insert(hash);
             }
-            ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
+            ctx.emit(repair_event(value, is_new));
         }
         if let Some(step) = reply {
             ctx.send(from, Message::Compare { step });
@@ -277,14 +272,14 @@ impl Plumtree {
         }
     }
 
-    /// Adapts the tree to changed neighbours. New ones are eager, as in the paper.
-    fn apply_neighbour_changes(&mut self, changes: &[NeighbourChange]) {
-        for change in changes {
+    /// Applies the pending changes of HyParView's active view to the tree. New neighbours are eager, as in the paper.
+    fn apply_neighbour_changes(&mut self) {
+        for change in self.view.changes.drain(..) {
             match change {
-                NeighbourChange::Up(node) => _ = self.eager.insert(*node),
+                NeighbourChange::Up(node) => _ = self.eager.insert(node),
                 NeighbourChange::Down(node) => {
-                    self.eager.remove(node);
-                    self.lazy.remove(node);
+                    self.eager.remove(&node);
+                    self.lazy.remove(&node);
                 }
             }
         }
@@ -311,7 +306,7 @@ impl Plumtree {
 
     /// Stops waiting for the announced value with this fingerprint, because it has arrived.
     fn cancel_graft(&mut self, hash: u64, ctx: &mut Context<'_, Self>) {
-        if self.missing.remove(&hash).is_some() {
+        if self.missing.swap_remove(&hash).is_some() {
             ctx.cancel_timer(Timer::Missing(hash));
         }
     }

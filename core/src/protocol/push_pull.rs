@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::exchange::Step;
-use super::knobs::{interval, period};
+use super::exchange::{Step, repair_event};
+use super::knobs::{interval, period, set_timer_with_jitter, start_exchange};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::base::value::{Value, ValueSet, fingerprint};
@@ -82,7 +82,7 @@ pub enum Timer {
     AntiEntropy,
 }
 
-/// A value that is still sent.
+/// A value that this node is still spreading.
 #[derive(Clone, Debug)]
 struct HotRumour {
     value: Value,
@@ -97,7 +97,7 @@ struct HotRumour {
 pub struct PushPull {
     seen: ValueSet,
     /// The values that this node still sends, by fingerprint.
-    hot: BTreeMap<u64, HotRumour>,
+    hot_rumours: BTreeMap<u64, HotRumour>,
 }
 
 impl Node for PushPull {
@@ -110,19 +110,15 @@ impl Node for PushPull {
     type Durable = ValueSet;
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
-        let delay = ctx.rng().span(Span::from_nanos(1), config.period);
-        ctx.set_timer(Timer::Call, delay);
-        if let Some(interval) = config.anti_entropy {
-            let delay = ctx.rng().span(Span::from_nanos(1), interval);
-            ctx.set_timer(Timer::AntiEntropy, delay);
-        }
-        PushPull { seen, hot: BTreeMap::new() }
+        set_timer_with_jitter(Timer::Call, Some(config.period), ctx);
+        set_timer_with_jitter(Timer::AntiEntropy, config.anti_entropy, ctx);
+        PushPull { seen, hot_rumours: BTreeMap::new() }
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Broadcast { message } => {
-                self.learn(message, 0, ctx);
+                self.store_value(message, 0, ctx);
                 ctx.reply(call, Response::BroadcastOk);
             }
             Request::Read => ctx.reply(call, Response::ReadOk { messages: self.seen.list() }),
@@ -132,27 +128,25 @@ impl Node for PushPull {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
-            Message::Exchange { news } => {
-                let reply = self.rumours_to_send();
-                let missed = self.merge_rumours(news, ctx);
-                ctx.send(from, Message::News { news: reply, missed });
+            Message::Exchange { news: rumours } => {
+                let own_rumours = self.rumours_to_send();
+                let new_fingerprints = self.merge_rumours(rumours, ctx);
+                ctx.send(from, Message::News { news: own_rumours, missed: new_fingerprints });
             }
-            Message::News { news, missed } => {
-                let peer_hot: Vec<u64> = news.iter().map(|rumour| fingerprint(&rumour.value)).collect();
-                self.merge_rumours(news, ctx);
-                // A partner that lacked a value votes against raising its level. A partner that has stopped sending it votes in favour.
-                for (hash, hot) in &mut self.hot {
-                    if missed.contains(hash) {
-                        hot.votes -= 1;
-                    } else if !peer_hot.contains(hash) {
-                        hot.votes += 1;
+            Message::News { news: rumours, missed: new_to_peer } => {
+                let hot_at_peer: Vec<u64> = rumours.iter().map(|rumour| fingerprint(&rumour.value)).collect();
+                self.merge_rumours(rumours, ctx);
+                // A peer that lacked a value votes against raising its level. A peer that has stopped sending the value votes in favour.
+                for (hash, rumour) in &mut self.hot_rumours {
+                    if new_to_peer.contains(hash) {
+                        rumour.votes -= 1;
+                    } else if !hot_at_peer.contains(hash) {
+                        rumour.votes += 1;
                     }
                 }
             }
             Message::Compare { step } => {
-                let reply = step.reply(&mut self.seen, |value, is_new| {
-                    ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
-                });
+                let reply = step.reply(&mut self.seen, |value, is_new| ctx.emit(repair_event(value, is_new)));
                 if let Some(step) = reply {
                     ctx.send(from, Message::Compare { step });
                 }
@@ -164,22 +158,20 @@ impl Node for PushPull {
         match timer {
             Timer::Call => {
                 let max_level = ctx.config().levels;
-                self.hot.retain(|_, hot| {
+                self.hot_rumours.retain(|_, rumour| {
                     // Above `max_level`, the level is a countdown: it rises in every period, until the value is dropped.
-                    if hot.level > max_level || hot.votes > 0 {
-                        hot.level += 1;
+                    if rumour.level > max_level || rumour.votes > 0 {
+                        rumour.level += 1;
                     }
-                    hot.votes = 0;
-                    hot.level <= max_level.saturating_mul(2)
+                    rumour.votes = 0;
+                    rumour.level <= max_level.saturating_mul(2)
                 });
                 ctx.send_to_peers(1, None, Message::Exchange { news: self.rumours_to_send() });
                 ctx.set_timer(Timer::Call, ctx.config().period);
             }
             Timer::AntiEntropy => {
-                ctx.send_to_peers(1, None, Message::Compare { step: Step::start(&mut self.seen) });
-                if let Some(interval) = ctx.config().anti_entropy {
-                    ctx.set_timer(Timer::AntiEntropy, interval);
-                }
+                let digest = Message::Compare { step: Step::start(&mut self.seen) };
+                start_exchange(digest, timer, ctx.config().anti_entropy, ctx);
             }
         }
     }
@@ -194,12 +186,12 @@ impl Node for PushPull {
 }
 
 impl PushPull {
-    /// Adds a value, and returns whether it is new.
-    fn learn(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
+    /// Stores a value and starts spreading it, if it is new. Returns whether it is new.
+    fn store_value(&mut self, value: Value, hops: u32, ctx: &mut Context<'_, Self>) -> bool {
         let (_, is_new) = self.seen.insert_cloned(&value);
         if is_new {
-            let hot = HotRumour { value: value.clone(), hops, level: 1, votes: 0 };
-            self.hot.insert(fingerprint(&value), hot);
+            let rumour = HotRumour { value: value.clone(), hops, level: 1, votes: 0 };
+            self.hot_rumours.insert(fingerprint(&value), rumour);
             ctx.emit(Event::Delivered { value, hops });
         }
         is_new
@@ -207,34 +199,34 @@ impl PushPull {
 
     /// Returns the values that the node still sends.
     fn rumours_to_send(&self) -> Vec<Rumour> {
-        let rumour = |hot: &HotRumour| Rumour {
+        let to_wire = |hot: &HotRumour| Rumour {
             value: hot.value.clone(),
             level: hot.level,
             hops: hot.hops.saturating_add(1),
         };
-        self.hot.values().map(rumour).collect()
+        self.hot_rumours.values().map(to_wire).collect()
     }
 
-    /// Merges a partner's rumours. Returns the fingerprints of the new ones.
+    /// Merges a peer's rumours. Returns the fingerprints of the new ones.
     fn merge_rumours(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
         let max_level = ctx.config().levels;
-        let mut missed = Vec::new();
+        let mut new_fingerprints = Vec::new();
         for Rumour { value, level, hops } in rumours {
             let hash = fingerprint(&value);
-            if self.learn(value.clone(), hops, ctx) {
-                missed.push(hash);
+            if self.store_value(value.clone(), hops, ctx) {
+                new_fingerprints.push(hash);
                 continue;
             }
             ctx.emit(Event::Redundant { value });
-            if let Some(hot) = self.hot.get_mut(&hash) {
-                hot.votes += if level >= hot.level { 1 } else { -1 };
-                // If the partner has begun the final countdown for this value, this node begins it, too.
+            if let Some(rumour) = self.hot_rumours.get_mut(&hash) {
+                rumour.votes += if level >= rumour.level { 1 } else { -1 };
+                // If the peer has begun the final countdown for this value, this node begins it, too.
                 if level > max_level {
-                    hot.level = hot.level.max(max_level.saturating_add(1));
+                    rumour.level = rumour.level.max(max_level.saturating_add(1));
                 }
             }
         }
-        missed
+        new_fingerprints
     }
 }
 

@@ -30,9 +30,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 use crate::base::id::NodeId;
-use crate::base::ratio::Quotient;
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context, Node};
+use crate::protocol::gossip::stats_response;
 use crate::protocol::knobs::{delay_or_never, never_as_null, null_as_zero};
 use crate::workload::broadcast::{Broadcast, Event, Request, Response};
 
@@ -140,7 +140,7 @@ pub enum Timer {
     FollowUp,
 }
 
-/// Why the next message to the hub is delayed until [`Timer::Up`] fires.
+/// The reason why the next message to the hub waits for [`Timer::Up`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HubSendWait {
     /// The message is scheduled for this time, so that it arrives just before the hub's next flush.
@@ -157,7 +157,7 @@ pub struct Relay {
     /// The nonce that identifies this node's disk.
     disk: u64,
     out_of_order: OutOfOrderBatches,
-    /// For each stream, the hop count that its values have when they arrive at the next node.
+    /// For each stream, the hop count to send with its values.
     hops: ByStreamId<NonZeroU32>,
     /// The streams that this node forwards to its hub.
     forwarded: ByStreamId<()>,
@@ -171,7 +171,7 @@ pub struct Relay {
     hub_send_wait: Option<HubSendWait>,
     /// Whether the next flush has values or acknowledgements to send.
     needs_flush: bool,
-    /// Whether less than a period has passed since the last flush, so that the next flush must wait.
+    /// Whether the next flush must wait, because less than a period has passed since the last one.
     is_flush_throttled: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
@@ -179,6 +179,7 @@ pub struct Relay {
     ///
     /// It is initially the start time, so there are no follow-ups while followers are still learning the hub's schedule.
     followed_up_at: Time,
+    /// The request for missing values in progress.
     pull: Option<Pull>,
     /// How long to wait for a message from the hub before querying it again. A root waits for a message from any node.
     silence_timeout: Span,
@@ -242,10 +243,12 @@ impl Node for Relay {
                 }
                 ctx.reply(call, Response::BroadcastOk);
             }
-            Request::Read => {
-                ctx.reply(call, Response::ReadOk { messages: self.durable.values().list() });
+            Request::Read => ctx.reply(call, Response::ReadOk { messages: self.durable.values().list() }),
+            Request::GossipStats => {
+                let stats =
+                    stats_response(self.broadcasts_received, self.messages_sent, self.durable.values());
+                ctx.reply(call, stats);
             }
-            Request::GossipStats => ctx.reply(call, self.stats()),
         }
     }
 
@@ -253,10 +256,7 @@ impl Node for Relay {
         let Message::Relay(relayed) = message;
         self.handle_message(from, *relayed, ctx);
         self.reconcile(ctx);
-        debug_assert!(
-            self.invariants_hold(from, ctx),
-            "this node has all values that it reported to {from}, and has set a timeout for the values that it sent to this peer"
-        );
+        self.debug_assert_invariants(from, ctx);
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Relay>) {
@@ -292,15 +292,6 @@ impl Relay {
             self.flush(ctx);
         }
         self.schedule_message_to_hub(ctx);
-    }
-
-    fn stats(&self) -> Response {
-        Response::GossipStatsOk {
-            broadcasts_received: self.broadcasts_received,
-            gossip_messages_sent: self.messages_sent,
-            messages_per_op: Quotient::of(self.messages_sent, self.broadcasts_received),
-            unique_messages: self.durable.values().len() as u64,
-        }
     }
 }
 

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::exchange;
 pub use super::exchange::{Differ, Repair};
-use super::knobs::{Config, Timer};
+use super::knobs::{Config, Timer, set_timer_with_jitter, start_exchange};
 use crate::base::id::NodeId;
-use crate::base::value::{Value, ValueList, ValueSet};
+use crate::base::value::{Value, ValueSet};
 use crate::node::{Context, Interface, Node};
 use crate::workload::deliveries::Event;
 
@@ -42,14 +42,14 @@ impl Clone for Message {
     #[inline]
     fn clone(&self) -> Message {
         #[inline(never)]
-        fn copy<T: Clone>(part: &T) -> T {
-            part.clone()
+        fn clone_out_of_line<T: Clone>(boxed: &T) -> T {
+            boxed.clone()
         }
         match self {
             Message::Rumor { message, hops } => Message::Rumor { message: message.clone(), hops: *hops },
-            Message::Digest { sums } => Message::Digest { sums: copy(sums) },
-            Message::Differ(differ) => Message::Differ(copy(differ)),
-            Message::Repair(repair) => Message::Repair(copy(repair)),
+            Message::Digest { sums } => Message::Digest { sums: clone_out_of_line(sums) },
+            Message::Differ(differ) => Message::Differ(clone_out_of_line(differ)),
+            Message::Repair(repair) => Message::Repair(clone_out_of_line(repair)),
         }
     }
 }
@@ -68,30 +68,16 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rumors {
     /// All values, in order of arrival. A value is on disk before its client receives an acknowledgement.
-    seen: ValueSet,
-    sent_count: u64,
+    pub(super) seen: ValueSet,
+    /// Number of rumours sent since the node started.
+    pub(super) sent_count: u64,
 }
 
 impl Rumors {
     /// Starts with the values on disk, and sets the first timer.
     pub(super) fn start<N: Spreads>(seen: ValueSet, ctx: &mut Context<'_, N>) -> Rumors {
-        ctx.config().set_first_timer(ctx);
+        set_timer_with_jitter(Timer::AntiEntropy, ctx.config().anti_entropy, ctx);
         Rumors { seen, sent_count: 0 }
-    }
-
-    /// Returns the values in order of arrival.
-    pub(super) fn seen(&self) -> &ValueSet {
-        &self.seen
-    }
-
-    /// Returns a copy of the values for the reply to a read.
-    pub(super) fn read(&mut self) -> ValueList {
-        self.seen.list()
-    }
-
-    /// Returns the number of rumours sent since the node started.
-    pub(super) fn sent_count(&self) -> u64 {
-        self.sent_count
     }
 
     /// Adds a value from a client, and sends it on if it is new.
@@ -118,7 +104,7 @@ impl Rumors {
                     ctx.emit(Event::Redundant { value: message });
                 }
             }
-            other => self.on_exchange(from, other, ctx),
+            _ => self.on_exchange(from, message, ctx),
         }
     }
 
@@ -128,19 +114,19 @@ impl Rumors {
         match message {
             Message::Rumor { .. } => unreachable!("a rumour is no part of an exchange"),
             Message::Digest { sums } => {
-                if let Some(differ) = exchange::compare(&mut self.seen, &sums) {
+                if let Some(differ) = exchange::compare_sums(&mut self.seen, &sums) {
                     ctx.send(from, Message::Differ(Box::new(differ)));
                 }
             }
             Message::Differ(differ) => {
-                if let Some(repair) = exchange::repair(&mut self.seen, *differ) {
+                if let Some(repair) = exchange::compare_fingerprints(&mut self.seen, *differ) {
                     ctx.send(from, Message::Repair(Box::new(repair)));
                 }
             }
             Message::Repair(repair) => {
                 for value in repair.messages {
                     let (_, is_new) = self.seen.insert_cloned(&value);
-                    ctx.emit(if is_new { Event::Repaired { value } } else { Event::Redundant { value } });
+                    ctx.emit(exchange::repair_event(value, is_new));
                 }
                 if let Some(repair) = exchange::requested_values(&mut self.seen, &repair.want) {
                     ctx.send(from, Message::Repair(Box::new(repair)));
@@ -151,14 +137,10 @@ impl Rumors {
 
     /// Starts an exchange with a random peer.
     pub(super) fn on_timer<N: Spreads>(&mut self, timer: Timer, ctx: &mut Context<'_, N>) {
-        let Timer::AntiEntropy = timer;
-        let sums = exchange::sums(&mut self.seen).into();
-        ctx.config().start_exchange(Message::Digest { sums }, ctx);
+        let sums = exchange::bucket_sums(&mut self.seen).into();
+        start_exchange(Message::Digest { sums }, timer, ctx.config().anti_entropy, ctx);
     }
-}
 
-/// Rumour mongering.
-impl Rumors {
     /// Sends a new value to random peers. `from` is the peer that sent it, or `None` if it came from a client.
     fn send_rumour<N: Spreads>(
         &mut self,
@@ -180,17 +162,8 @@ mod tests {
     use crate::protocol::gossip::Gossip;
     use crate::workload::broadcast::Request;
 
-    fn value(text: &str) -> Value {
-        Value::parse(text).unwrap()
-    }
-
     fn without_anti_entropy() -> Config {
         Config { anti_entropy: None, ..Config::default() }
-    }
-
-    /// Returns the values of a gossip node.
-    fn rumors(node: &Solo<Gossip>) -> Rumors {
-        Rumors { seen: node.node().durable().clone(), sent_count: 0 }
     }
 
     /// Two nodes with overlapping sets end with equal sets, and exchange only the missing values.
@@ -205,8 +178,8 @@ mod tests {
                 }
             }
         }
-        let mut first = rumors(&nodes[0]);
-        let digest = Message::Digest { sums: exchange::sums(&mut first.seen).into() };
+        let digest =
+            Message::Digest { sums: exchange::bucket_sums(&mut nodes[0].node().durable().clone()).into() };
         let mut in_flight = vec![(1, digest)];
         let mut repaired = 0;
         while let Some((to, message)) = in_flight.pop() {
@@ -221,7 +194,7 @@ mod tests {
         }
         assert_eq!(repaired, 40, "each node lacked 20 values");
         assert!(nodes.iter().all(|node| node.node().durable().len() == 200));
-        let digest = Message::Digest { sums: rumors(&nodes[0]).seen.sums(16).into() };
+        let digest = Message::Digest { sums: nodes[0].node().durable().clone().sums(16).into() };
         let effects = nodes[1].message(NodeId(0), digest);
         assert_eq!(effects, [], "a node does not reply to a digest of an equal set");
     }
@@ -234,7 +207,7 @@ mod tests {
     #[test]
     fn malformed_messages_do_no_harm() {
         let mut node = Solo::<Gossip>::new(without_anti_entropy(), NodeId(0), 2, 7);
-        node.request(Request::Broadcast { message: value("1") });
+        node.request(Request::Broadcast { message: Value::from(1) });
         for message in [
             Message::Digest { sums: Box::default() },
             Message::Differ(Box::new(Differ { of: 0, buckets: vec![0], have: vec![] })),

@@ -10,10 +10,9 @@
 //! To find each other again after a partition, nodes sometimes probe members that they have removed, and exchange their whole tables with a
 //! member that returns. The papers leave this open.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::{Deserialize, Serialize};
 
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context, Node};
@@ -30,7 +29,7 @@ pub use message::Message;
 pub use table::{News, Status};
 
 use gossip::PiggybackQueue;
-use probing::{ForwardedProbes, Probe, ProbeRound};
+use probing::{ForwardedProbe, ForwardedProbes, Probe, ProbeRound};
 use table::{FIRST_INCARNATION, MemberEntry, MemberTable};
 
 /// The timers of a node.
@@ -66,10 +65,10 @@ const ABSENT_INCARNATION: u32 = u32::MAX;
 struct Suspicion {
     since: Time,
     /// The nodes that suspect the member.
-    accusers: BTreeSet<NodeId>,
+    accusers: Vec<NodeId>,
 }
 
-/// Whether a member table opens an exchange of tables, or answers one.
+/// Whether a `State` message starts an exchange of member tables, or answers one.
 #[derive(Clone, Copy, PartialEq)]
 enum StateRole {
     Request,
@@ -81,7 +80,7 @@ enum StateRole {
 pub struct Swim {
     table: MemberTable,
     gossip: PiggybackQueue,
-    suspicions: BTreeMap<NodeId, Suspicion>,
+    suspicions: IndexMap<NodeId, Suspicion>,
     round: ProbeRound,
     probe: Option<Probe>,
     forwarded: ForwardedProbes,
@@ -107,14 +106,13 @@ impl Node for Swim {
         let disk = Disk { incarnation: disk.incarnation + 1, ..disk };
         let knows_all_members = config.seeds.is_none();
         let mut table = MemberTable::new(ctx.nodes().id_count(), knows_all_members);
-        let absent = (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node));
-        absent.for_each(|node| {
-            table.set(node, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION })
-        });
+        for absent in (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node)) {
+            table.set(absent, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION });
+        }
         let mut node = Swim {
             table,
             gossip: PiggybackQueue::default(),
-            suspicions: BTreeMap::new(),
+            suspicions: IndexMap::default(),
             round: ProbeRound::new(ctx),
             probe: None,
             forwarded: ForwardedProbes::default(),
@@ -151,10 +149,9 @@ impl Node for Swim {
             Request::Leave => {
                 self.disk.has_left = true;
                 // The receivers gossip the departure to the other members.
-                let news = vec![self.own_update(ctx.me(), Status::Left)];
+                let departure = self.own_update(ctx.me(), Status::Left);
                 for peer in self.pick_random_members(ctx.config().repeats as usize + 2, None, ctx) {
-                    let incarnation = self.disk.incarnation;
-                    ctx.send(peer, Message::Ack { number: NO_PROBE, incarnation, news: news.clone() });
+                    ctx.send(peer, self.ack_message(NO_PROBE, vec![departure]));
                 }
                 ctx.reply(call, Response::LeaveOk);
             }
@@ -163,25 +160,24 @@ impl Node for Swim {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         if self.disk.has_left {
-            if let Message::Ping { number, .. } = message {
-                let news = vec![self.own_update(ctx.me(), Status::Left)];
-                ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
+            if let Message::Ping { number: seq, .. } = message {
+                ctx.send(from, self.ack_message(seq, vec![self.own_update(ctx.me(), Status::Left)]));
             }
             return;
         }
         match message {
-            Message::Ping { number, incarnation, news } => {
+            Message::Ping { number: seq, incarnation, news: updates } => {
                 // Look up the sender's status before its ping changes it, so that the sender can refute a suspicion.
-                let about_sender = self.update_about(from).filter(|news| news.status != Status::Alive);
-                self.handle_gossip(from, incarnation, news, ctx);
-                let mut news = self.take_updates_for(from, ctx);
-                news.extend(about_sender.filter(|update| update.incarnation >= incarnation));
-                ctx.send(from, Message::Ack { number, incarnation: self.disk.incarnation, news });
+                let accusation = self.update_about(from).filter(|update| update.status != Status::Alive);
+                self.handle_gossip(from, incarnation, updates, ctx);
+                let mut reply_updates = self.take_updates_for(from, ctx);
+                reply_updates.extend(accusation.filter(|update| update.incarnation >= incarnation));
+                ctx.send(from, self.ack_message(seq, reply_updates));
             }
-            Message::PingFor { number, member, news } => {
-                self.apply_updates(news, ctx);
+            Message::PingFor { number: seq, member, news: updates } => {
+                self.apply_updates(updates, ctx);
                 self.last_probe_seq += 1;
-                self.forwarded.insert(self.last_probe_seq, from, number);
+                self.forwarded.insert(self.last_probe_seq, from, seq);
                 self.ping(member, self.last_probe_seq, ctx);
                 if ctx.config().slowdown > 0 {
                     // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a `Nack`.
@@ -189,24 +185,26 @@ impl Node for Swim {
                     ctx.set_timer(Timer::NoAnswerFor(self.last_probe_seq), timeout);
                 }
             }
-            Message::Ack { number, incarnation, news } => {
-                self.handle_gossip(from, incarnation, news, ctx);
-                if let Some((requester, their_seq)) = self.forwarded.remove(number) {
-                    ctx.cancel_timer(Timer::NoAnswerFor(number));
-                    let news = self.take_updates_for(requester, ctx);
-                    let ack = Message::Ack { number: their_seq, incarnation: self.disk.incarnation, news };
-                    ctx.send(requester, ack);
-                } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number) {
+            Message::Ack { number: seq, incarnation, news: updates } => {
+                self.handle_gossip(from, incarnation, updates, ctx);
+                if let Some(ForwardedProbe { requester, requester_seq, .. }) = self.forwarded.remove(seq) {
+                    ctx.cancel_timer(Timer::NoAnswerFor(seq));
+                    let reply_updates = self.take_updates_for(requester, ctx);
+                    ctx.send(requester, self.ack_message(requester_seq, reply_updates));
+                } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.seq == seq) {
                     probe.is_answered = true;
                 }
             }
-            Message::Nack { number } => {
-                if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number) {
+            Message::Nack { number: seq } => {
+                if let Some(probe) = self.probe.as_mut().filter(|probe| probe.seq == seq) {
                     probe.missing_nacks = probe.missing_nacks.saturating_sub(1);
                 }
             }
-            Message::State { everybody, entries, asks } => {
-                self.merge_state(from, everybody, &entries, asks, ctx)
+            Message::State { everybody: assumes_alive, entries, asks: wants_reply } => {
+                self.merge_state(from, assumes_alive, &entries, ctx);
+                if wants_reply {
+                    ctx.send(from, self.state_message(ctx.me(), StateRole::Reply));
+                }
             }
         }
     }
@@ -224,16 +222,14 @@ impl Node for Swim {
                 };
                 self.apply_update(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
             }
-            Timer::NoAnswerFor(number) => {
-                if let Some((requester, number)) = self.forwarded.get(number) {
-                    ctx.send(requester, Message::Nack { number });
+            Timer::NoAnswerFor(seq) => {
+                if let Some(ForwardedProbe { requester, requester_seq, .. }) = self.forwarded.get(seq) {
+                    ctx.send(requester, Message::Nack { number: requester_seq });
                 }
             }
             Timer::Reconnect => {
-                let dead = self.table.dead();
-                if !dead.is_empty() {
-                    let node = dead[ctx.rng().below(dead.len() as u64) as usize];
-                    self.ping(node, NO_PROBE, ctx);
+                if !self.table.dead().is_empty() {
+                    self.ping(ctx.rng().pick_one(self.table.dead()), NO_PROBE, ctx);
                 }
                 ctx.set_timer(Timer::Reconnect, ctx.config().reconnect);
             }
@@ -255,6 +251,11 @@ impl Swim {
         (self.probes_sent, self.probes_unanswered)
     }
 
+    fn ack_message(&self, seq: u64, updates: Vec<News>) -> Message {
+        Message::Ack { number: seq, incarnation: self.disk.incarnation, news: updates }
+    }
+
+    /// Returns a membership update about this node.
     fn own_update(&self, me: NodeId, status: Status) -> News {
         News { node: me, status, incarnation: self.disk.incarnation, by: me }
     }
@@ -267,10 +268,11 @@ impl Swim {
 
     /// Returns the updates to piggyback on a message to `to`. With Lifeguard's `warns`, a suspicion of `to` itself comes first.
     fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
-        let Config { news: max_updates, warns, .. } = ctx.config();
-        let repeats = ctx.config().retransmit_limit(self.table.peer_count() + 1);
+        let Config { news: max_updates, warns: warns_suspects, .. } = ctx.config();
+        let repeats = ctx.config().retransmit_limit(self.table.member_count());
         let mut updates = self.gossip.take(*max_updates as usize, repeats);
-        let suspicion = self.update_about(to).filter(|update| *warns && update.status == Status::Suspect);
+        let suspicion =
+            self.update_about(to).filter(|update| *warns_suspects && update.status == Status::Suspect);
         if let Some(suspicion) = suspicion
             && updates.iter().all(|update| update.node != to)
         {
@@ -304,7 +306,7 @@ impl Swim {
 
     /// Applies and gossips a membership update, unless it is stale. Refutes a suspicion of this node by raising its incarnation.
     fn apply_update(&mut self, update: News, ctx: &mut Context<'_, Self>) {
-        let News { node, status, incarnation, by } = update;
+        let News { node, status, incarnation, by: reporter } = update;
         if node == ctx.me() {
             if status != Status::Alive && incarnation >= self.disk.incarnation {
                 self.disk.incarnation = incarnation + 1;
@@ -313,29 +315,30 @@ impl Swim {
             }
             return;
         }
-        let known = self.table.get(node);
+        let old_entry = self.table.get(node);
         // At the same incarnation, the worse status wins: alive < suspect < dead < left.
-        let is_newer = known.is_none_or(|entry| (incarnation, status) > (entry.incarnation, entry.status));
+        let is_newer =
+            old_entry.is_none_or(|entry| (incarnation, status) > (entry.incarnation, entry.status));
         if !is_newer {
-            if status == Status::Suspect && known == Some(MemberEntry { status, incarnation }) {
+            if status == Status::Suspect && old_entry == Some(MemberEntry { status, incarnation }) {
                 self.confirm_suspicion(update, ctx);
             }
             return;
         }
         self.table.set(node, MemberEntry { status, incarnation });
-        self.emit_change(node, known.map(|entry| entry.status), status, ctx);
+        Self::emit_status_change(node, old_entry.map(|entry| entry.status), status, ctx);
         if status == Status::Suspect {
-            self.suspicions.insert(node, Suspicion { since: ctx.now(), accusers: BTreeSet::from([by]) });
-            let timeout = ctx.config().suspicion_timeout(self.table.peer_count() + 1, 0);
+            self.suspicions.insert(node, Suspicion { since: ctx.now(), accusers: vec![reporter] });
+            let timeout = ctx.config().suspicion_timeout(self.table.member_count(), 0);
             ctx.set_timer(Timer::Suspected(node), timeout);
-        } else if self.suspicions.remove(&node).is_some() {
+        } else if self.suspicions.swap_remove(&node).is_some() {
             ctx.cancel_timer(Timer::Suspected(node));
         }
         self.disseminate(update, ctx);
     }
 
     /// Emits the events for a change of a member's status.
-    fn emit_change(&self, peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
+    fn emit_status_change(peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
         let was_member = old.is_some_and(|status| status <= Status::Suspect);
         match (was_member, new) {
             (false, Status::Alive) => ctx.emit(Event::Joined { peer }),
@@ -358,10 +361,9 @@ impl Swim {
         if update.by != ctx.me() {
             return;
         }
-        let members = (0..self.table.node_count).map(NodeId).filter(|node| self.table.is_member(*node));
-        let (me, incarnation) = (ctx.me(), self.disk.incarnation);
-        for peer in members.filter(|node| *node != me) {
-            ctx.send(peer, Message::Ack { number: NO_PROBE, incarnation, news: vec![update] });
+        let me = ctx.me();
+        for peer in self.table.members().filter(|node| *node != me) {
+            ctx.send(peer, self.ack_message(NO_PROBE, vec![update]));
         }
     }
 
@@ -371,10 +373,11 @@ impl Swim {
         let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
         // The first accuser raised the suspicion; all others confirm it.
         let has_enough_confirmations = accusers.len() as u32 > ctx.config().confirmations;
-        if has_enough_confirmations || !accusers.insert(accuser) {
+        if has_enough_confirmations || accusers.contains(&accuser) {
             return;
         }
-        let timeout = ctx.config().suspicion_timeout(self.table.peer_count() + 1, accusers.len() as u32 - 1);
+        accusers.push(accuser);
+        let timeout = ctx.config().suspicion_timeout(self.table.member_count(), accusers.len() as u32 - 1);
         let remaining = (*since + timeout).since(ctx.now());
         ctx.set_timer(Timer::Suspected(node), remaining.max(Span::from_nanos(1)));
         self.gossip.add(update);
@@ -395,25 +398,22 @@ impl Swim {
         from: NodeId,
         assumes_alive: bool,
         entries: &[News],
-        wants_reply: bool,
         ctx: &mut Context<'_, Self>,
     ) {
         if assumes_alive && !self.table.assumes_alive {
-            let mentioned: BTreeSet<NodeId> = entries.iter().map(|update| update.node).collect();
-            let others = ctx.nodes().iter().filter(|node| *node != ctx.me() && !mentioned.contains(node));
-            for node in others.filter(|node| self.table.get(*node).is_none()).collect::<Vec<_>>() {
-                self.table.set(node, MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION });
-                ctx.emit(Event::Joined { peer: node });
+            let listed_nodes: IndexSet<NodeId> = entries.iter().map(|update| update.node).collect();
+            for peer in ctx.peers() {
+                if !listed_nodes.contains(&peer) && self.table.get(peer).is_none() {
+                    self.table.set(peer, MemberEntry::INITIAL);
+                    ctx.emit(Event::Joined { peer });
+                }
             }
         }
         for update in entries {
-            // The sender may have removed members only because it could not reach them. Suspect them instead, so that they can refute it.
+            // A partition may have made the sender declare live members dead. Only suspect them, so that they can refute the suspicion.
             let is_doubtful = update.status == Status::Dead && self.table.is_member(update.node);
             let status = if is_doubtful { Status::Suspect } else { update.status };
             self.apply_update(News { status, by: from, ..*update }, ctx);
-        }
-        if wants_reply {
-            ctx.send(from, self.state_message(ctx.me(), StateRole::Reply));
         }
     }
 }

@@ -9,12 +9,12 @@
 //! to an unreachable leader, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction
 //! may therefore be in the log twice; the second copy is ignored.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Span;
 use crate::base::value::Value;
 use crate::node::service::{Answer, Ask, Service};
@@ -40,7 +40,7 @@ impl Default for Config {
     }
 }
 
-/// A transaction that is to be appended to the log.
+/// A client's transaction, with a unique id.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Job<S: Store> {
@@ -103,7 +103,7 @@ const MAX_JOBS_PER_ENTRY: usize = 1_000;
 const FIRST_READ_SIZE: u64 = 2;
 const MAX_READ_SIZE: u64 = 512;
 
-/// Number of lost append races up to which a node writes at the end of the log. After more, it writes beyond the end.
+/// Maximum number of lost append races after which a node still writes at the end of the log, instead of beyond the end.
 const MAX_CONFLICTS_AT_END: u32 = 2;
 /// Maximum number of times that the distance beyond the end of the log doubles.
 const MAX_GAP_DOUBLINGS: u32 = 8;
@@ -118,19 +118,19 @@ pub struct Logger<S: Store> {
     /// The first entry that this node has not executed.
     next_index: u64,
     /// The ids of all executed transactions.
-    executed: BTreeSet<JobId>,
+    executed: IndexSet<JobId>,
     leader: Option<NodeId>,
     /// Unanswered client requests, by sequence number.
-    calls: BTreeMap<u64, (Call, Job<S>)>,
+    calls: IndexMap<u64, (Call, Job<S>)>,
     next_seq: u64,
-    /// Transactions that this node is to append.
-    jobs: Vec<Job<S>>,
-    /// Number of append races lost since `jobs` was last empty. A leader timeout counts as one.
+    /// Transactions that wait for this node to append them.
+    waiting: Vec<Job<S>>,
+    /// Number of append races lost since `waiting` was last empty. A leader timeout counts as one.
     conflicts: u32,
     in_flight: LogAccess<S>,
 }
 
-/// The request to lin-kv in flight.
+/// The state of this node's requests to lin-kv.
 #[derive(Debug)]
 enum LogAccess<S: Store> {
     Idle,
@@ -142,8 +142,8 @@ enum LogAccess<S: Store> {
         batch_size: u64,
         /// Number of replies still missing.
         outstanding: u64,
-        /// The entries received so far. `None` is a value that is not a valid entry; it is skipped.
-        entries: BTreeMap<u64, Option<TxnLogEntry<S>>>,
+        /// The entries received so far, by index. `None` stands for an invalid entry, which is skipped.
+        entries: IndexMap<u64, Option<TxnLogEntry<S>>>,
     },
 }
 
@@ -156,40 +156,40 @@ impl<S: Store> Node for Logger<S> {
     type Timer = Timer;
     type Durable = ();
 
-    fn start(_: &Config, (): (), ctx: &mut Context<'_, Logger<S>>) -> Logger<S> {
+    fn start(_: &Config, (): (), ctx: &mut Context<'_, Self>) -> Logger<S> {
         Logger {
-            // 53 bits, so that JSON readers that use floats do not round it.
+            // The number has 53 bits, so that JSON readers that use floats do not round it.
             incarnation: ctx.rng().next_word() >> 11,
             store: Serial::default(),
             next_index: 0,
-            executed: BTreeSet::new(),
+            executed: IndexSet::default(),
             leader: None,
-            calls: BTreeMap::new(),
+            calls: IndexMap::default(),
             next_seq: 0,
-            jobs: Vec::new(),
+            waiting: Vec::new(),
             conflicts: 0,
             in_flight: LogAccess::Idle,
         }
     }
 
-    fn on_request(&mut self, request: Request<S>, call: Call, ctx: &mut Context<'_, Logger<S>>) {
+    fn on_request(&mut self, request: Request<S>, call: Call, ctx: &mut Context<'_, Self>) {
         let Request::Txn { txn } = request;
         let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
         self.calls.insert(self.next_seq, (call, job.clone()));
         self.next_seq += 1;
         match self.remote_leader(ctx) {
             Some(leader) => self.forward_to_leader(leader, vec![job], ctx),
-            None => self.jobs.push(job),
+            None => self.waiting.push(job),
         }
         self.append_waiting(ctx);
     }
 
-    fn on_message(&mut self, _: NodeId, message: Message<S>, ctx: &mut Context<'_, Logger<S>>) {
+    fn on_message(&mut self, _: NodeId, message: Message<S>, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Hand { jobs } => {
                 for job in jobs {
-                    if !self.executed.contains(&job.id()) && !self.jobs.contains(&job) {
-                        self.jobs.push(job);
+                    if !self.executed.contains(&job.id()) && !self.waiting.contains(&job) {
+                        self.waiting.push(job);
                     }
                 }
             }
@@ -199,11 +199,11 @@ impl<S: Store> Node for Logger<S> {
     }
 
     /// Handles a leader timeout: forgets the leader, and queues the transaction for this node to append.
-    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Logger<S>>) {
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         let Timer::Patience(seq) = timer;
         if let Some((_, job)) = self.calls.get(&seq) {
-            if !self.jobs.contains(job) {
-                self.jobs.push(job.clone());
+            if !self.waiting.contains(job) {
+                self.waiting.push(job.clone());
             }
             (self.leader, self.conflicts) = (None, self.conflicts.max(1));
         }
@@ -211,7 +211,7 @@ impl<S: Store> Node for Logger<S> {
     }
 
     /// Handles the reply of lin-kv for the log entry at `index`. After a failed write, catches up by reading the log.
-    fn on_answer(&mut self, index: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Logger<S>>) {
+    fn on_answer(&mut self, index: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
         match (std::mem::replace(&mut self.in_flight, LogAccess::Idle), answer) {
             (LogAccess::Idle, _) => {}
             (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
@@ -226,7 +226,7 @@ impl<S: Store> Node for Logger<S> {
             }
             (LogAccess::Read { batch_size, outstanding, mut entries }, answer) => {
                 if let Ok(Answer::Value(value)) = answer {
-                    entries.insert(index, serde_json::from_str(&value.text()).ok());
+                    entries.insert(index, value.read().ok());
                 }
                 match outstanding - 1 {
                     0 => self.execute_entries(batch_size, entries, ctx),
@@ -244,27 +244,27 @@ impl<S: Store> Node for Logger<S> {
 
 impl<S: Store> Logger<S> {
     /// Appends the waiting transactions, unless a lin-kv request is in flight. After the first lost race, forwards them to the leader instead.
-    fn append_waiting(&mut self, ctx: &mut Context<'_, Logger<S>>) {
+    fn append_waiting(&mut self, ctx: &mut Context<'_, Self>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
         }
         match (self.remote_leader(ctx), self.conflicts) {
-            _ if self.jobs.is_empty() => self.conflicts = 0,
+            _ if self.waiting.is_empty() => self.conflicts = 0,
             (Some(leader), 1) => {
-                let jobs = std::mem::take(&mut self.jobs);
+                let jobs = std::mem::take(&mut self.waiting);
                 self.forward_to_leader(leader, jobs, ctx);
                 self.conflicts = 0;
             }
-            (_, conflicts) => self.try_append(conflicts, ctx),
+            _ => self.try_append(ctx),
         }
     }
 
     /// Returns the leader, unless it is unknown, is this node, or is not a member.
-    fn remote_leader(&self, ctx: &Context<'_, Logger<S>>) -> Option<NodeId> {
+    fn remote_leader(&self, ctx: &Context<'_, Self>) -> Option<NodeId> {
         self.leader.filter(|leader| *leader != ctx.me() && ctx.nodes().contains(*leader))
     }
 
-    fn forward_to_leader(&self, leader: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Logger<S>>) {
+    fn forward_to_leader(&self, leader: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Self>) {
         let me = ctx.me();
         for job in jobs.iter().filter(|job| job.node == me) {
             ctx.set_timer(Timer::Patience(job.number), ctx.config().patience);
@@ -275,17 +275,16 @@ impl<S: Store> Logger<S> {
     /// Tries to create the next log entry by compare-and-set.
     ///
     /// A node that keeps losing this race avoids starvation by writing `gap` entries beyond the end. The gap doubles with each conflict.
-    fn try_append(&mut self, conflicts: u32, ctx: &mut Context<'_, Logger<S>>) {
-        let gap = match conflicts.checked_sub(MAX_CONFLICTS_AT_END + 1) {
+    fn try_append(&mut self, ctx: &mut Context<'_, Self>) {
+        let gap = match self.conflicts.checked_sub(MAX_CONFLICTS_AT_END + 1) {
             Some(doublings) => 1 << doublings.min(MAX_GAP_DOUBLINGS),
             None => 0,
         };
         // Appending at the end makes this node the leader. An entry beyond the end keeps the current leader.
         let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
         let entry =
-            TxnLogEntry { leader, jobs: self.jobs.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
-        let text = serde_json::to_string(&entry).expect("an entry can be written as JSON");
-        let to = Value::parse(&text).expect("an entry does not exceed the maximum length of a value");
+            TxnLogEntry { leader, jobs: self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
+        let to = Value::of(&entry).expect("an entry does not exceed the maximum length of a value");
         let index = self.next_index + gap;
         let (key, from) = (Value::from(index as i64), Value::parse("null").expect("null is a value"));
         ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });
@@ -293,22 +292,23 @@ impl<S: Store> Logger<S> {
     }
 
     /// Requests the next `batch_size` log entries from lin-kv, in parallel.
-    fn fetch_entries(&mut self, batch_size: u64, ctx: &mut Context<'_, Logger<S>>) {
+    fn fetch_entries(&mut self, batch_size: u64, ctx: &mut Context<'_, Self>) {
         for index in self.next_index..self.next_index + batch_size {
             ctx.ask(Service::LinKv, index, Ask::Read { key: Value::from(index as i64) });
         }
-        self.in_flight = LogAccess::Read { batch_size, outstanding: batch_size, entries: BTreeMap::new() };
+        self.in_flight =
+            LogAccess::Read { batch_size, outstanding: batch_size, entries: IndexMap::default() };
     }
 
     /// Executes the fetched entries up to the first gap. If all `batch_size` requested entries exist, fetches twice as many next.
     fn execute_entries(
         &mut self,
         batch_size: u64,
-        mut entries: BTreeMap<u64, Option<TxnLogEntry<S>>>,
-        ctx: &mut Context<'_, Logger<S>>,
+        mut entries: IndexMap<u64, Option<TxnLogEntry<S>>>,
+        ctx: &mut Context<'_, Self>,
     ) {
         let end = self.next_index + batch_size;
-        while let Some(entry) = entries.remove(&self.next_index) {
+        while let Some(entry) = entries.swap_remove(&self.next_index) {
             match entry {
                 Some(entry) => _ = self.execute_entry(entry, ctx),
                 None => self.next_index += 1,
@@ -320,9 +320,9 @@ impl<S: Store> Logger<S> {
     }
 
     /// Executes an entry that this node has just appended, and sends the results to the nodes that submitted its transactions.
-    fn handle_append(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) {
+    fn handle_append(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Self>) {
         let mut executed = self.execute_entry(entry, ctx);
-        executed.sort_by_key(|job| job.node);
+        sort::by_key(&mut executed, |job| job.node);
         for jobs in executed.chunk_by(|a, b| a.node == b.node) {
             if ctx.nodes().contains(jobs[0].node) {
                 ctx.send(jobs[0].node, Message::Done { jobs: jobs.to_vec() });
@@ -331,7 +331,7 @@ impl<S: Store> Logger<S> {
     }
 
     /// Executes the next entry and answers this node's clients. Returns the executed transactions of other nodes.
-    fn execute_entry(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Logger<S>>) -> Vec<Job<S>> {
+    fn execute_entry(&mut self, entry: TxnLogEntry<S>, ctx: &mut Context<'_, Self>) -> Vec<Job<S>> {
         self.next_index += 1;
         self.leader = Some(entry.leader);
         let mut remote_jobs = Vec::new();
@@ -341,22 +341,21 @@ impl<S: Store> Logger<S> {
                 if job.node == ctx.me() { self.reply(job, ctx) } else { remote_jobs.push(job) }
             }
         }
-        let executed = &self.executed;
-        self.jobs.retain(|job| !executed.contains(&job.id()));
+        self.waiting.retain(|job| !self.executed.contains(&job.id()));
         remote_jobs
     }
 
     /// Answers the client of an executed transaction, if it was submitted by this incarnation of the node.
-    fn reply(&mut self, job: Job<S>, ctx: &mut Context<'_, Logger<S>>) {
+    fn reply(&mut self, job: Job<S>, ctx: &mut Context<'_, Self>) {
         let id = job.id();
         if job.life != self.incarnation {
             return;
         }
-        if let Some((call, _)) = self.calls.remove(&job.number) {
+        if let Some((call, _)) = self.calls.swap_remove(&job.number) {
             ctx.reply(call, Response::TxnOk { txn: job.txn });
             ctx.cancel_timer(Timer::Patience(job.number));
         }
-        self.jobs.retain(|other| other.id() != id);
+        self.waiting.retain(|waiting| waiting.id() != id);
     }
 }
 

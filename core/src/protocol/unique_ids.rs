@@ -48,12 +48,9 @@ impl Node for Generator {
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Generator>) {
-        match request {
-            Request::Generate => {
-                let id = self.next_id(ctx.me());
-                ctx.reply(call, Response::GenerateOk { id });
-            }
-        }
+        let Request::Generate = request;
+        let id = self.next_id(ctx.me());
+        ctx.reply(call, Response::GenerateOk { id });
     }
 
     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Generator>) {
@@ -109,31 +106,9 @@ mod tests {
     fn an_id_is_the_node_its_nonce_and_a_count() {
         let mut node = node(2, 7);
         assert_eq!(node.started(), []);
-        let replies = [node.request(Request::Generate), node.request(Request::Generate)];
-        expect![[r#"
-            [
-                [
-                    Reply(
-                        Call(
-                            0,
-                        ),
-                        GenerateOk {
-                            id: "2-435a78c08005ec9e-0",
-                        },
-                    ),
-                ],
-                [
-                    Reply(
-                        Call(
-                            1,
-                        ),
-                        GenerateOk {
-                            id: "2-435a78c08005ec9e-1",
-                        },
-                    ),
-                ],
-            ]"#]]
-        .assert_eq(&format!("{replies:#?}"));
+        let mut generate = || format!("{:?}", node.request(Request::Generate));
+        expect![[r#"[Reply(Call(0), GenerateOk { id: "2-435a78c08005ec9e-0" })]"#]].assert_eq(&generate());
+        expect![[r#"[Reply(Call(1), GenerateOk { id: "2-435a78c08005ec9e-1" })]"#]].assert_eq(&generate());
     }
 
     #[test]

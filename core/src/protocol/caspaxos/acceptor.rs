@@ -60,7 +60,7 @@ impl Acceptor {
         self.slot(key).promised
     }
 
-    /// Promises to accept no proposal with a smaller ballot. Returns the last accepted state with its ballot.
+    /// Promises to accept no proposal with a smaller ballot. Returns the last accepted register with its ballot.
     pub(super) fn promise(&mut self, key: &Value, ballot: Ballot) -> Vote<(Ballot, Register)> {
         let slot = self.slot(key);
         if slot.promised > ballot {

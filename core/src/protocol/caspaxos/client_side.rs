@@ -3,7 +3,7 @@
 //! Requests that arrive while a batch is in flight wait and form the next batch. All nodes choose the same leader as long as it answers. A
 //! node that gets no answer submits the batch to the next leader. After `patience`, clients get a timeout error.
 
-use super::register::{Answer, Ask, Batch, null};
+use super::register::{Answer, Ask, Batch, BatchId, null};
 use super::{CasPaxos, Message, Submitted, Timer};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -15,19 +15,14 @@ use crate::workload::lin_kv::Response;
 /// The requests of a node's clients for one key.
 #[derive(Debug, Default)]
 pub(super) struct ClientRequests {
-    waiting: Vec<(Ask, Call)>,
+    /// Requests that will form the next batch.
+    pub(super) waiting: Vec<(Ask, Call)>,
     /// The batch in flight, with its clients' calls.
     in_flight: Option<(Batch, Vec<Call>)>,
     /// Sequence number of the latest batch, counted from 1.
     last_seq: u64,
     /// Number of leaders that did not answer in time.
     leader_timeouts: u64,
-}
-
-impl ClientRequests {
-    pub(super) fn push(&mut self, ask: Ask, call: Call) {
-        self.waiting.push((ask, call));
-    }
 }
 
 impl CasPaxos {
@@ -49,7 +44,7 @@ impl CasPaxos {
     fn submit_to_leader(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
-        let (batch, leader) = (batch.clone(), leader(key, state.client_requests.leader_timeouts, ctx));
+        let (batch, leader) = (batch.clone(), choose_leader(key, state.client_requests.leader_timeouts, ctx));
         let timeout =
             Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
         ctx.set_timer(Timer::Submit(key_index as u32), timeout);
@@ -65,24 +60,22 @@ impl CasPaxos {
         self.submit_to_leader(key_index, ctx);
     }
 
-    /// Sends the answers of a batch to its clients, and submits the next batch. `batch_id` is the incarnation and the sequence number.
+    /// Sends the answers of a batch to its clients, and submits the next batch.
     pub(super) fn handle_answers(
         &mut self,
         key_index: usize,
-        batch_id: (u64, u64),
+        batch_id: BatchId,
         answers: &[Answer],
         ctx: &mut Context<'_, Self>,
     ) {
         let requests = &mut self.keys[key_index].client_requests;
-        let Some((batch, calls)) =
-            requests.in_flight.take_if(|(batch, _)| (batch.life, batch.number) == batch_id)
-        else {
+        let Some((batch, calls)) = requests.in_flight.take_if(|(batch, _)| batch.id() == batch_id) else {
             return;
         };
         ctx.cancel_timer(Timer::Submit(key_index as u32));
         ctx.cancel_timer(Timer::GiveUp(key_index as u32));
-        for ((ask, call), answer) in batch.asks.iter().zip(calls).zip(answers) {
-            match (ask, answer) {
+        for ((operation, call), answer) in batch.asks.iter().zip(calls).zip(answers) {
+            match (operation, answer) {
                 (_, Answer::Holds(value)) if *value == null() => {
                     ctx.reject(call, ErrorCode::KeyDoesNotExist, "nobody has written to this key");
                 }
@@ -112,7 +105,7 @@ impl CasPaxos {
 const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
 /// Returns the leader of a key. The hash of the key selects the first leader, and each timeout moves on to the next node.
-fn leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
+fn choose_leader(key: &Value, timeouts: u64, ctx: &Context<'_, CasPaxos>) -> NodeId {
     let node_count = u64::from(ctx.nodes().present_count());
     let position = (hash_of(key) % node_count + timeouts) % node_count;
     ctx.nodes().iter().nth(position as usize).unwrap_or(ctx.me())

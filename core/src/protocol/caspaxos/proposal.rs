@@ -41,20 +41,19 @@ impl Proposal {
         Proposal { batches, ballot: Ballot::NONE, phase: PaxosPhase::Defeated, refused, defeats: 0 }
     }
 
-    /// Starts phase 1.
     pub(super) fn start_phase_1(&mut self, ballot: Ballot) {
         let newest = (Ballot::NONE, Register::default());
         (self.ballot, self.phase) = (ballot, PaxosPhase::Preparing { promised: BTreeSet::new(), newest });
         self.refused.clear();
     }
 
-    /// Records a promise. `register` is the state that the node accepted last, under the ballot `accepted`.
-    pub(super) fn record_promise(&mut self, from: NodeId, accepted: Ballot, register: Register) {
+    /// Records a promise. The sender has last accepted `register`, under `accepted_ballot`.
+    pub(super) fn record_promise(&mut self, from: NodeId, accepted_ballot: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
             let (newest_ballot, _) = *newest;
-            if accepted > newest_ballot {
-                *newest = (accepted, register);
+            if accepted_ballot > newest_ballot {
+                *newest = (accepted_ballot, register);
             }
         }
     }
@@ -76,9 +75,9 @@ impl Proposal {
         true
     }
 
-    /// Starts phase 2 directly. It reuses the promises for `last`, the ballot of this node's last decided proposal.
-    pub(super) fn skip_phase_1(&mut self, last: Ballot, register: Register) {
-        self.ballot = Ballot { step: last.step + 1, ..last };
+    /// Starts phase 2 directly. Reuses the promises for this node's last decided proposal, which had `last_ballot`.
+    pub(super) fn skip_phase_1(&mut self, last_ballot: Ballot, register: Register) {
+        self.ballot = Ballot { step: last_ballot.step + 1, ..last_ballot };
         self.start_phase_2(register);
     }
 
@@ -94,7 +93,7 @@ impl Proposal {
 
     /// Records a refusal. When more than `max_refusals` nodes have refused, the proposal is defeated.
     ///
-    /// Returns the maximum backoff if this refusal defeated it. The backoff grows exponentially with the number of defeats.
+    /// Returns the maximum backoff if this refusal defeated the proposal. The backoff grows exponentially with the number of defeats.
     pub(super) fn record_refusal(&mut self, from: NodeId, max_refusals: usize, retry: Span) -> Option<Span> {
         self.refused.insert(from);
         if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {
@@ -107,7 +106,7 @@ impl Proposal {
     }
 
     /// Returns the message of the current phase, and the nodes that have answered it.
-    pub(super) fn message(&self, key: &Value) -> Option<(Message, &BTreeSet<NodeId>)> {
+    pub(super) fn current_message(&self, key: &Value) -> Option<(Message, &BTreeSet<NodeId>)> {
         let (key, ballot) = (key.clone(), self.ballot);
         match &self.phase {
             PaxosPhase::Preparing { promised, .. } => Some((Message::Prepare { key, ballot }, promised)),

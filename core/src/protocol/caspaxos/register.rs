@@ -45,6 +45,19 @@ pub struct Batch {
     pub asks: Vec<Ask>,
 }
 
+/// Identifies a batch among those of one node and key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct BatchId {
+    pub(super) incarnation: u64,
+    pub(super) seq: u64,
+}
+
+impl Batch {
+    pub(super) fn id(&self) -> BatchId {
+        BatchId { incarnation: self.life, seq: self.number }
+    }
+}
+
 /// The last batch that was served for an incarnation of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Served {
@@ -79,7 +92,7 @@ impl Register {
         if index.is_some_and(|index| self.served[index].number >= batch.number) {
             return;
         }
-        let answers = batch.asks.iter().map(|ask| self.apply(ask)).collect();
+        let answers = batch.asks.iter().map(|operation| self.apply(operation)).collect();
         let served = Served { node: batch.node, life: batch.life, number: batch.number, answers };
         match index {
             Some(index) => self.served[index] = served,
@@ -87,8 +100,8 @@ impl Register {
         }
     }
 
-    fn apply(&mut self, ask: &Ask) -> Answer {
-        match ask {
+    fn apply(&mut self, operation: &Ask) -> Answer {
+        match operation {
             Ask::Read => Answer::Holds(self.value.clone()),
             Ask::Cas(from, _) if *from != self.value => Answer::Differs(self.value.clone()),
             Ask::Write(value) | Ask::Cas(_, value) => {
@@ -99,7 +112,7 @@ impl Register {
     }
 
     /// Returns the stored answers to a batch, or `None` if it is not the last one served for its incarnation.
-    pub(super) fn answers(&self, (node, incarnation, seq): (NodeId, u64, u64)) -> Option<&[Answer]> {
+    pub(super) fn answers(&self, node: NodeId, BatchId { incarnation, seq }: BatchId) -> Option<&[Answer]> {
         let is_match = |last: &&Served| (last.node, last.life, last.number) == (node, incarnation, seq);
         self.served.iter().find(is_match).map(|served| &served.answers[..])
     }
@@ -124,7 +137,7 @@ mod tests {
         let differs = Answer::Differs(one.clone());
         let answers =
             [Answer::Holds(null()), Answer::Changed, differs, Answer::Changed, Answer::Holds(two.clone())];
-        assert_eq!(register.answers((NodeId(1), 7, 1)), Some(&answers[..]));
+        assert_eq!(register.answers(NodeId(1), first.id()), Some(&answers[..]));
         let before = register.clone();
         register.serve(&first);
         assert_eq!(register, before);
@@ -132,6 +145,6 @@ mod tests {
         register.serve(&batch(8, 1, vec![Ask::Write(one.clone())]));
         assert_eq!(register.value, one);
         register.serve(&batch(7, 2, vec![Ask::Cas(one, two.clone())]));
-        assert_eq!((register.value.clone(), register.answers((NodeId(1), 7, 1))), (two, None));
+        assert_eq!((register.value.clone(), register.answers(NodeId(1), first.id())), (two, None));
     }
 }

@@ -28,7 +28,7 @@ pub enum Message {
     },
     /// Acknowledges a Hello.
     Welcome {
-        /// The field `disk` of the Hello that this message answers.
+        /// The disk nonce from the Hello that this message answers.
         disk: u64,
     },
 }
@@ -55,23 +55,23 @@ pub struct Receipt {
 pub(super) const MAX_TELL_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
-pub(super) fn size(entry: &Told) -> usize {
+pub(super) fn encoded_size(value: &Told) -> usize {
     const JSON_OVERHEAD_BYTES: usize = 32;
-    entry.message.size() + JSON_OVERHEAD_BYTES
+    value.message.size() + JSON_OVERHEAD_BYTES
 }
 
 /// Splits the values into as few messages as possible.
-pub(super) fn split_by_size(messages: InlineList<Told>) -> Vec<Vec<Told>> {
+pub(super) fn split_by_size(values: InlineList<Told>) -> Vec<Vec<Told>> {
     let (mut chunks, mut bytes_left) = (Vec::new(), 0);
-    for entry in messages {
-        let size = size(&entry);
+    for value in values {
+        let size = encoded_size(&value);
         if size > bytes_left || chunks.is_empty() {
             chunks.push(Vec::new());
             bytes_left = MAX_TELL_BYTES;
         }
         bytes_left = bytes_left.saturating_sub(size);
         if let Some(chunk) = chunks.last_mut() {
-            chunk.push(entry);
+            chunk.push(value);
         }
     }
     chunks

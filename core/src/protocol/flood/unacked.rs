@@ -15,7 +15,7 @@ pub(super) struct UnackedMessage {
     /// Sequence number, greater than those of all earlier messages.
     pub(super) seq: u64,
     pub(super) sent_at: Time,
-    pub(super) messages: InlineList<Told>,
+    pub(super) values: InlineList<Told>,
 }
 
 /// Unacknowledged messages by neighbour, in ascending order of sequence number.
@@ -30,7 +30,7 @@ impl UnackedMessages {
 
     /// Returns the unacknowledged messages to this neighbour.
     pub(super) fn queue_for(&mut self, peer: NodeId) -> &mut VecDeque<UnackedMessage> {
-        let index = self.0.binary_search_by_key(&peer, |(other, _)| *other).unwrap_or_else(|index| {
+        let index = self.0.binary_search_by_key(&peer, |(id, _)| *id).unwrap_or_else(|index| {
             self.0.insert(index, (peer, VecDeque::new()));
             index
         });
@@ -39,7 +39,7 @@ impl UnackedMessages {
 
     /// Removes the messages that the neighbour has acknowledged.
     pub(super) fn acknowledge(&mut self, peer: NodeId, seqs: &[u64]) -> AckOutcome {
-        let Ok(index) = self.0.binary_search_by_key(&peer, |(other, _)| *other) else {
+        let Ok(index) = self.0.binary_search_by_key(&peer, |(id, _)| *id) else {
             return AckOutcome::NotEmptied;
         };
         let queue = &mut self.0[index].1;
@@ -54,7 +54,7 @@ impl UnackedMessages {
 
     /// Removes all messages to the neighbour. Returns `false` if there were none.
     pub(super) fn forget(&mut self, peer: NodeId) -> bool {
-        let queue = self.0.iter_mut().find(|(other, queue)| *other == peer && !queue.is_empty());
+        let queue = self.0.iter_mut().find(|(id, queue)| *id == peer && !queue.is_empty());
         queue.map(|(_, queue)| queue.clear()).is_some()
     }
 

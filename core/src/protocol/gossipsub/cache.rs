@@ -1,9 +1,7 @@
 //! The message cache: what a node remembers about the values of its last heartbeats. This module sends nothing.
 
-use indexmap::IndexMap;
-
 use super::Arrival;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 
@@ -13,7 +11,7 @@ const MAX_ANSWERS: usize = 3;
 /// Recent values by id, and recent ids whose values have not arrived.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    entries: IndexMap<u64, Entry, BuildWordHasher>,
+    entries: IndexMap<u64, Entry>,
 }
 
 /// What a node knows about one id.
@@ -24,7 +22,7 @@ pub(super) struct Entry {
     age: u32,
     /// Peers that have the value, because they have sent it or an IDONTWANT for it.
     holders: Vec<NodeId>,
-    /// Peers that got the value on request, once for each answer.
+    /// The receiver of each answer to a request for the value. A peer may occur several times.
     answered: Vec<NodeId>,
 }
 
@@ -36,7 +34,7 @@ pub(super) enum State {
     Missing,
     /// The node has asked a peer for the value.
     Requested,
-    /// The value has arrived, and is being checked.
+    /// The value has arrived, and is being validated.
     Validating(Arrival),
     /// The node has delivered and forwarded the value, which took `hops` hops from its origin.
     Delivered { value: Value, hops: u32 },
@@ -48,7 +46,7 @@ impl Cache {
         self.entries.entry(id).or_default()
     }
 
-    /// Returns whether a value is being checked.
+    /// Returns whether a value is being validated.
     pub(super) fn is_validating(&self, id: u64) -> bool {
         self.entries.get(&id).is_some_and(|entry| matches!(entry.state, State::Validating(_)))
     }
@@ -69,8 +67,10 @@ impl Cache {
         self.entries.iter().filter(|(_, entry)| is_recent(entry)).map(|(id, _)| *id).collect()
     }
 
-    /// Counts a request of a peer. Returns the value and its hops, unless the value has expired, or the peer has it or has asked too often.
-    pub(super) fn answer(&mut self, id: u64, peer: NodeId) -> Option<(Value, u32)> {
+    /// Returns a requested value with its hop count, and records the answer.
+    ///
+    /// Returns `None` if the value has expired, if the peer has the value, or if the peer has requested it too often.
+    pub(super) fn serve_request(&mut self, id: u64, peer: NodeId) -> Option<(Value, u32)> {
         let entry = self.entries.get_mut(&id)?;
         let State::Delivered { value, hops } = &entry.state else { return None };
         let earlier_answers = entry.answered.iter().filter(|other| **other == peer).count();
@@ -81,8 +81,8 @@ impl Cache {
         Some((value.clone(), *hops))
     }
 
-    /// Counts a heartbeat. Forgets entries that are `windows` heartbeats old, and gives up requests that have had a whole interval.
-    pub(super) fn shift(&mut self, windows: u32) {
+    /// Ages all entries by one heartbeat. Drops entries that are `windows` heartbeats old, and times out requests after a whole interval.
+    pub(super) fn age_entries(&mut self, windows: u32) {
         self.entries.retain(|_, entry| {
             entry.age += 1;
             if matches!(entry.state, State::Requested) && entry.age > 1 {

@@ -4,7 +4,7 @@ use super::{Config, Ctx, Message};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// The mesh neighbours of a node, and the neighbours that may not join the mesh at present. The lists are short, so they are searched linearly.
+/// The mesh neighbours of a node, and the neighbours that are in back-off. The lists are short, so they are searched linearly.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Mesh {
     members: Vec<Member>,
@@ -70,7 +70,7 @@ impl Mesh {
         }
     }
 
-    /// Removes the mesh neighbours that the topology no longer has.
+    /// Removes the mesh members that are no longer neighbours in the topology.
     pub(super) fn on_topology(&mut self, ctx: &Ctx<'_>) {
         self.members.retain(|member| ctx.neighbours().contains(member.id));
     }
@@ -80,23 +80,22 @@ impl Mesh {
         let (now, &Config { d, d_low, d_high, alive, .. }) = (ctx.now(), ctx.config());
         self.backoffs.retain(|backoff| backoff.until > now);
         if let Some(timeout) = alive {
-            while let Some(silent) =
+            while let Some(silent_member) =
                 self.members.iter().find(|member| now.since(member.confirmed_at) > timeout)
             {
-                self.remove(silent.id, Removal::Silent, ctx);
+                self.remove(silent_member.id, Removal::Silent, ctx);
             }
         }
-        let size = self.members.len();
-        if size < d_low.min(d) as usize {
+        let mesh_size = self.members.len();
+        if mesh_size < d_low.min(d) as usize {
             let has_backoff = |peer: NodeId| self.backoffs.iter().any(|backoff| backoff.peer == peer);
-            let mut candidates: Vec<NodeId> =
+            let candidates: Vec<NodeId> =
                 ctx.neighbours().iter().filter(|peer| !self.contains(*peer) && !has_backoff(*peer)).collect();
-            ctx.rng().shuffle(&mut candidates);
-            for peer in candidates.into_iter().take(d as usize - size) {
+            for peer in ctx.rng().pick_many(candidates, d as usize - mesh_size) {
                 self.members.push(Member { id: peer, confirmed_at: now });
                 ctx.send(peer, Message::Graft);
             }
-        } else if size >= d_high as usize {
+        } else if mesh_size >= d_high as usize {
             ctx.rng().shuffle(&mut self.members);
             while let Some(surplus) = self.members.get(d as usize) {
                 self.prune(surplus.id, ctx);

@@ -5,7 +5,7 @@ use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 
 /// Number of intervals from which the mean and standard deviation are computed.
-const WINDOW: usize = 100;
+const WINDOW_LEN: usize = 100;
 
 /// Number of intervals that are needed before the φ detector decides. Until then the fixed timeout applies.
 const MIN_INTERVALS: usize = 5;
@@ -15,32 +15,32 @@ const MIN_INTERVALS: usize = 5;
 pub(super) struct ArrivalWindow {
     last_arrival: Time,
     /// Ring buffer of inter-arrival times, in milliseconds.
-    intervals: Vec<f32>,
+    intervals_ms: Vec<f32>,
     /// Index of the oldest interval, which is overwritten next once the buffer is full.
     oldest: usize,
 }
 
 impl ArrivalWindow {
     pub(super) const fn new(now: Time) -> ArrivalWindow {
-        ArrivalWindow { last_arrival: now, intervals: Vec::new(), oldest: 0 }
+        ArrivalWindow { last_arrival: now, intervals_ms: Vec::new(), oldest: 0 }
     }
 
     /// Records a heartbeat.
     pub(super) fn record(&mut self, now: Time) {
-        let interval = millis(now.since(self.last_arrival)) as f32;
+        let interval = to_millis(now.since(self.last_arrival)) as f32;
         self.last_arrival = now;
-        if self.intervals.len() < WINDOW {
-            self.intervals.push(interval);
+        if self.intervals_ms.len() < WINDOW_LEN {
+            self.intervals_ms.push(interval);
         } else {
-            self.intervals[self.oldest] = interval;
-            self.oldest = (self.oldest + 1) % WINDOW;
+            self.intervals_ms[self.oldest] = interval;
+            self.oldest = (self.oldest + 1) % WINDOW_LEN;
         }
     }
 
     /// Returns whether the next heartbeat is so late that the member counts as failed.
     pub(super) fn is_too_late(&self, now: Time, config: &Config) -> bool {
         match config.phi {
-            Some(threshold) if self.intervals.len() >= MIN_INTERVALS => {
+            Some(threshold) if self.intervals_ms.len() >= MIN_INTERVALS => {
                 let phi = match config.phi_for {
                     IntervalModel::Normal => self.phi(now, config.period),
                     IntervalModel::Exponential => self.exponential_phi(now),
@@ -53,14 +53,14 @@ impl ArrivalWindow {
 
     /// Returns φ = -log10(p), where p is the probability that a heartbeat arrives later than `now`. Assumes normally distributed intervals.
     pub(super) fn phi(&self, now: Time, period: Span) -> f64 {
-        let count = self.intervals.len() as f64;
+        let count = self.intervals_ms.len() as f64;
         let mean = self.mean_millis();
         let squared_error = |ms: &f32| (f64::from(*ms) - mean) * (f64::from(*ms) - mean);
-        let variance = self.intervals.iter().map(squared_error).sum::<f64>() / count;
+        let variance = self.intervals_ms.iter().map(squared_error).sum::<f64>() / count;
         // Without a minimum, perfectly regular intervals would make the slightest delay look like a failure.
-        let min_deviation = millis(period) / 10.0;
+        let min_deviation = to_millis(period) / 10.0;
         let deviation = libm::sqrt(variance).max(min_deviation);
-        let z_score = (millis(now.since(self.last_arrival)) - mean) / deviation;
+        let z_score = (to_millis(now.since(self.last_arrival)) - mean) / deviation;
         let probability = libm::erfc(z_score / std::f64::consts::SQRT_2) / 2.0;
         -libm::log10(probability.max(f64::MIN_POSITIVE))
     }
@@ -68,15 +68,15 @@ impl ArrivalWindow {
     /// Like [`phi`](ArrivalWindow::phi), but for exponentially distributed intervals, where p = exp(-silence / mean). Cassandra's
     /// gms/FailureDetector.java computes this.
     fn exponential_phi(&self, now: Time) -> f64 {
-        millis(now.since(self.last_arrival)) / self.mean_millis() / std::f64::consts::LN_10
+        to_millis(now.since(self.last_arrival)) / self.mean_millis() / std::f64::consts::LN_10
     }
 
     fn mean_millis(&self) -> f64 {
-        self.intervals.iter().map(|ms| f64::from(*ms)).sum::<f64>() / self.intervals.len() as f64
+        self.intervals_ms.iter().map(|ms| f64::from(*ms)).sum::<f64>() / self.intervals_ms.len() as f64
     }
 }
 
-fn millis(span: Span) -> f64 {
+fn to_millis(span: Span) -> f64 {
     span.as_nanos() as f64 / 1e6
 }
 
@@ -84,15 +84,15 @@ fn millis(span: Span) -> f64 {
 pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     let mut stream = Key::new(1, "phi").stream();
     // The sum of twelve uniform numbers is close to a normal distribution, here with a mean of 1 s and a deviation of 200 ms.
-    let mut interval = || {
+    let mut draw_interval = || {
         let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
         Span::from_nanos(sum - 200_000_000)
     };
     let (mut now, mut arrivals) = (Time::ZERO, ArrivalWindow::new(Time::ZERO));
     let mut alarms = [0_u32; 3];
-    for beat in 0..count as usize + WINDOW {
-        now = now + interval();
-        if beat >= WINDOW {
+    for heartbeat in 0..count as usize + WINDOW_LEN {
+        now = now + draw_interval();
+        if heartbeat >= WINDOW_LEN {
             let phi = arrivals.phi(now, Span::from_secs(1));
             for (alarm_count, threshold) in alarms.iter_mut().zip([1.0, 2.0, 3.0]) {
                 *alarm_count += u32::from(phi > threshold);

@@ -4,12 +4,13 @@
 //! The paper relies on TCP to notice failures. Here neighbours send each other a heartbeat in each period, and a node that does not answer a request
 //! within a period counts as failed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Message, Plumtree};
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rng::Stream;
 use crate::base::time::{Span, Time};
@@ -91,15 +92,17 @@ const SHUFFLED_PASSIVE: usize = 4;
 /// The active view (neighbours) and the passive view (replacements) of a node.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PartialView {
-    /// The neighbours, each with the arrival time of its last message.
-    active: BTreeMap<NodeId, Time>,
+    /// The neighbours in ascending order, each with the arrival time of its last message.
+    active: IndexMap<NodeId, Time>,
     passive: BTreeSet<NodeId>,
     /// The passive nodes sent in the last shuffle. They are evicted first when the reply is merged.
-    shuffled: Vec<NodeId>,
+    sent_in_shuffle: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
     invited: BTreeSet<NodeId>,
     /// Number of neighbour requests left in this period. The limit prevents endless requests if all candidates refuse.
-    attempts_left: u32,
+    invitations_left: u32,
+    /// Changes of `active` that Plumtree has not yet applied to its tree.
+    pub(super) changes: Vec<NeighbourChange>,
 }
 
 /// A neighbour that was added or removed.
@@ -112,7 +115,7 @@ pub(super) enum NeighbourChange {
 /// Number of periods without a message after which a neighbour counts as failed.
 const SILENCE_TIMEOUT_IN_PERIODS: u64 = 3;
 /// Maximum number of neighbour requests in one period, for each slot of the active view.
-const ATTEMPTS_PER_SLOT: u32 = 4;
+const INVITATIONS_PER_SLOT: u32 = 4;
 
 type Ctx<'a, 'b> = &'a mut Context<'b, Plumtree>;
 
@@ -122,16 +125,9 @@ fn send(ctx: Ctx<'_, '_>, to: NodeId, message: ViewMessage) {
     }
 }
 
-fn choose(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
-    (!nodes.is_empty()).then(|| nodes[rng.below(nodes.len() as u64) as usize])
-}
-
-/// Returns up to `count` random nodes.
-fn sample(nodes: impl Iterator<Item = NodeId>, count: usize, rng: &mut Stream) -> Vec<NodeId> {
-    let mut nodes: Vec<NodeId> = nodes.collect();
-    rng.shuffle(&mut nodes);
-    nodes.truncate(count);
-    nodes
+/// Returns a random node, or `None` if there is none.
+fn pick_node(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
+    (!nodes.is_empty()).then(|| rng.pick_one(nodes))
 }
 
 impl PartialView {
@@ -145,39 +141,56 @@ impl PartialView {
             self.invited.insert(contact);
             send(ctx, contact, ViewMessage::Join);
         }
-        self.passive = peers.into_iter().collect();
+        self.passive.clear();
+        self.passive.extend(peers);
     }
 
-    /// Makes `node` a neighbour. If the active view is full, moves a random neighbour to the passive view. Returns the changes.
-    fn add_active(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
+    /// Returns the neighbours that are not in `except`, in ascending order.
+    fn neighbours_except(&self, except: &[NodeId]) -> Vec<NodeId> {
+        self.active.keys().copied().filter(|peer| !except.contains(peer)).collect()
+    }
+
+    fn passive_nodes(&self) -> Vec<NodeId> {
+        self.passive.iter().copied().collect()
+    }
+
+    /// Returns whether `node` is this node, or is in one of the two views.
+    fn is_known(&self, node: NodeId, me: NodeId) -> bool {
+        node == me || self.active.contains_key(&node) || self.passive.contains(&node)
+    }
+
+    /// Makes `node` a neighbour, and returns whether it is new. If the active view is full, moves a random neighbour to the passive view.
+    fn add_active(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) -> bool {
         if node == ctx.me() || self.active.contains_key(&node) {
-            return Vec::new();
+            return false;
         }
-        let mut changes = Vec::new();
-        while self.active.len() >= config.active as usize {
-            let candidates: Vec<NodeId> = self.active.keys().copied().collect();
-            let Some(evicted) = choose(&candidates, ctx.rng()) else { break };
-            self.active.remove(&evicted);
+        while self.active.len() >= config.active as usize
+            && let Some(evicted) = pick_node(&self.neighbours_except(&[]), ctx.rng())
+        {
+            self.remove_active(evicted);
             self.add_passive(config, evicted, ctx);
             send(ctx, evicted, ViewMessage::Disconnect);
-            changes.push(NeighbourChange::Down(evicted));
         }
         self.passive.remove(&node);
-        self.active.insert(node, ctx.now());
-        changes.push(NeighbourChange::Up(node));
-        changes
+        self.active.insert_sorted(node, ctx.now());
+        self.changes.push(NeighbourChange::Up(node));
+        true
+    }
+
+    fn remove_active(&mut self, neighbour: NodeId) {
+        self.active.shift_remove(&neighbour);
+        self.changes.push(NeighbourChange::Down(neighbour));
     }
 
     /// Adds `node` to the passive view, unless it is already known. If the view is full, evicts a random node.
     fn add_passive(&mut self, config: &Views, node: NodeId, ctx: Ctx<'_, '_>) {
-        if node == ctx.me() || self.active.contains_key(&node) || self.passive.contains(&node) {
+        if self.is_known(node, ctx.me()) {
             return;
         }
-        if self.passive.len() >= config.passive as usize {
-            let candidates: Vec<NodeId> = self.passive.iter().copied().collect();
-            if let Some(evicted) = choose(&candidates, ctx.rng()) {
-                self.passive.remove(&evicted);
-            }
+        if self.passive.len() >= config.passive as usize
+            && let Some(evicted) = pick_node(&self.passive_nodes(), ctx.rng())
+        {
+            self.passive.remove(&evicted);
         }
         self.passive.insert(node);
     }
@@ -185,9 +198,7 @@ impl PartialView {
     /// Adds the nodes of a shuffle to the passive view. If the view is full, first evicts the nodes that were `sent` to the peer.
     fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
-            let is_new =
-                node != ctx.me() && !self.active.contains_key(&node) && !self.passive.contains(&node);
-            while is_new
+            while !self.is_known(node, ctx.me())
                 && self.passive.len() >= config.passive as usize
                 && let Some(evicted) = sent.pop()
             {
@@ -202,126 +213,113 @@ impl PartialView {
         self.active.entry(from).and_modify(|seen_at| *seen_at = now);
     }
 
-    /// Handles a HyParView message. Returns the neighbours that were added or removed.
     pub(super) fn on_message(
         &mut self,
         config: &Views,
         from: NodeId,
         message: ViewMessage,
         ctx: Ctx<'_, '_>,
-    ) -> Vec<NeighbourChange> {
+    ) {
         match message {
             ViewMessage::Join => {
-                let changes = self.add_active(config, from, ctx);
+                self.add_active(config, from, ctx);
                 send(ctx, from, ViewMessage::Answer { accepts: true });
-                for peer in self.active.keys().copied().filter(|peer| *peer != from).collect::<Vec<_>>() {
+                for peer in self.neighbours_except(&[from]) {
                     send(ctx, peer, ViewMessage::Walk { node: from, steps: config.walk });
                 }
-                changes
             }
             ViewMessage::Walk { node, steps } if steps == 0 || self.active.len() <= 1 => {
-                let changes = self.add_active(config, node, ctx);
-                if !changes.is_empty() {
+                if self.add_active(config, node, ctx) {
                     send(ctx, node, ViewMessage::Answer { accepts: true });
                 }
-                changes
             }
             ViewMessage::Walk { node, steps } => {
                 if steps == config.passive_walk {
                     self.add_passive(config, node, ctx);
                 }
-                let others: Vec<NodeId> =
-                    self.active.keys().copied().filter(|peer| *peer != from && *peer != node).collect();
-                if let Some(next) = choose(&others, ctx.rng()) {
-                    send(ctx, next, ViewMessage::Walk { node, steps: steps - 1 });
+                if let Some(next_hop) = pick_node(&self.neighbours_except(&[from, node]), ctx.rng()) {
+                    send(ctx, next_hop, ViewMessage::Walk { node, steps: steps - 1 });
                 }
-                Vec::new()
             }
             ViewMessage::Neighbour { is_urgent } => {
-                let accepts = is_urgent || self.active.len() < config.active as usize;
-                let changes = if accepts { self.add_active(config, from, ctx) } else { Vec::new() };
-                send(ctx, from, ViewMessage::Answer { accepts });
-                changes
+                let is_accepted = is_urgent || self.active.len() < config.active as usize;
+                if is_accepted {
+                    self.add_active(config, from, ctx);
+                }
+                send(ctx, from, ViewMessage::Answer { accepts: is_accepted });
             }
-            ViewMessage::Answer { accepts } => {
+            ViewMessage::Answer { accepts: is_accepted } => {
                 self.invited.remove(&from);
-                if accepts {
-                    return self.add_active(config, from, ctx);
+                match is_accepted {
+                    true => _ = self.add_active(config, from, ctx),
+                    false => self.invite_neighbours(config, ctx),
                 }
-                self.invite_neighbours(config, ctx);
-                Vec::new()
             }
-            ViewMessage::Disconnect => {
-                if self.active.remove(&from).is_none() {
-                    return Vec::new();
-                }
+            ViewMessage::Disconnect if self.active.contains_key(&from) => {
+                self.remove_active(from);
                 self.add_passive(config, from, ctx);
                 self.invite_neighbours(config, ctx);
-                vec![NeighbourChange::Down(from)]
             }
             ViewMessage::Shuffle { origin, steps, nodes } => {
-                let others: Vec<NodeId> = self.active.keys().copied().filter(|peer| *peer != from).collect();
-                match choose(&others, ctx.rng()).filter(|_| steps > 1) {
-                    Some(next) => send(ctx, next, ViewMessage::Shuffle { origin, steps: steps - 1, nodes }),
+                match pick_node(&self.neighbours_except(&[from]), ctx.rng()).filter(|_| steps > 1) {
+                    Some(next_hop) => {
+                        send(ctx, next_hop, ViewMessage::Shuffle { origin, steps: steps - 1, nodes })
+                    }
                     None => {
-                        let reply = sample(self.passive.iter().copied(), nodes.len(), ctx.rng());
-                        send(ctx, origin, ViewMessage::ShuffleReply { nodes: reply.clone() });
-                        self.merge_shuffle(config, nodes, reply, ctx);
+                        let sample = ctx.rng().pick_many(self.passive_nodes(), nodes.len());
+                        send(ctx, origin, ViewMessage::ShuffleReply { nodes: sample.clone() });
+                        self.merge_shuffle(config, nodes, sample, ctx);
                     }
                 }
-                Vec::new()
             }
             ViewMessage::ShuffleReply { nodes } => {
-                let sent = std::mem::take(&mut self.shuffled);
+                let sent = std::mem::take(&mut self.sent_in_shuffle);
                 self.merge_shuffle(config, nodes, sent, ctx);
-                Vec::new()
             }
             // Only the sender thinks that the two nodes are neighbours, for example because a `Disconnect` was lost.
             ViewMessage::Alive if !self.active.contains_key(&from) => {
-                send(ctx, from, ViewMessage::Disconnect);
-                Vec::new()
+                send(ctx, from, ViewMessage::Disconnect)
             }
-            ViewMessage::Alive => Vec::new(),
+            ViewMessage::Alive | ViewMessage::Disconnect => {}
         }
     }
 
     /// Sends heartbeats, replaces silent neighbours, and starts a shuffle.
-    pub(super) fn on_period(&mut self, config: &Views, ctx: Ctx<'_, '_>) -> Vec<NeighbourChange> {
-        let now = ctx.now();
+    pub(super) fn on_period(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let timeout = Span::from_nanos(config.period.as_nanos() * SILENCE_TIMEOUT_IN_PERIODS);
-        let silent = self.active.iter().filter(|(_, seen_at)| now.since(**seen_at) > timeout);
-        let silent: Vec<NodeId> = silent.map(|(node, _)| *node).collect();
-        silent.iter().for_each(|node| _ = self.active.remove(node));
+        self.active.retain(|neighbour, seen_at| {
+            let is_silent = ctx.now().since(*seen_at) > timeout;
+            if is_silent {
+                self.changes.push(NeighbourChange::Down(*neighbour));
+            }
+            !is_silent
+        });
         // Nodes that did not answer in time are probably down.
         for node in std::mem::take(&mut self.invited) {
             self.passive.remove(&node);
         }
-        self.attempts_left = ATTEMPTS_PER_SLOT * config.active;
-        let neighbours: Vec<NodeId> = self.active.keys().copied().collect();
-        neighbours.iter().for_each(|peer| send(ctx, *peer, ViewMessage::Alive));
-        let changes = silent.into_iter().map(NeighbourChange::Down).collect();
+        self.invitations_left = INVITATIONS_PER_SLOT * config.active;
+        self.active.keys().for_each(|peer| send(ctx, *peer, ViewMessage::Alive));
         self.invite_neighbours(config, ctx);
-        if let Some(peer) = choose(&neighbours, ctx.rng()) {
-            let mut nodes = sample(self.passive.iter().copied(), SHUFFLED_PASSIVE, ctx.rng());
-            self.shuffled.clone_from(&nodes);
-            let others = neighbours.iter().copied().filter(|node| *node != peer);
-            nodes.extend(sample(others, SHUFFLED_ACTIVE, ctx.rng()));
+        if let Some(peer) = pick_node(&self.neighbours_except(&[]), ctx.rng()) {
+            let mut nodes = ctx.rng().pick_many(self.passive_nodes(), SHUFFLED_PASSIVE);
+            self.sent_in_shuffle.clone_from(&nodes);
+            nodes.extend(ctx.rng().pick_many(self.neighbours_except(&[peer]), SHUFFLED_ACTIVE));
             nodes.push(ctx.me());
             send(ctx, peer, ViewMessage::Shuffle { origin: ctx.me(), steps: config.walk, nodes });
         }
-        changes
     }
 
     /// Invites one node of the passive view for each missing neighbour.
     fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
-        let mut others: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
-        if self.active.is_empty() && others.is_empty() && self.invited.is_empty() {
+        let mut candidates: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
+        if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {
             return self.join(config, ctx);
         }
-        while self.active.len() + self.invited.len() < config.active as usize && self.attempts_left > 0 {
-            let Some(node) = choose(&others, ctx.rng()) else { return };
-            others.retain(|other| *other != node);
-            self.attempts_left -= 1;
+        while self.active.len() + self.invited.len() < config.active as usize && self.invitations_left > 0 {
+            let Some(node) = pick_node(&candidates, ctx.rng()) else { return };
+            candidates.retain(|candidate| *candidate != node);
+            self.invitations_left -= 1;
             self.invited.insert(node);
             send(ctx, node, ViewMessage::Neighbour { is_urgent: self.active.is_empty() });
         }

@@ -4,8 +4,9 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-use super::stream::{Stream, StreamId, StreamInterner, StreamMap, ensure_capacity};
+use super::stream::{Stream, StreamId, StreamInterner, ensure_capacity};
 use super::vector::VersionVector;
+use crate::base::hash::IndexMap;
 use crate::base::value::{Value, ValueSet};
 
 /// The state that survives a crash.
@@ -60,9 +61,9 @@ impl WriteChains {
 
     /// Returns the positions of a stream's values, from the last to the first.
     fn positions(&self, id: StreamId) -> impl Iterator<Item = u32> {
-        let existing = |write: u32| (write != NO_WRITE).then_some(write);
-        let last = self.last.get(id.index()).and_then(|last| existing(*last));
-        let writes = std::iter::successors(last, move |write| existing(self.previous[*write as usize]));
+        let to_option = |write: u32| (write != NO_WRITE).then_some(write);
+        let last = self.last.get(id.index()).and_then(|last| to_option(*last));
+        let writes = std::iter::successors(last, move |write| to_option(self.previous[*write as usize]));
         writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
             Ok(index) => self.duplicates[index].1,
             // Every write except a duplicate adds one value to the list of all values.
@@ -98,13 +99,13 @@ impl Durable {
         self.interner.iter()
     }
 
-    /// Sorts (stream id, item) pairs by their streams, which gives the same order on every node. Adds the stream to each pair.
-    pub(super) fn sort_by_stream<T>(
+    /// Sorts (stream id, length) pairs by stream, which gives the same order on every node. Adds the stream to each pair.
+    pub(super) fn sort_by_stream(
         &self,
-        mut items: Vec<(StreamId, T)>,
-    ) -> impl Iterator<Item = (Stream, StreamId, T)> {
-        items.sort_unstable_by_key(|(id, _)| self.interner.stream(*id));
-        items.into_iter().map(|(id, item)| (self.interner.stream(id), id, item))
+        mut lengths: Vec<(StreamId, u64)>,
+    ) -> impl Iterator<Item = (Stream, StreamId, u64)> {
+        lengths.sort_unstable_by_key(|(id, _)| self.interner.stream(*id));
+        lengths.into_iter().map(|(id, length)| (self.interner.stream(id), id, length))
     }
 
     /// Returns the values of a stream from index `start` on.
@@ -138,7 +139,7 @@ impl Hash for Durable {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OutOfOrderBatches {
     /// For each stream, its waiting batches as (start offset, values).
-    batches: StreamMap<Vec<(u64, Vec<Value>)>>,
+    batches: IndexMap<Stream, Vec<(u64, Vec<Value>)>>,
     len: usize,
 }
 
@@ -149,20 +150,18 @@ impl OutOfOrderBatches {
     pub(super) fn insert(&mut self, stream: Stream, start: u64, values: Vec<Value>) {
         if self.len < MAX_OUT_OF_ORDER_BATCHES {
             self.len += 1;
-            self.batches.entry(stream).push((start, values));
+            self.batches.entry(stream).or_default().push((start, values));
         }
     }
 
-    /// Removes and returns a batch, as (start, values), that can be appended without a gap to a stream of this `length`.
+    /// Removes a batch that can be appended without a gap to a stream of this `length`. Returns its start offset and its values.
     pub(super) fn take(&mut self, stream: Stream, length: u64) -> Option<(u64, Vec<Value>)> {
-        // Check first, because `entry` would insert an empty list.
-        self.batches.get(stream)?;
-        let batches = self.batches.entry(stream);
+        let batches = self.batches.get_mut(&stream)?;
         let index = batches.iter().position(|(start, _)| *start <= length)?;
         let batch = batches.swap_remove(index);
         self.len -= 1;
         if batches.is_empty() {
-            self.batches.remove(stream);
+            self.batches.swap_remove(&stream);
         }
         Some(batch)
     }

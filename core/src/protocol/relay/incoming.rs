@@ -26,10 +26,7 @@ impl Relay {
                 // The message comes from a disk that seems lost, so ignore everything but its values. A query shows whether the disk exists.
                 let should_query =
                     peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
-                stream_ids
-                    .into_iter()
-                    .zip(message.data)
-                    .for_each(|(id, batch)| self.merge_batch(id, batch, ctx));
+                self.merge_batches(&stream_ids, message.data, ctx);
                 if should_query {
                     self.send_message(from, SendPlan::QUERY, ctx);
                 }
@@ -48,19 +45,23 @@ impl Relay {
             stream_ids.iter().for_each(|id| self.forwarded.insert(*id, ()));
         }
         let expects_ack = !message.data.is_empty() && !is_push;
-        stream_ids.into_iter().zip(message.data).for_each(|(id, batch)| self.merge_batch(id, batch, ctx));
+        self.merge_batches(&stream_ids, message.data, ctx);
         if is_push && self.needs_flush {
             self.schedule_follow_up(ctx);
         }
         self.schedule_acknowledgement(from, &sender_lengths, expects_ack, ctx);
-        if message.flush.is_some() {
-            self.record_flushed_values(from);
+        // After a flush, all values of the sender have probably reached all nodes.
+        if message.flush.is_some()
+            && let Some(peer) = self.peers.get(&from)
+        {
+            self.disseminated.join(&peer.known);
         }
         if regular_flush.is_some() {
             self.reschedule_message_to_hub(ctx);
         }
         if let Some(query_id) = message.want {
-            self.send_message(from, SendPlan { answer: Some(query_id), ..SendPlan::new(Include::All) }, ctx);
+            let plan = SendPlan { answered_query: Some(query_id), ..SendPlan::new(Include::All) };
+            self.send_message(from, plan, ctx);
         }
         if message.answer.is_some() {
             self.finish_pull(from, ctx);
@@ -69,13 +70,14 @@ impl Relay {
         self.probe_early(from, ctx);
     }
 
-    /// Returns the stream lengths that a message proves its sender to have. `stream_ids` has the stream of each batch in the message.
+    /// Returns the sender's stream lengths, as far as a message reveals them. `stream_ids` has the stream of each batch in the message.
     fn sender_lengths(&mut self, message: &Relayed, stream_ids: &[StreamId]) -> Vec<(StreamId, u64)> {
-        let reported = message.have.iter().filter(|(.., length)| *length > 0);
-        let reported =
-            reported.map(|&(node, disk, length)| (self.durable.intern(Stream { node, disk }), length));
-        let sent = stream_ids.iter().copied().zip(message.data.iter().map(Batch::end));
-        reported.chain(sent).collect()
+        let mut lengths = Vec::with_capacity(message.have.len() + stream_ids.len());
+        for &(node, disk, length) in message.have.iter().filter(|(.., length)| *length > 0) {
+            lengths.push((self.durable.intern(Stream { node, disk }), length));
+        }
+        lengths.extend(stream_ids.iter().zip(&message.data).map(|(id, batch)| (*id, batch.end())));
+        lengths
     }
 
     /// Records what a message says about its sender, and updates the timeouts for it. `stream_ids` has the stream of each batch.
@@ -89,7 +91,7 @@ impl Relay {
     ) {
         let peer = self.peers.entry(from).or_default();
         sender_lengths.iter().for_each(|(id, length)| peer.known.raise(*id, *length));
-        peer.count = peer.count.max(message.count);
+        peer.value_count = peer.value_count.max(message.count);
         peer.is_follower = message.hub == ctx.me();
         if let Some(clock) = message.clock {
             peer.last_clock = Some((clock, ctx.now()));
@@ -100,7 +102,7 @@ impl Relay {
                 peer.reported.lower(*id, batch.start);
             }
         }
-        if peer.has_acknowledged_awaited() || !self.expects_acks(from, ctx) {
+        if peer.has_acknowledged_all() || !self.expects_acks(from, ctx) {
             self.cancel_ack_timeout(from, ctx);
         }
         self.start_ack_timeout(from, ctx);
@@ -109,31 +111,31 @@ impl Relay {
         }
     }
 
-    /// Adds a batch of values to its stream. Then adds the batches that arrived earlier and had to wait for these values.
-    fn merge_batch(&mut self, id: StreamId, batch: Batch, ctx: &mut Context<'_, Relay>) {
-        let (stream, hops) = (batch.stream(), batch.hops);
-        let mut next = Some((batch.start, batch.messages));
-        while let Some((start, values)) = next {
-            self.store_batch((stream, id), start, values, hops, ctx);
-            next = self.out_of_order.take(stream, self.durable.lengths().len_of(id));
+    /// Adds each batch to its stream, followed by the buffered batches that were waiting for it. `stream_ids` has the stream of each batch.
+    fn merge_batches(&mut self, stream_ids: &[StreamId], batches: Vec<Batch>, ctx: &mut Context<'_, Relay>) {
+        for (&id, batch) in stream_ids.iter().zip(batches) {
+            let (stream, hops) = (batch.stream(), batch.hops);
+            let mut next_batch = Some((batch.start, batch.messages));
+            while let Some((start, values)) = next_batch {
+                match self.durable.lengths().len_of(id).checked_sub(start) {
+                    Some(known_count) => self.append_values(id, values, known_count, hops, ctx),
+                    None => self.out_of_order.insert(stream, start, values),
+                }
+                next_batch = self.out_of_order.take(stream, self.durable.lengths().len_of(id));
+            }
         }
     }
 
-    /// Appends the new values of a batch that begins at stream offset `start`. Buffers the batch if earlier values are missing.
-    fn store_batch(
+    /// Appends values to a stream, except the first `known_count`, which the stream already has.
+    fn append_values(
         &mut self,
-        (stream, id): (Stream, StreamId),
-        start: u64,
+        id: StreamId,
         values: Vec<Value>,
+        known_count: u64,
         hops: Option<u32>,
         ctx: &mut Context<'_, Relay>,
     ) {
-        let length = self.durable.lengths().len_of(id);
-        if start > length {
-            self.out_of_order.insert(stream, start, values);
-            return;
-        }
-        let overlap = usize::try_from(length - start).unwrap_or(usize::MAX).min(values.len());
+        let overlap = usize::try_from(known_count).unwrap_or(usize::MAX);
         let mut values = values.into_iter();
         values.by_ref().take(overlap).for_each(|value| ctx.emit(Event::Redundant { value }));
         if let Some(hops) = hops.filter(|_| values.len() > 0) {
@@ -151,7 +153,8 @@ impl Relay {
 
     /// Schedules an acknowledgement to `from`, if one is owed for any stream in `sender_lengths`.
     ///
-    /// Only the hub, flush targets, and senders that expect it get one. Otherwise two nodes would acknowledge each other's acknowledgements.
+    /// Acknowledgements go only to the hub, to flush targets, and to senders that expect one.
+    /// Otherwise two nodes would acknowledge each other's acknowledgements.
     fn schedule_acknowledgement(
         &mut self,
         from: NodeId,
@@ -164,10 +167,8 @@ impl Relay {
             return;
         }
         let Some(peer) = self.peers.get_mut(&from) else { return };
-        if !sender_lengths
-            .iter()
-            .any(|(id, _)| peer.owes_acknowledgement(*id, self.durable.lengths().len_of(*id)))
-        {
+        let is_ack_owed = |id| peer.needs_acknowledgement_of(id, self.durable.lengths().len_of(id));
+        if !sender_lengths.iter().any(|(id, _)| is_ack_owed(*id)) {
             return;
         }
         if is_flush_target {
@@ -175,13 +176,6 @@ impl Relay {
         } else if !peer.has_ack_timer {
             peer.has_ack_timer = true;
             ctx.set_timer(Timer::Ack(from), self.config.ack);
-        }
-    }
-
-    /// Marks all values that `from` has as disseminated, because `from` has just flushed.
-    fn record_flushed_values(&mut self, from: NodeId) {
-        if let Some(peer) = self.peers.get(&from) {
-            self.disseminated.join(&peer.known);
         }
     }
 }

@@ -89,7 +89,7 @@ impl Relayed {
 pub(super) const MAX_RELAYED_BYTES: usize = 1 << 20;
 
 /// Returns the approximate size of a value in a message, in bytes.
-pub(super) fn size(value: &Value) -> usize {
+pub(super) fn encoded_size(value: &Value) -> usize {
     const SEPARATOR_BYTES: usize = 2;
     value.size() + SEPARATOR_BYTES
 }

@@ -23,7 +23,7 @@ enum PullStage {
 /// How long a node waits for missing values before it queries a peer for them.
 const PULL_DELAY: Span = Span::from_millis(200);
 
-/// Timeout of a query for missing values. After it, another peer is queried.
+/// How long a node waits for the answer to a query for missing values, before it queries another peer.
 const PULL_TIMEOUT: Span = Span::from_secs(1);
 
 /// How long a node waits for the first message from its hub when the whole cluster starts.
@@ -51,24 +51,20 @@ impl Relay {
     /// Handles [`Timer::Pull`]: queries a peer that has the missing values. After a timeout, prefers a different peer.
     pub(super) fn pull_missing_values(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
-        let is_ahead = |node: &NodeId| self.is_ahead(*node);
-        let mut candidates: Vec<NodeId> = self.peers.keys().copied().filter(is_ahead).collect();
+        let mut candidates = self.known_peers_where(&|node| self.is_ahead(node));
         if candidates.iter().any(|node| !self.suspects(*node)) {
             candidates.retain(|node| !self.suspects(*node));
         }
-        let Some(&first) = candidates.first() else { return };
-        let next = if stage == PullStage::Waiting && candidates.contains(&peer) {
-            peer
-        } else {
-            candidates.retain(|node| *node != peer);
-            match candidates.len() {
-                0 => first,
-                count => candidates[ctx.rng().below(count as u64) as usize],
-            }
-        };
-        self.pull = Some(Pull { peer: next, stage: PullStage::Queried });
+        if candidates.is_empty() {
+            return;
+        }
+        let is_same_peer =
+            candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
+        candidates.retain(|node| *node != peer);
+        let target = if is_same_peer { peer } else { ctx.rng().pick_one(&candidates) };
+        self.pull = Some(Pull { peer: target, stage: PullStage::Queried });
         ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
-        self.send_message(next, SendPlan::QUERY, ctx);
+        self.send_message(target, SendPlan::QUERY, ctx);
     }
 
     /// Handles the answer to a query for missing values. If this node still lacks values, schedules a query to a peer that has them.
@@ -76,10 +72,9 @@ impl Relay {
         if self.pull == Some(Pull { peer: from, stage: PullStage::Queried }) {
             self.pull = None;
             ctx.cancel_timer(Timer::Pull);
-            let ahead: Vec<NodeId> = self.peers.keys().copied().filter(|node| self.is_ahead(*node)).collect();
-            if !ahead.is_empty() {
-                let next = ahead[ctx.rng().below(ahead.len() as u64) as usize];
-                self.schedule_pull(next, ctx);
+            let peers_ahead = self.known_peers_where(&|node| self.is_ahead(node));
+            if !peers_ahead.is_empty() {
+                self.schedule_pull(ctx.rng().pick_one(&peers_ahead), ctx);
             }
         }
     }
@@ -94,7 +89,7 @@ impl Relay {
     /// Restarts the silence timeout if the message came from the hub. A root has no hub, so any message restarts its timeout.
     pub(super) fn restart_silence_timeout(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if from == self.hub || self.is_root(ctx) {
-            // `silence_timeout` is the doubled timeout that follows if this timer fires.
+            // If this timer fires, the next timeout is twice as long.
             self.silence_timeout = SILENCE_TIMEOUT + SILENCE_TIMEOUT;
             ctx.set_timer(Timer::Heartbeat, SILENCE_TIMEOUT);
         }

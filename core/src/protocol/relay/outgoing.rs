@@ -1,6 +1,6 @@
 //! Decides what a relay node sends, to which nodes, and when.
 
-use super::message::{Batch, MAX_RELAYED_BYTES, Message, Relayed, size};
+use super::message::{Batch, MAX_RELAYED_BYTES, Message, Relayed, encoded_size};
 use super::peer::RelayPeer;
 use super::schedule::SendTime;
 use super::stream::{Stream, StreamId};
@@ -21,7 +21,7 @@ const FOLLOW_UP_INTERVAL_IN_PERIODS: u64 = 4;
 pub(super) enum Include {
     /// No values, only the stream lengths that this node has.
     Digest,
-    /// The values that this node forwards to its hub: its own, and values that other nodes pushed to it.
+    /// The values that this node forwards to its hub: those from its own clients, and those that other nodes pushed to this node.
     Forwarded,
     /// All values that the peer lacks.
     All,
@@ -34,9 +34,9 @@ pub(super) struct SendPlan {
     /// Whether the message is a query.
     pub(super) is_query: bool,
     /// The id of the query that the message answers.
-    pub(super) answer: Option<u64>,
+    pub(super) answered_query: Option<u64>,
     /// For a flush, the minimum time until the next flush; `None` for other messages.
-    pub(super) flush: Option<Span>,
+    pub(super) flush_period: Option<Span>,
 }
 
 impl SendPlan {
@@ -44,7 +44,7 @@ impl SendPlan {
     pub(super) const QUERY: SendPlan = SendPlan { is_query: true, ..SendPlan::new(Include::Digest) };
 
     pub(super) const fn new(include: Include) -> SendPlan {
-        SendPlan { include, is_query: false, answer: None, flush: None }
+        SendPlan { include, is_query: false, answered_query: None, flush_period: None }
     }
 }
 
@@ -52,58 +52,55 @@ impl Relay {
     /// Builds and sends the message that `plan` describes, records what the peer was sent, and starts the timeouts for its reply.
     pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
         let (hub, now) = (self.hub, ctx.now());
-        let want = plan.is_query.then_some(self.next_query_id);
+        let query_id = plan.is_query.then_some(self.next_query_id);
         self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
-        if plan.is_query || plan.answer.is_some() {
+        if plan.is_query || plan.answered_query.is_some() {
             peer.reported.clear();
         }
-        if plan.answer.is_some() && self.config.without != Some(Safeguard::SendAgain) {
+        if plan.answered_query.is_some() && self.config.without != Some(Safeguard::SendAgain) {
             // The query lists what the peer has. Resend everything else, because earlier messages may have been lost.
             peer.sent.clear();
         }
-        let data = self.build_batches(&mut peer, plan);
-        let have = self.take_unreported_lengths(&mut peer);
+        let batches = self.build_batches(&mut peer, plan);
+        let unreported_lengths = self.take_unreported_lengths(&mut peer);
         if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
-            // Count all values as sent. If the peer lacks some of them, it sees that from the acknowledgement and sends a query.
+            // Count all values as sent. If the peer lacks some, the reported stream lengths reveal the gap, and the peer sends a query.
             peer.sent.join(self.durable.lengths());
         }
         if std::mem::take(&mut peer.has_ack_timer) {
             ctx.cancel_timer(Timer::Ack(to));
         }
-        let echo = if plan.flush.is_some() { peer.last_clock.take() } else { None };
+        let echo = if plan.flush_period.is_some() { peer.last_clock.take() } else { None };
         let message = Relayed {
             disk: self.disk,
             hub,
             count: self.durable.lengths().sum(),
-            have,
-            data,
-            want,
-            answer: plan.answer,
-            flush: plan.flush,
+            have: unreported_lengths,
+            data: batches,
+            want: query_id,
+            answer: plan.answered_query,
+            flush: plan.flush_period,
             clock: (to == hub).then_some(now),
             echo: echo.map(|(sent_at, received_at)| (sent_at, now.since(received_at))),
         };
         ctx.send(to, Message::Relay(Box::new(message)));
-        peer.open_query = want.or(peer.open_query);
+        peer.open_query = query_id.or(peer.open_query);
         self.peers.insert(to, peer);
         if plan.is_query {
             ctx.set_timer(Timer::Patience(to), self.query_timeout());
         }
         self.start_ack_timeout(to, ctx);
-        debug_assert!(
-            self.invariants_hold(to, ctx),
-            "this node has all values that it reported to {to}, and has set a timeout for the values that it sent to this peer"
-        );
+        self.debug_assert_invariants(to, ctx);
     }
 
     /// Returns the values that the peer lacks and that `plan` includes, up to the size limit. Marks them as sent.
     fn build_batches(&self, peer: &mut RelayPeer, plan: SendPlan) -> Vec<Batch> {
         let mut bytes_left = MAX_RELAYED_BYTES;
-        let mut data: Vec<Batch> = Vec::new();
+        let mut batches: Vec<Batch> = Vec::new();
         if plan.include == Include::Digest {
-            return data;
+            return batches;
         }
         let missing = self.durable.lengths().ahead_of([&peer.known, &peer.sent]).collect();
         for (stream, id, _) in self.durable.sort_by_stream(missing) {
@@ -113,36 +110,36 @@ impl Relay {
             let start = peer.assumed_len(id);
             // The first value is always taken, even if it exceeds the limit.
             let mut take_if_fits = |value: &Value| {
-                let size = size(value);
+                let size = encoded_size(value);
                 let fits = bytes_left == MAX_RELAYED_BYTES || size <= bytes_left;
                 bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
                 fits
             };
-            let messages: Vec<Value> = self
+            let values: Vec<Value> = self
                 .durable
                 .values_from(start, id)
                 .take_while(|value| take_if_fits(value))
                 .cloned()
                 .collect();
-            if messages.is_empty() {
+            if values.is_empty() {
                 break;
             }
             // Values in an answer count as repairs, which have no hop count.
-            let hops = self.hops.get(id).filter(|_| plan.answer.is_none()).map(|hops| hops.get());
-            let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages };
-            // These values also tell the peer that this node has them.
+            let hops = self.hops.get(id).filter(|_| plan.answered_query.is_none()).map(|hops| hops.get());
+            let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages: values };
+            // Sending values also reports that this node has them.
             peer.sent.raise(id, batch.end());
             peer.reported.raise(id, batch.end());
-            data.push(batch);
+            batches.push(batch);
         }
-        data
+        batches
     }
 
     /// Returns the stream lengths not yet reported to the peer, as (node, disk, length), and marks them as reported.
     fn take_unreported_lengths(&self, peer: &mut RelayPeer) -> Vec<(NodeId, u64, u64)> {
-        let ours = self.durable.lengths();
-        let reported = std::mem::replace(&mut peer.reported, ours.clone());
-        let unreported = self.durable.sort_by_stream(ours.ahead_of([&reported]).collect());
+        let own_lengths = self.durable.lengths();
+        let reported = std::mem::replace(&mut peer.reported, own_lengths.clone());
+        let unreported = self.durable.sort_by_stream(own_lengths.ahead_of([&reported]).collect());
         unreported.map(|(Stream { node, disk }, _, length)| (node, disk, length)).collect()
     }
 
@@ -155,7 +152,7 @@ impl Relay {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.awaiting_ack.is_empty()) else {
             return;
         };
-        peer.awaiting_ack = peer.in_flight();
+        peer.awaiting_ack = peer.unacked_lengths();
         if peer.awaiting_ack.is_empty() {
             return;
         }
@@ -167,13 +164,18 @@ impl Relay {
         }
     }
 
-    /// Checks two invariants, for debug assertions: unacknowledged values have a timeout, and this node has all values that it reported.
-    pub(super) fn invariants_hold(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
-        self.peers.get(&node).is_none_or(|peer| {
-            let has_timeout =
-                !self.expects_acks(node, ctx) || peer.in_flight().is_empty() || !peer.awaiting_ack.is_empty();
-            has_timeout && self.durable.lengths().covers(&peer.reported)
-        })
+    /// In debug builds, checks that values in flight to the peer have a timeout, and that this node has all values that it reported.
+    pub(super) fn debug_assert_invariants(&self, node: NodeId, ctx: &Context<'_, Relay>) {
+        if cfg!(debug_assertions)
+            && let Some(peer) = self.peers.get(&node)
+        {
+            let needs_timeout = self.expects_acks(node, ctx) && !peer.unacked_lengths().is_empty();
+            assert!(!needs_timeout || !peer.awaiting_ack.is_empty(), "values sent to {node} have a timeout");
+            assert!(
+                self.durable.lengths().covers(&peer.reported),
+                "this node has all values that it reported to {node}"
+            );
+        }
     }
 
     /// Cancels the timeout for acknowledgements of the peer.
@@ -204,9 +206,10 @@ impl Relay {
         let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
         let fallback_len = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
         // Other nodes already have the values that were in a flush.
-        let ours = self.durable.lengths();
+        let own_lengths = self.durable.lengths();
         let is_missing = |(_, id)| {
-            ours.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id)) && self.is_forwarded(id)
+            own_lengths.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id))
+                && self.is_forwarded(id)
         };
         if self.durable.streams().any(is_missing) {
             self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
@@ -225,12 +228,11 @@ impl Relay {
         for node in self.flush_targets(ctx) {
             let peer = self.peers.entry(node).or_default();
             if peer.is_behind(self.durable.lengths()) || peer.needs_acknowledgement(self.durable.lengths()) {
-                let plan = SendPlan { flush: Some(self.config.period), ..SendPlan::new(Include::All) };
+                let plan = SendPlan { flush_period: Some(self.config.period), ..SendPlan::new(Include::All) };
                 self.send_message(node, plan, ctx);
                 self.is_flush_throttled = true;
                 // If some values did not fit into the message, the next flush sends them.
-                self.needs_flush |=
-                    self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()));
+                self.needs_flush |= self.is_peer_behind(node);
             }
         }
         if self.is_flush_throttled {
@@ -242,10 +244,10 @@ impl Relay {
     ///
     /// The extra flush waits for `margin`, to include other late values. It costs one message for each follower, so it is rate-limited.
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
-        let (now, period) = (ctx.now(), self.config.period.as_nanos());
+        let (now, period_nanos) = (ctx.now(), self.config.period.as_nanos());
         let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
-        let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period);
-        let has_just_flushed = self.is_flush_throttled && is_within(self.flushed_at, period / 8);
+        let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period_nanos);
+        let has_just_flushed = self.is_flush_throttled && is_within(self.flushed_at, period_nanos / 8);
         if has_just_flushed && is_cooldown_over {
             self.followed_up_at = now;
             ctx.set_timer(Timer::FollowUp, self.config.margin);
@@ -255,8 +257,8 @@ impl Relay {
     /// Sends an additional flush with the values that arrived too late for the last flush. The next regular flush keeps its time.
     pub(super) fn send_follow_up_flush(&mut self, ctx: &mut Context<'_, Relay>) {
         for node in self.flush_targets(ctx) {
-            if self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths())) {
-                let plan = SendPlan { flush: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) };
+            if self.is_peer_behind(node) {
+                let plan = SendPlan { flush_period: Some(FOLLOW_UP_FLUSH), ..SendPlan::new(Include::All) };
                 self.send_message(node, plan, ctx);
             }
         }
@@ -267,20 +269,16 @@ impl Relay {
         if self.hub_send_wait.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
         }
-        match self.schedule.send_time(ctx.now(), self.config.margin) {
-            SendTime::Now => self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
-            SendTime::InSlot(wait) => {
-                self.hub_send_wait = Some(HubSendWait::InSlot(ctx.now() + wait));
-                ctx.set_timer(Timer::Up, wait);
-            }
-            SendTime::Late(wait) => {
-                self.hub_send_wait = Some(HubSendWait::Late);
-                ctx.set_timer(Timer::Up, wait);
-            }
-        }
+        let (reason, delay) = match self.schedule.send_time(ctx.now(), self.config.margin) {
+            SendTime::Now => return self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
+            SendTime::InSlot(delay) => (HubSendWait::InSlot(ctx.now() + delay), delay),
+            SendTime::Late(delay) => (HubSendWait::Late, delay),
+        };
+        self.hub_send_wait = Some(reason);
+        ctx.set_timer(Timer::Up, delay);
     }
 
-    /// Discards the planned time of the next message to the hub if the flush that has just arrived allows an earlier one.
+    /// Handles a flush of the hub: cancels the planned send time of the next message, if an earlier time is now possible.
     ///
     /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
@@ -303,6 +301,11 @@ impl Relay {
         if !self.is_root(ctx) && self.has_values_for_hub() {
             self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx);
         }
+    }
+
+    /// Whether this node has values that the peer has neither reported nor been sent. Returns `false` for an unknown peer.
+    fn is_peer_behind(&self, node: NodeId) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()))
     }
 
     fn has_values_for_hub(&self) -> bool {

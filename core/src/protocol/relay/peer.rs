@@ -1,7 +1,5 @@
 //! What a relay node knows and assumes about a peer. It knows nothing about messages and the network.
 
-use std::collections::BTreeMap;
-
 use super::stream::StreamId;
 use super::vector::VersionVector;
 use crate::base::time::{Span, Time};
@@ -11,10 +9,8 @@ use crate::base::time::{Span, Time};
 pub(super) struct RelayPeer {
     /// The disk named in the peer's last message.
     disk: Option<u64>,
-    /// Disks that the peer seems to have lost, each with the id of this node's first query after the loss.
-    ///
-    /// If a message from such a disk answers that query or a later one, the disk was not lost after all.
-    lost_disks: BTreeMap<u64, u64>,
+    /// Disks that the peer seems to have lost.
+    lost_disks: Vec<LostDisk>,
     /// The values that the peer has reported.
     pub(super) known: VersionVector,
     /// The values that this node has sent to the peer, or that the peer should get from another node. The messages may have been lost.
@@ -22,7 +18,7 @@ pub(super) struct RelayPeer {
     /// The values that this node has reported to the peer. The messages may have been lost.
     pub(super) reported: VersionVector,
     /// The total number of values that the peer has reported.
-    pub(super) count: u64,
+    pub(super) value_count: u64,
     /// The values that the peer must acknowledge before a timeout; empty if there is no timeout.
     pub(super) awaiting_ack: Vec<(StreamId, u64)>,
     /// The id of the query that the peer has not answered.
@@ -36,6 +32,13 @@ pub(super) struct RelayPeer {
     pub(super) last_clock: Option<(Time, Time)>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct LostDisk {
+    nonce: u64,
+    /// The id of this node's first query after the loss. The disk still exists if it answers this query or a later one.
+    first_query_id: u64,
+}
+
 /// Whether a peer is assumed to be up and reachable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum PeerStatus {
@@ -47,7 +50,7 @@ pub(super) enum PeerStatus {
         first_query_id: u64,
         /// Time between two probes.
         backoff: Span,
-        /// Whether the peer is being probed. Peers that this node does not need are not.
+        /// Whether the peer is being probed. This node probes only peers that could be its hub or follower.
         is_probed: bool,
     },
 }
@@ -68,22 +71,27 @@ impl RelayPeer {
         matches!(self.status, PeerStatus::Suspect { .. })
     }
 
-    /// Records the disk named in a message of the peer, and resets the peer's state if the disk is new. `answer` is the id of the query that
-    /// the message answers.
+    /// Records the disk named in a message of the peer, and resets the peer's state if the disk is new.
     ///
-    /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk is believed again only if it answers a query
-    /// that was sent after the change.
-    pub(super) fn record_disk(&mut self, disk: u64, answer: Option<u64>, next_query_id: u64) -> DiskChange {
-        let answers_since =
-            |first_id: &u64| answer.is_some_and(|id| (*first_id..next_query_id).contains(&id));
-        if self.lost_disks.get(&disk).is_some_and(|first_id| !answers_since(first_id)) {
+    /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk counts as current again only if the
+    /// message answers a query that was sent after the change.
+    pub(super) fn record_disk(
+        &mut self,
+        disk: u64,
+        answered_query: Option<u64>,
+        next_query_id: u64,
+    ) -> DiskChange {
+        let is_revived = |lost: &LostDisk| {
+            answered_query.is_some_and(|id| (lost.first_query_id..next_query_id).contains(&id))
+        };
+        if self.lost_disks.iter().any(|lost| lost.nonce == disk && !is_revived(lost)) {
             return DiskChange::Lost;
         }
         match self.disk.replace(disk) {
             Some(old_disk) if old_disk != disk => {
                 let RelayPeer { mut lost_disks, status, .. } = std::mem::take(self);
-                lost_disks.remove(&disk);
-                lost_disks.insert(old_disk, next_query_id);
+                lost_disks.retain(|lost| lost.nonce != disk);
+                lost_disks.push(LostDisk { nonce: old_disk, first_query_id: next_query_id });
                 *self = RelayPeer { disk: Some(disk), lost_disks, status, ..RelayPeer::default() };
                 DiskChange::Replaced
             }
@@ -102,33 +110,33 @@ impl RelayPeer {
         self.known.len_of(id).max(self.sent.len_of(id))
     }
 
-    /// Whether this node has values that the peer has not reported and that were not sent to the peer.
-    pub(super) fn is_behind(&self, ours: &VersionVector) -> bool {
-        ours.ahead_of([&self.known, &self.sent]).next().is_some()
+    /// Whether this node has values that the peer has neither reported nor been sent.
+    pub(super) fn is_behind(&self, own_lengths: &VersionVector) -> bool {
+        own_lengths.ahead_of([&self.known, &self.sent]).next().is_some()
     }
 
     /// Whether the peer is owed an acknowledgement: both nodes have values that this node has not yet reported to the peer.
-    pub(super) fn needs_acknowledgement(&self, ours: &VersionVector) -> bool {
-        ours.both_exceed(&self.known, &self.reported)
+    pub(super) fn needs_acknowledgement(&self, own_lengths: &VersionVector) -> bool {
+        own_lengths.both_exceed(&self.known, &self.reported)
     }
 
     /// Like [`Self::needs_acknowledgement`], but for one stream, of which this node has `length` values.
-    pub(super) fn owes_acknowledgement(&self, id: StreamId, length: u64) -> bool {
+    pub(super) fn needs_acknowledgement_of(&self, id: StreamId, length: u64) -> bool {
         length.min(self.known.len_of(id)) > self.reported.len_of(id)
     }
 
-    /// Whether the peer has values that this node lacks. That may also be so if its total `count` exceeds its reported stream lengths.
-    pub(super) fn is_ahead(&self, ours: &VersionVector) -> bool {
-        !ours.covers(&self.known) || self.known.sum() < self.count
+    /// Whether the peer has values that this node lacks. A `value_count` above the sum of its reported stream lengths also suggests this.
+    pub(super) fn is_ahead(&self, own_lengths: &VersionVector) -> bool {
+        !own_lengths.covers(&self.known) || self.known.sum() < self.value_count
     }
 
     /// Returns the streams with sent but unacknowledged values, each with the length that was sent.
-    pub(super) fn in_flight(&self) -> Vec<(StreamId, u64)> {
+    pub(super) fn unacked_lengths(&self) -> Vec<(StreamId, u64)> {
         self.sent.ahead_of([&self.known]).collect()
     }
 
     /// Whether the peer has acknowledged every stream length in `awaiting_ack`.
-    pub(super) fn has_acknowledged_awaited(&self) -> bool {
+    pub(super) fn has_acknowledged_all(&self) -> bool {
         self.awaiting_ack.iter().all(|(id, length)| self.known.len_of(*id) >= *length)
     }
 

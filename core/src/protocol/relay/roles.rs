@@ -23,23 +23,28 @@ impl Relay {
 
     /// Whether this node's flushes go to `node`. A root flushes to all trusted peers, any other node only to its trusted followers.
     pub(super) fn flushes_to(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
-        let follows = || self.peers.get(&node).is_some_and(|peer| peer.is_follower);
-        node != self.hub && node != ctx.me() && !self.suspects(node) && (self.is_root(ctx) || follows())
+        let is_follower = || self.peers.get(&node).is_some_and(|peer| peer.is_follower);
+        node != self.hub && node != ctx.me() && !self.suspects(node) && (self.is_root(ctx) || is_follower())
     }
 
     /// Returns all nodes that this node's flushes go to.
     pub(super) fn flush_targets(&self, ctx: &Context<'_, Relay>) -> Vec<NodeId> {
         match self.is_root(ctx) {
             true => ctx.nodes().iter().filter(|node| self.flushes_to(*node, ctx)).collect(),
-            false => self.peers.keys().copied().filter(|node| self.flushes_to(*node, ctx)).collect(),
+            false => self.known_peers_where(&|node| self.flushes_to(node, ctx)),
         }
+    }
+
+    /// Returns the nodes in `peers` that satisfy the predicate, in ascending order.
+    pub(super) fn known_peers_where(&self, predicate: &dyn Fn(NodeId) -> bool) -> Vec<NodeId> {
+        self.peers.keys().copied().filter(|node| predicate(*node)).collect()
     }
 
     pub(super) fn suspects(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.is_suspect())
     }
 
-    /// Returns the timeout for an acknowledgement from the peer. Peers other than the hub may delay theirs by `config.ack`.
+    /// Returns the timeout for an acknowledgement from the peer. Peers other than the hub may delay an acknowledgement by `config.ack`.
     pub(super) fn ack_timeout(&self, node: NodeId) -> Span {
         let timeout = self.config.period + self.schedule.rtt() + self.config.patience;
         if node == self.hub { timeout } else { timeout + self.config.ack }
@@ -66,7 +71,7 @@ impl Relay {
         self.redirect_pull(node, ctx);
     }
 
-    /// Trusts the peer again if `query_id` is a current query. Its answer shows which values it has, so assumptions about them are reset.
+    /// Trusts the peer again if it has answered a current query. The answer shows which values the peer has, so `sent` is reset.
     pub(super) fn clear_suspicion(&mut self, node: NodeId, query_id: u64, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let is_current = match peer.status {
@@ -98,9 +103,9 @@ impl Relay {
         if !is_needed {
             return;
         }
-        let tenth = backoff.as_nanos() / 10;
-        let wait = ctx.rng().span(Span::from_nanos(8 * tenth), Span::from_nanos(12 * tenth));
-        ctx.set_timer(Timer::Probe(node), wait);
+        let tenth_nanos = backoff.as_nanos() / 10;
+        let delay = ctx.rng().span(Span::from_nanos(8 * tenth_nanos), Span::from_nanos(12 * tenth_nanos));
+        ctx.set_timer(Timer::Probe(node), delay);
         self.send_message(node, SendPlan::QUERY, ctx);
     }
 
@@ -133,25 +138,23 @@ impl Relay {
         }
         self.hub = hub;
         self.schedule = Default::default();
-        let peers: Vec<NodeId> = self.peers.keys().copied().collect();
-        for node in peers {
-            if !self.expects_acks(node, ctx) {
-                self.cancel_ack_timeout(node, ctx);
-            }
+        for node in self.known_peers_where(&|node| !self.expects_acks(node, ctx)) {
+            self.cancel_ack_timeout(node, ctx);
         }
         // Assume that flushed values have reached all nodes, and do not resend them. The answers to the queries reveal any gaps.
-        let receivers = if self.is_root(ctx) { self.flush_targets(ctx) } else { vec![hub] };
-        let include = if self.is_root(ctx) { Include::All } else { Include::Forwarded };
+        let (receivers, include, flush_period) = match self.is_root(ctx) {
+            true => (self.flush_targets(ctx), Include::All, Some(self.config.period)),
+            false => (vec![hub], Include::Forwarded, None),
+        };
         for node in receivers {
             self.peers.entry(node).or_default().sent.join(&self.disseminated);
-            let flush = self.is_root(ctx).then_some(self.config.period);
-            self.send_message(node, SendPlan { is_query: true, flush, ..SendPlan::new(include) }, ctx);
+            self.send_message(node, SendPlan { is_query: true, flush_period, ..SendPlan::new(include) }, ctx);
         }
         let is_unprobed =
-            |status: &PeerStatus| matches!(status, PeerStatus::Suspect { is_probed: false, .. });
-        let unprobed = self.peers.iter().filter(|(_, peer)| is_unprobed(&peer.status));
-        let unprobed: Vec<NodeId> = unprobed.map(|(node, _)| *node).collect();
-        unprobed.into_iter().for_each(|node| self.probe(node, ctx));
+            |node| matches!(self.peers[&node].status, PeerStatus::Suspect { is_probed: false, .. });
+        for node in self.known_peers_where(&is_unprobed) {
+            self.probe(node, ctx);
+        }
     }
 
     /// Whether the peer must acknowledge values within a timeout.

@@ -42,8 +42,8 @@ impl FlushSchedule {
         if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
             // Raise the estimate at once, but lower it slowly: a message that arrives just after a flush waits for a whole period.
             // `smoothed` is a moving average in which the new sample has a weight of one fifth.
-            let smoothed = self.rtt.map_or(0, |old| old.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
-            let deviation = self.rtt.map_or(0, |old| old.as_nanos().abs_diff(rtt.as_nanos()));
+            let smoothed = self.rtt.map_or(0, |estimate| estimate.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
+            let deviation = self.rtt.map_or(0, |estimate| estimate.as_nanos().abs_diff(rtt.as_nanos()));
             self.rtt_variation = Span::from_nanos(deviation.max(self.rtt_variation.as_nanos() / 5 * 4));
             self.rtt = Some(rtt.max(Span::from_nanos(smoothed)));
         }
@@ -61,7 +61,7 @@ impl FlushSchedule {
 
     /// Returns the timeout for the acknowledgement of a message sent to the hub now.
     ///
-    /// The hub acknowledges it in the first flush after its arrival. `period` is assumed as long as no flush has arrived.
+    /// The hub acknowledges a message in its next flush. Until the first flush arrives, the hub's period is assumed to be `period`.
     pub(super) fn ack_timeout(&self, now: Time, period: Span) -> Span {
         let rtt = self.rtt();
         let until_flush = match self.last_flush(now) {

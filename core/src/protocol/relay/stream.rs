@@ -16,41 +16,6 @@ pub struct Stream {
     pub disk: u64,
 }
 
-/// A map from streams to items, as a sorted list.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct StreamMap<T>(Vec<(Stream, T)>);
-
-impl<T> Default for StreamMap<T> {
-    fn default() -> StreamMap<T> {
-        StreamMap(Vec::new())
-    }
-}
-
-impl<T> StreamMap<T> {
-    fn find(&self, stream: Stream) -> Result<usize, usize> {
-        self.0.binary_search_by_key(&stream, |(other, _)| *other)
-    }
-
-    pub(super) fn get(&self, stream: Stream) -> Option<&T> {
-        self.find(stream).ok().map(|index| &self.0[index].1)
-    }
-
-    pub(super) fn entry(&mut self, stream: Stream) -> &mut T
-    where
-        T: Default,
-    {
-        let index = self.find(stream).unwrap_or_else(|index| {
-            self.0.insert(index, (stream, T::default()));
-            index
-        });
-        &mut self.0[index].1
-    }
-
-    pub(super) fn remove(&mut self, stream: Stream) {
-        self.0.retain(|(other, _)| *other != stream);
-    }
-}
-
 /// Ensures capacity for `length` items. Grows by an eighth instead of doubling, because large clusters have many long lists.
 pub(super) fn ensure_capacity<T>(list: &mut Vec<T>, length: usize) {
     if length > list.capacity() {
@@ -58,7 +23,7 @@ pub(super) fn ensure_capacity<T>(list: &mut Vec<T>, length: usize) {
     }
 }
 
-/// The index that a node assigns to a stream, to save memory. Lists with one entry for each stream are in this order.
+/// The index that a node assigns to a stream. Lists with one entry for each stream are indexed by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StreamId(u32);
 

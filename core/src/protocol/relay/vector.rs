@@ -105,7 +105,7 @@ impl VersionVector {
     }
 }
 
-/// Two vectors are equal even if one of them has more zeros at its end.
+/// Ignores trailing zeros.
 impl PartialEq for VersionVector {
     fn eq(&self, other: &VersionVector) -> bool {
         self.covers(other) && other.covers(self)

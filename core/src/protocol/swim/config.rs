@@ -79,17 +79,19 @@ impl Config {
     }
 
     /// Returns how long a suspicion lasts in a cluster of this size, if other nodes have confirmed it `confirmations` times.
-    pub(super) fn suspicion_timeout(&self, members: u32, confirmations: u32) -> Span {
-        let shortest = self.period.as_nanos() * u64::from(self.suspicion) * u64::from(gossip_rounds(members));
+    pub(super) fn suspicion_timeout(&self, member_count: u32, confirmations: u32) -> Span {
+        let min_nanos =
+            self.period.as_nanos() * u64::from(self.suspicion) * u64::from(gossip_rounds(member_count));
         // In a small cluster there are not enough nodes to confirm a suspicion.
-        let needed = self.confirmations.min(members.saturating_sub(3));
-        if needed == 0 {
-            return Span::from_nanos(shortest);
+        let needed_confirmations = self.confirmations.min(member_count.saturating_sub(3));
+        if needed_confirmations == 0 {
+            return Span::from_nanos(min_nanos);
         }
-        // Lifeguard: the timeout falls logarithmically from `longest` to `shortest` as confirmations arrive.
-        let longest = shortest as f64 * MAX_SUSPICION_FACTOR;
-        let progress = libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed) + 1.0);
-        Span::from_nanos(((longest - (longest - shortest as f64) * progress) as u64).max(shortest))
+        // Lifeguard: the timeout falls logarithmically from `max_nanos` to `min_nanos` as confirmations arrive.
+        let max_nanos = min_nanos as f64 * MAX_SUSPICION_FACTOR;
+        let progress =
+            libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed_confirmations) + 1.0);
+        Span::from_nanos(((max_nanos - (max_nanos - min_nanos as f64) * progress) as u64).max(min_nanos))
     }
 
     /// Returns how often each node piggybacks an update in a cluster of this size.

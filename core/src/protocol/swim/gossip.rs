@@ -1,4 +1,4 @@
-//! Membership updates to piggyback on other messages. The least often sent go first, and each has a retransmit limit.
+//! Membership updates to piggyback on other messages. The updates that were sent least often go first. Each update has a retransmit limit.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,7 +11,7 @@ pub(super) struct PiggybackQueue {
     /// Sorted by `times_sent`, and then by the order of insertion. Replaced updates are removed lazily.
     queue: VecDeque<QueuedUpdate>,
     /// The sequence number of the current update about each member.
-    current: BTreeMap<NodeId, u64>,
+    seq_by_member: BTreeMap<NodeId, u64>,
     last_seq: u64,
     /// Scratch buffer for `take`, kept to avoid allocations.
     batch: Vec<QueuedUpdate>,
@@ -19,20 +19,20 @@ pub(super) struct PiggybackQueue {
 
 #[derive(Clone, Copy, Debug)]
 struct QueuedUpdate {
-    news: News,
+    update: News,
     seq: u64,
     times_sent: u32,
 }
 
 impl PiggybackQueue {
     /// Adds an update. It replaces an earlier one about the same member.
-    pub(super) fn add(&mut self, news: News) {
+    pub(super) fn add(&mut self, update: News) {
         self.last_seq += 1;
-        self.current.insert(news.node, self.last_seq);
-        enqueue(&mut self.queue, QueuedUpdate { news, seq: self.last_seq, times_sent: 0 });
+        self.seq_by_member.insert(update.node, self.last_seq);
+        enqueue(&mut self.queue, QueuedUpdate { update, seq: self.last_seq, times_sent: 0 });
         // Compact the queue once more than half of it consists of replaced updates.
-        if self.queue.len() > 2 * self.current.len() {
-            self.queue.retain(|update| self.current.get(&update.news.node) == Some(&update.seq));
+        if self.queue.len() > 2 * self.seq_by_member.len() {
+            self.queue.retain(|queued| self.seq_by_member.get(&queued.update.node) == Some(&queued.seq));
         }
     }
 
@@ -40,26 +40,26 @@ impl PiggybackQueue {
     pub(super) fn take(&mut self, max_count: usize, repeats: u32) -> Vec<News> {
         self.batch.clear();
         while self.batch.len() < max_count
-            && let Some(update) = self.queue.pop_front()
+            && let Some(queued) = self.queue.pop_front()
         {
-            if self.current.get(&update.news.node) == Some(&update.seq) {
-                self.batch.push(QueuedUpdate { times_sent: update.times_sent + 1, ..update });
+            if self.seq_by_member.get(&queued.update.node) == Some(&queued.seq) {
+                self.batch.push(QueuedUpdate { times_sent: queued.times_sent + 1, ..queued });
             }
         }
-        for update in &self.batch {
-            if update.times_sent < repeats {
-                enqueue(&mut self.queue, *update);
+        for queued in &self.batch {
+            if queued.times_sent < repeats {
+                enqueue(&mut self.queue, *queued);
             } else {
-                self.current.remove(&update.news.node);
+                self.seq_by_member.remove(&queued.update.node);
             }
         }
-        self.batch.iter().map(|update| update.news).collect()
+        self.batch.iter().map(|queued| queued.update).collect()
     }
 }
 
-/// Inserts an update behind all updates that were sent at most as often.
-fn enqueue(queue: &mut VecDeque<QueuedUpdate>, update: QueuedUpdate) {
-    queue.insert(queue.partition_point(|other| other.times_sent <= update.times_sent), update);
+/// Inserts an update so that the queue stays sorted by `times_sent`. Among equal counts, the new update comes last.
+fn enqueue(queue: &mut VecDeque<QueuedUpdate>, new_entry: QueuedUpdate) {
+    queue.insert(queue.partition_point(|queued| queued.times_sent <= new_entry.times_sent), new_entry);
 }
 
 #[cfg(test)]

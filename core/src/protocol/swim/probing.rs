@@ -11,7 +11,7 @@ use crate::node::Context;
 /// The probe of the current period.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Probe {
-    pub(super) number: u64,
+    pub(super) seq: u64,
     pub(super) member: NodeId,
     pub(super) is_answered: bool,
     /// Lifeguard: number of helpers (nodes asked to probe indirectly) that have not sent a `Nack`.
@@ -57,17 +57,16 @@ impl Swim {
         if let Some(member) = self.next_member(ctx) {
             self.last_probe_seq += 1;
             self.probe =
-                Some(Probe { number: self.last_probe_seq, member, is_answered: false, missing_nacks: 0 });
+                Some(Probe { seq: self.last_probe_seq, member, is_answered: false, missing_nacks: 0 });
             self.ping(member, self.last_probe_seq, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
-        // A new node contacts the seed nodes until it knows them all. Otherwise two groups may form that do not know of each other.
+        // A new node pings the seed nodes until it knows them all. Otherwise the cluster could split into groups that never meet.
         let seeds = ctx.nodes().iter().take(config.seeds.unwrap_or(0) as usize);
-        let unknown: Vec<NodeId> =
+        let unknown_seeds: Vec<NodeId> =
             seeds.filter(|node| *node != ctx.me() && self.table.get(*node).is_none()).collect();
-        if !unknown.is_empty() {
-            let seed = unknown[ctx.rng().below(unknown.len() as u64) as usize];
-            self.ping(seed, NO_PROBE, ctx);
+        if !unknown_seeds.is_empty() {
+            self.ping(ctx.rng().pick_one(&unknown_seeds), NO_PROBE, ctx);
         }
     }
 
@@ -92,21 +91,21 @@ impl Swim {
 
     /// Asks other nodes to probe the member that has not answered.
     pub(super) fn probe_indirectly(&mut self, ctx: &mut Context<'_, Self>) {
-        let Some(Probe { number, member, is_answered: false, .. }) = self.probe else { return };
+        let Some(Probe { seq, member, is_answered: false, .. }) = self.probe else { return };
         let helpers = self.pick_random_members(ctx.config().helpers as usize, Some(member), ctx);
         if let Some(probe) = &mut self.probe {
             probe.missing_nacks = helpers.len() as u32;
         }
         for helper in helpers {
-            let news = self.take_updates_for(helper, ctx);
-            ctx.send(helper, Message::PingFor { number, member, news });
+            let updates = self.take_updates_for(helper, ctx);
+            ctx.send(helper, Message::PingFor { number: seq, member, news: updates });
         }
     }
 
-    pub(super) fn ping(&mut self, to: NodeId, number: u64, ctx: &mut Context<'_, Self>) {
+    pub(super) fn ping(&mut self, to: NodeId, seq: u64, ctx: &mut Context<'_, Self>) {
         if to != ctx.me() {
-            let news = self.take_updates_for(to, ctx);
-            ctx.send(to, Message::Ping { number, incarnation: self.disk.incarnation, news });
+            let updates = self.take_updates_for(to, ctx);
+            ctx.send(to, Message::Ping { number: seq, incarnation: self.disk.incarnation, news: updates });
         }
     }
 
@@ -139,16 +138,14 @@ impl Swim {
         let me = ctx.me();
         let is_eligible = |node: NodeId| node != me && Some(node) != except && self.table.is_member(node);
         let excludes_member = except.is_some_and(|node| self.table.is_member(node));
-        let available = self.table.peer_count() as usize - usize::from(excludes_member);
-        let mut picked = Vec::new();
+        let eligible_count = self.table.peer_count() as usize - usize::from(excludes_member);
         // With few eligible members, shuffling a list of them is faster than rejection sampling.
-        if available <= 2 * count || available * 4 < self.table.node_count as usize {
-            let mut candidates: Vec<NodeId> =
-                (0..self.table.node_count).map(NodeId).filter(|node| is_eligible(*node)).collect();
-            ctx.rng().shuffle(&mut candidates);
-            candidates.truncate(count);
-            return candidates;
+        if eligible_count <= 2 * count || eligible_count * 4 < self.table.node_count as usize {
+            let candidates =
+                self.table.members().filter(|node| *node != me && Some(*node) != except).collect();
+            return ctx.rng().pick_many(candidates, count);
         }
+        let mut picked = Vec::new();
         while picked.len() < count {
             let node = NodeId(ctx.rng().below(self.table.node_count.into()) as u32);
             if is_eligible(node) && !picked.contains(&node) {
@@ -159,32 +156,39 @@ impl Swim {
     }
 }
 
-/// Unanswered indirect probes, as (local sequence number, (requester, requester's sequence number)), in ascending order.
+/// A probe that this node has sent on behalf of another node.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ForwardedProbe {
+    /// This node's sequence number for the probe.
+    seq: u64,
+    pub(super) requester: NodeId,
+    pub(super) requester_seq: u64,
+}
+
+/// Unanswered forwarded probes, in ascending order of `seq`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ForwardedProbes(VecDeque<(u64, (NodeId, u64))>);
+pub(super) struct ForwardedProbes(VecDeque<ForwardedProbe>);
 
 impl ForwardedProbes {
-    /// Records that this node's probe `seq` serves the probe `their_seq` of `requester`. Evicts the oldest probe if there are too many.
-    pub(super) fn insert(&mut self, seq: u64, requester: NodeId, their_seq: u64) {
+    /// Records a forwarded probe. Evicts the oldest probe if there are too many.
+    pub(super) fn insert(&mut self, seq: u64, requester: NodeId, requester_seq: u64) {
         const MAX_FORWARDED_PROBES: usize = 1_000;
-        self.0.push_back((seq, (requester, their_seq)));
+        self.0.push_back(ForwardedProbe { seq, requester, requester_seq });
         if self.0.len() > MAX_FORWARDED_PROBES {
             self.0.pop_front();
         }
     }
 
-    /// Returns the requester of a probe and the requester's sequence number for it.
-    pub(super) fn get(&self, seq: u64) -> Option<(NodeId, u64)> {
-        Some(self.0[self.find(seq)?].1)
+    pub(super) fn get(&self, seq: u64) -> Option<ForwardedProbe> {
+        Some(self.0[self.find(seq)?])
     }
 
-    /// Removes a probe that was answered, and returns the same as [`get`](ForwardedProbes::get).
-    pub(super) fn remove(&mut self, seq: u64) -> Option<(NodeId, u64)> {
-        self.0.remove(self.find(seq)?).map(|(_, request)| request)
+    pub(super) fn remove(&mut self, seq: u64) -> Option<ForwardedProbe> {
+        self.0.remove(self.find(seq)?)
     }
 
     /// Returns the index of the probe `seq`. Searches from the end, because most answers are to the newest probe.
     fn find(&self, seq: u64) -> Option<usize> {
-        self.0.iter().rposition(|(other, _)| *other <= seq).filter(|index| self.0[*index].0 == seq)
+        self.0.iter().rposition(|probe| probe.seq <= seq).filter(|index| self.0[*index].seq == seq)
     }
 }

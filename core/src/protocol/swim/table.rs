@@ -40,6 +40,12 @@ pub(super) struct MemberEntry {
     pub(super) incarnation: u32,
 }
 
+impl MemberEntry {
+    /// The state of a member that has started once, and is alive.
+    pub(super) const INITIAL: MemberEntry =
+        MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
+}
+
 /// The incarnation of a node that has started once.
 pub(super) const FIRST_INCARNATION: u32 = 1;
 
@@ -55,7 +61,7 @@ pub(super) struct MemberTable {
     pub(super) node_count: u32,
     /// Sorted by node.
     entries: Vec<(NodeId, MemberEntry)>,
-    /// A copy of `entries`, indexed by node. Empty in large clusters. It saves a binary search with several cache misses for each update.
+    /// A copy of `entries`, indexed by node; empty in large clusters. The copy saves a binary search with several cache misses for each update.
     by_id: Vec<Option<MemberEntry>>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
@@ -73,10 +79,9 @@ impl MemberTable {
 
     /// Returns the state of a member, or `None` if the node is unknown.
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
-        let initial = MemberEntry { status: Status::Alive, incarnation: FIRST_INCARNATION };
         let search = || self.find(node).ok().map(|index| self.entries[index].1);
         let entry = self.by_id.get(node.index()).copied().unwrap_or_else(search);
-        entry.or(self.assumes_alive.then_some(initial))
+        entry.or(self.assumes_alive.then_some(MemberEntry::INITIAL))
     }
 
     /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
@@ -119,6 +124,16 @@ impl MemberTable {
     /// Returns the number of members that are alive or suspected, without this node.
     pub(super) fn peer_count(&self) -> u32 {
         self.peer_count
+    }
+
+    /// Returns the number of members that are alive or suspected, including this node.
+    pub(super) fn member_count(&self) -> u32 {
+        self.peer_count + 1
+    }
+
+    /// Iterates over the nodes that are listed as alive or suspected, in ascending order.
+    pub(super) fn members(&self) -> impl Iterator<Item = NodeId> {
+        (0..self.node_count).map(NodeId).filter(|node| self.is_member(*node))
     }
 
     /// Returns the entries that differ from the initial state.

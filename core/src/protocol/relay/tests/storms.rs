@@ -68,7 +68,7 @@ fn check_invariants(sim: &Sim<Relay, ()>, nodes: u32) {
             let expects_acks =
                 !peer.is_suspect() && (*other == node.hub || (node.hub == id) || peer.is_follower);
             assert!(
-                !expects_acks || peer.in_flight().is_empty() || !peer.awaiting_ack.is_empty(),
+                !expects_acks || peer.unacked_lengths().is_empty() || !peer.awaiting_ack.is_empty(),
                 "{id} has no timeout for values that it sent to {other}"
             );
             let is_timeout_valid = peer.awaiting_ack.is_empty() || expects_acks;
