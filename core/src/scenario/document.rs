@@ -88,8 +88,7 @@ fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -
         None => (offset, json_error_message(error)),
     };
     let (line, column) = line_and_column(text, offset);
-    let place = format!("{name}:{line}:{column}");
-    ScenarioError { place, ..ScenarioError::new(format!("not JSON: {cause}")) }
+    ScenarioError::new(format!("not JSON: {cause}")).with_position(format!("{name}:{line}:{column}"))
 }
 
 impl Document {
@@ -97,7 +96,7 @@ impl Document {
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
-        let placeholder = document(Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null });
+        let null = Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null };
         // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
             Ok(_) => Cow::Borrowed(text),
@@ -109,7 +108,7 @@ impl Document {
         let parser = ItemParser { text: json };
         match parser.parse_item(raw, 0) {
             Ok(root) => Ok(document(root)),
-            Err(error) => Err(placeholder.locate_error(error)),
+            Err(error) => Err(document(null).locate_error(error)),
         }
     }
 
@@ -120,25 +119,24 @@ impl Document {
 
     /// Reads the value at a path as `T`, or returns `None` if there is no such value. The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
-        let item = self.root.find(path)?;
-        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.under_key(path) };
-        Some(item.read().map_err(|error| self.locate_error(with_path(error))))
+        Some(match self.root.find(path)?.read() {
+            Ok(value) => Ok(value),
+            Err(error) if path.is_empty() => Err(self.locate_error(error)),
+            Err(error) => Err(self.locate_error(error.under_key(path))),
+        })
     }
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
     pub fn set(&mut self, assignment: &str) -> Result<(), ScenarioError> {
         let origin = ItemOrigin::Set(assignment.to_owned());
-        let error_at = |path: &str, text: &str| ScenarioError {
-            place: format!("--set {assignment}"),
-            ..ScenarioError::at(path, text)
-        };
+        let position = format!("--set {assignment}");
+        let error_at = |path: &str, text: &str| ScenarioError::at(path, text).with_position(&position);
         let Some((path, value)) = assignment.split_once('=') else {
             return Err(error_at("", "write --set KEY=VALUE"));
         };
-        let value = match serde_json::from_str::<&RawValue>(value) {
+        let mut value = match serde_json::from_str::<&RawValue>(value) {
             Ok(raw) => {
-                let parser = ItemParser { text: value };
-                parser.parse_item(raw, 0).map_err(|error| error_at(path, &error.text))?
+                ItemParser { text: value }.parse_item(raw, 0).map_err(|error| error_at(path, &error.text))?
             }
             Err(_) => Item { origin: origin.clone(), kind: ItemKind::Text(value.to_owned()) },
         };
@@ -146,9 +144,8 @@ impl Document {
         if keys.iter().any(|key| key.is_empty()) {
             return Err(error_at(path, "a key is empty; write --set KEY=VALUE"));
         }
-        self.root
-            .set_path(&keys, value.with_origin(&origin))
-            .map_err(|error| ScenarioError { place: format!("--set {assignment}"), ..error })
+        value.set_origin(&origin);
+        self.root.set_path(&keys, value).map_err(|error| error.with_position(&position))
     }
 
     /// Returns a copy with the values at these paths replaced by JSON texts. Errors in a new value point to the value that it replaces.
@@ -156,8 +153,8 @@ impl Document {
         let mut document = self.clone();
         for (path, json) in values {
             let origin = self.root.find(path).map_or(ItemOrigin::Text(0), |item| item.origin.clone());
-            let item =
-                Document::parse("", json).expect("the new value is valid JSON").root.with_origin(&origin);
+            let mut item = Document::parse("", json).expect("the new value is valid JSON").root;
+            item.set_origin(&origin);
             let keys: Vec<&str> = path.split('.').collect();
             document.root.set_path(&keys, item).expect("the path exists in the document");
         }
@@ -169,7 +166,7 @@ impl Document {
         for (path, option) in options {
             let item = path.split('.').try_fold(&mut self.root, |item, key| item.field_mut(key));
             if let Some(item) = item {
-                *item = item.clone().with_origin(&ItemOrigin::Option(option));
+                item.set_origin(&ItemOrigin::Option(option));
             }
         }
     }
@@ -185,8 +182,8 @@ impl Document {
     pub fn remove_keys_equal_to(&mut self, base: &Document, paths: &[&str]) {
         self.root.remove_equal_fields(&base.root);
         for path in paths {
-            if let (Some(item), Some(other)) = (self.root.field_mut(path), base.root.find(path)) {
-                item.remove_equal_fields(other);
+            if let (Some(item), Some(base_item)) = (self.root.field_mut(path), base.root.find(path)) {
+                item.remove_equal_fields(base_item);
             }
         }
     }
@@ -222,26 +219,20 @@ impl Item {
         if path.is_empty() {
             return Some(self);
         }
-        let (key, rest) = path.split_once('.').unwrap_or((path, ""));
-        self.child(key)?.find(rest)
+        let (key, deeper_path) = path.split_once('.').unwrap_or((path, ""));
+        self.child(key)?.find(deeper_path)
     }
 
     fn field_mut(&mut self, key: &str) -> Option<&mut Item> {
-        match &mut self.kind {
-            ItemKind::Object(fields) => fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item),
-            ItemKind::Null
-            | ItemKind::Bool(_)
-            | ItemKind::Number(_)
-            | ItemKind::Text(_)
-            | ItemKind::List(_) => None,
-        }
+        let ItemKind::Object(fields) = &mut self.kind else { return None };
+        fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item)
     }
 
-    /// Removes the fields that have the same value in `other`.
-    fn remove_equal_fields(&mut self, other: &Item) {
+    /// Removes the fields that have the same value in `base`.
+    fn remove_equal_fields(&mut self, base: &Item) {
         if let ItemKind::Object(fields) = &mut self.kind {
             let is_equal =
-                |name: &str, item: &Item| other.child(name).is_some_and(|child| child.json() == item.json());
+                |name: &str, item: &Item| base.child(name).is_some_and(|child| child.json() == item.json());
             fields.retain(|(name, item)| !is_equal(name, item));
         }
     }
@@ -257,64 +248,47 @@ impl Item {
 
     /// Returns the keys of an object.
     pub fn keys(&self) -> Vec<&str> {
-        match &self.kind {
-            ItemKind::Object(fields) => fields.iter().map(|(key, _)| key.as_str()).collect(),
-            ItemKind::Null
-            | ItemKind::Bool(_)
-            | ItemKind::Number(_)
-            | ItemKind::Text(_)
-            | ItemKind::List(_) => Vec::new(),
-        }
+        let ItemKind::Object(fields) = &self.kind else { return Vec::new() };
+        fields.iter().map(|(key, _)| key.as_str()).collect()
     }
 
     /// Sets the value at the path `keys`, creating missing objects on the way.
     fn set_path(&mut self, keys: &[&str], value: Item) -> Result<(), ScenarioError> {
-        let [key, rest @ ..] = keys else {
+        let [key, deeper_keys @ ..] = keys else {
             *self = value;
             return Ok(());
         };
-        let origin = value.origin.clone();
-        match &mut self.kind {
+        let child = match &mut self.kind {
             ItemKind::Object(fields) => {
-                if !fields.iter().any(|(name, _)| name == key) {
-                    fields.push(((*key).to_owned(), Item { origin, kind: ItemKind::Object(Vec::new()) }));
+                let index = fields.iter().position(|(name, _)| name == key).unwrap_or(fields.len());
+                if index == fields.len() {
+                    let empty_object =
+                        Item { origin: value.origin.clone(), kind: ItemKind::Object(Vec::new()) };
+                    fields.push(((*key).to_owned(), empty_object));
                 }
-                let child = fields.iter_mut().find(|(name, _)| name == key).map(|(_, item)| item);
-                let child = child.expect("the key exists or was just added");
-                child.set_path(rest, value).map_err(|error| error.under_key(key))
+                &mut fields[index].1
             }
             ItemKind::List(items) => {
-                let count = items.len();
-                match key.parse::<usize>().ok().and_then(|index| items.get_mut(index)) {
-                    Some(item) => item.set_path(rest, value).map_err(|error| error.under_key(key)),
-                    None => Err(ScenarioError::at(
-                        *key,
-                        format!("the list has length {count}, and its first entry is number 0"),
-                    )),
-                }
+                let text = format!("the list has length {}, and its first entry is number 0", items.len());
+                let element = key.parse::<usize>().ok().and_then(|index| items.get_mut(index));
+                element.ok_or_else(|| ScenarioError::at(*key, text))?
             }
             ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
-                Err(ScenarioError::at(
-                    *key,
-                    "this key cannot be set: the value that should contain the key is neither an object nor a list",
-                ))
+                let text = "this key cannot be set: the value that should contain the key is neither an object nor a list";
+                return Err(ScenarioError::at(*key, text));
             }
-        }
+        };
+        child.set_path(deeper_keys, value).map_err(|error| error.under_key(key))
     }
 
     /// Replaces the origin of the value and of everything in it.
-    fn with_origin(mut self, origin: &ItemOrigin) -> Item {
+    fn set_origin(&mut self, origin: &ItemOrigin) {
         self.origin = origin.clone();
         match &mut self.kind {
-            ItemKind::List(items) => {
-                items.iter_mut().for_each(|item| *item = item.clone().with_origin(origin))
-            }
-            ItemKind::Object(fields) => {
-                fields.iter_mut().for_each(|(_, item)| *item = item.clone().with_origin(origin))
-            }
+            ItemKind::List(items) => items.iter_mut().for_each(|item| item.set_origin(origin)),
+            ItemKind::Object(fields) => fields.iter_mut().for_each(|(_, item)| item.set_origin(origin)),
             ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {}
         }
-        self
     }
 
     /// Returns the value as JSON on one line.
@@ -347,7 +321,7 @@ impl Item {
     /// Appends indented JSON to `text`. `key_width` is the length of the key that is already on the current line.
     fn write_pretty(&self, depth: usize, key_width: usize, text: &mut String) {
         let line = self.json();
-        let (open, close, parts): (_, _, Vec<(String, &Item)>) = match &self.kind {
+        let (open, close, children): (_, _, Vec<(String, &Item)>) = match &self.kind {
             ItemKind::Object(fields) => {
                 ('{', '}', fields.iter().map(|(key, item)| (format!("{}: ", quoted(key)), item)).collect())
             }
@@ -356,11 +330,11 @@ impl Item {
                 return text.push_str(&line);
             }
         };
-        if parts.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH) {
+        if children.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH) {
             return text.push_str(&line);
         }
         text.push(open);
-        for (index, (key, item)) in parts.iter().enumerate() {
+        for (index, (key, item)) in children.iter().enumerate() {
             text.push_str(if index == 0 { "\n" } else { ",\n" });
             text.push_str(&"  ".repeat(depth + 1));
             text.push_str(key);

@@ -2,7 +2,6 @@
 //!
 //! Operations, faults and final reads use separate random streams, so a change of one does not affect the others.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -10,6 +9,7 @@ use serde::de::DeserializeOwned;
 
 use super::document::{Document, Raw};
 use super::{Choice, ExplicitOperation, Scenario, groups};
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
@@ -23,7 +23,7 @@ use crate::workload::load::ClientAssignment;
 use crate::workload::{Operation, Phase, ReadOrWrite, Workload};
 
 /// Message of the panic if a scenario is run without having been checked.
-const CHECKED: &str = "the scenario was checked before the run";
+const ALREADY_VALIDATED: &str = "the scenario was checked before the run";
 
 /// The operations of a run, and how clients take turns.
 pub struct ClientSchedule<Q> {
@@ -41,16 +41,17 @@ impl Scenario {
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
         let members = self.members();
         // For each start time, the number of faults seen so far that start then.
-        let mut counts: BTreeMap<Time, u64> = BTreeMap::new();
-        let drawn = self.faults.iter().map(|fault| {
+        let mut counts: IndexMap<Time, u64> = IndexMap::default();
+        let mut faults = Vec::new();
+        for fault in &self.faults {
             let count = counts.entry(fault.at).or_default();
+            faults.push(fault.resolve(self.seed, &members, *count));
             *count += 1;
-            fault.resolve(self.seed, &members, *count - 1)
-        });
-        let mut faults: Vec<Fault> = drawn.collect();
+        }
         if let Some(nemesis) = &self.nemesis {
-            let drawn = nemesis.draw(self.seed, time_limit, &members, self.profile);
-            faults.extend(drawn.into_iter().map(|fault| Fault { at: fault.at + self.warmup, ..fault }));
+            for fault in nemesis.draw(self.seed, time_limit, &members, self.profile) {
+                faults.push(Fault { at: fault.at + self.warmup, ..fault });
+            }
         }
         faults
     }
@@ -76,34 +77,47 @@ impl Scenario {
         let load = self.workload_config::<W>();
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
-        let mut operations: Vec<Operation<W::Request>> = match &self.operations {
-            Some(explicit) => explicit.iter().map(ExplicitOperation::to_operation::<W>).collect(),
-            None => W::draw(&load, &Members::all(self.nodes), self.clients(), Key::new(self.seed, "ops")),
-        };
-        if self.operations.is_none() {
-            operations.iter_mut().for_each(|operation| operation.at = operation.at + self.warmup);
-        }
-        let weights = groups::ClientWeights::of(self).filter(|_| self.operations.is_none());
-        if let Some(weights) = &weights {
+        let mut operations = Vec::new();
+        // If the file or the weights of groups choose the node of a request, no idle client of another node may send it.
+        let mut assignment = None;
+        if let Some(explicit) = &self.operations {
+            for operation in explicit {
+                operations.push(operation.to_operation::<W>());
+            }
+        } else {
+            operations =
+                W::draw(&load, &Members::all(self.nodes), self.clients(), Key::new(self.seed, "ops"));
+            let weights = groups::ClientWeights::for_scenario(self);
             for (index, operation) in operations.iter_mut().enumerate() {
-                if !W::is_about_its_node(&operation.request) {
+                operation.at = operation.at + self.warmup;
+                if let Some(weights) = &weights
+                    && !W::is_about_its_node(&operation.request)
+                {
                     (operation.client, operation.node) = weights.draw_target(index, operation.client);
                 }
             }
+            assignment = weights.is_none().then_some(load.as_ref().workers);
         }
         operations.retain(|operation| members.contains(operation.node));
-        operations.extend(self.final_operations::<W>(&members, storm_end + self.settle));
-        // If the file or the weights of groups choose the node of a request, no idle client of another node may send it.
-        let assignment = (self.operations.is_none() && weights.is_none()).then(|| load.as_ref().workers);
-        let when_busy = match (assignment, self.profile) {
+        if let Some(request) = W::final_request() {
+            let (effect, phase) = (read_or_write::<W>(&request), Phase::Final);
+            for (at, client, node) in self.schedule_final_reads(&members, storm_end + self.settle) {
+                operations.push(Operation { at, client, node, request: request.clone(), effect, phase });
+            }
+        }
+        ClientSchedule { operations, when_busy: self.when_busy(assignment), storm_end }
+    }
+
+    /// Returns what happens to a request whose client still waits. `assignment` is `None` if requests are bound to their nodes.
+    fn when_busy(&self, assignment: Option<ClientAssignment>) -> WhenBusy {
+        match (assignment, self.profile) {
             (None | Some(ClientAssignment::InTurn), Profile::Ideal) => WhenBusy::StandIn,
             (None, Profile::Maelstrom) => WhenBusy::Waits,
             (Some(ClientAssignment::InTurn), Profile::Maelstrom) | (Some(ClientAssignment::Rotating), _) => {
                 WhenBusy::NextFree
             }
             (Some(ClientAssignment::Random), _) => WhenBusy::AnyFree,
-        };
-        ClientSchedule { operations, when_busy, storm_end }
+        }
     }
 
     /// Returns the input of the simulator for nodes with this configuration and these operations.
@@ -116,7 +130,7 @@ impl Scenario {
             config,
             topology: self.topology,
             neighbours: self.own_neighbours().map(Arc::new),
-            network: self.drawn_network(),
+            network: self.resolved_network(),
             value_sizes: self.value_sizes().unwrap_or(ValueSizes::NONE),
             disk: self.disk,
             profile: self.profile,
@@ -136,7 +150,7 @@ impl Scenario {
     }
 
     /// Returns the network with the links between regions and the bandwidth of groups.
-    fn drawn_network(&self) -> NetworkConfig {
+    fn resolved_network(&self) -> NetworkConfig {
         NetworkConfig {
             regions: self.regions.as_ref().map(|regions| Arc::new(regions.links(self.nodes))),
             node_rates: groups::node_rates(self),
@@ -144,57 +158,53 @@ impl Scenario {
         }
     }
 
-    /// Returns the final reads: one for each node, in random order and 1 ns apart. The order is drawn for all nodes, including absent
-    /// ones, so removing a node does not change the order of the others.
-    fn final_operations<W: Workload>(&self, members: &Members, end: Time) -> Vec<Operation<W::Request>> {
-        let Some(request) = W::final_request() else { return Vec::new() };
+    /// Returns the time, client and node of each final read: one for each live node, in random order and 1 ns apart. The order is drawn for
+    /// all nodes, including absent ones, so removing a node does not change the order of the others.
+    fn schedule_final_reads(&self, members: &Members, start: Time) -> Vec<(Time, ClientId, NodeId)> {
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
-        let operation = |(index, node): (usize, NodeId)| Operation {
-            at: end + Span::from_nanos(index as u64),
-            client: ClientId(node.0 % self.clients()),
-            node,
-            effect: effect::<W>(&request),
-            request: request.clone(),
-            phase: Phase::Final,
-        };
-        let removed = self.permanently_down();
-        let is_live = |node: NodeId| members.contains(node) && !removed.contains(node);
-        order.into_iter().enumerate().filter(|(_, node)| is_live(*node)).map(operation).collect()
+        let (down, mut reads) = (self.permanently_down(), Vec::new());
+        for (index, &node) in order.iter().enumerate() {
+            if members.contains(node) && !down.contains(node) {
+                reads.push((start + Span::from_nanos(index as u64), ClientId(node.0 % self.clients()), node));
+            }
+        }
+        reads
     }
 }
 
 /// Parses the settings of a protocol or a workload. This cannot fail, because the scenario was checked before.
 fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
-    let document = Document::parse("knobs", &choice.config.0).expect(CHECKED);
-    document.root().read().expect(CHECKED)
+    let document = Document::parse("the settings", &choice.config.0).expect(ALREADY_VALIDATED);
+    document.root().read().expect(ALREADY_VALIDATED)
 }
 
 impl ExplicitOperation {
     fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
-        let RequestTag { tag } = serde_json::from_str(&self.request.0).expect(CHECKED);
-        let request = decode(&tag, &self.request.0).expect(CHECKED);
-        Operation {
-            at: self.at,
-            client: ClientId(self.client),
-            node: self.node,
-            effect: effect::<W>(&request),
-            request,
-            phase: Phase::Storm,
-        }
+        let request = decode(&self.request_type(), &self.request.0).expect(ALREADY_VALIDATED);
+        let (client, effect) = (ClientId(self.client), read_or_write::<W>(&request));
+        Operation { at: self.at, client, node: self.node, effect, request, phase: Phase::Storm }
+    }
+
+    fn request_type(&self) -> String {
+        serde_json::from_str::<RequestTag>(&self.request.0).expect(ALREADY_VALIDATED).tag
     }
 }
 
 /// Returns operations in the form of a scenario file, without the final reads, which files do not contain.
 pub fn explicit_operations<Q: Data>(operations: &[Operation<Q>]) -> Vec<ExplicitOperation> {
-    let storm = operations.iter().filter(|op| op.phase == Phase::Storm);
-    let to_explicit = |op: &Operation<Q>| ExplicitOperation {
-        at: op.at,
-        client: op.client.0,
-        node: op.node,
-        request: Raw(op.request.body()),
-    };
-    storm.map(to_explicit).collect()
+    let mut explicit = Vec::new();
+    for Operation { at, client, node, request, phase, .. } in operations {
+        if *phase == Phase::Storm {
+            explicit.push(ExplicitOperation {
+                at: *at,
+                client: client.0,
+                node: *node,
+                request: Raw(request.body()),
+            });
+        }
+    }
+    explicit
 }
 
 /// The key that names the type of a request.
@@ -204,6 +214,6 @@ struct RequestTag {
     tag: String,
 }
 
-fn effect<W: Workload>(request: &W::Request) -> ReadOrWrite {
+fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
     if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
 }

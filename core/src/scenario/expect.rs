@@ -11,6 +11,7 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::figure::{Metric, Unit};
+use crate::base::hash::IndexMap;
 use crate::base::time::Span;
 pub use crate::former_names::expect::*;
 use crate::scenario::document::Raw;
@@ -80,13 +81,13 @@ impl Relation {
         Relation::ALL.iter().find(|(_, relation)| *relation == self).map_or("", |(sign, _)| sign)
     }
 
-    fn holds<T: PartialOrd>(self, a: T, b: T) -> bool {
+    fn holds<T: PartialOrd>(self, value: T, limit: T) -> bool {
         match self {
-            Relation::Below => a < b,
-            Relation::AtMost => a <= b,
-            Relation::Equal => a == b,
-            Relation::AtLeast => a >= b,
-            Relation::Above => a > b,
+            Relation::Below => value < limit,
+            Relation::AtMost => value <= limit,
+            Relation::Equal => value == limit,
+            Relation::AtLeast => value >= limit,
+            Relation::Above => value > limit,
         }
     }
 }
@@ -203,7 +204,7 @@ impl Serialize for Expect {
             map.serialize_entry(name, bound)?;
         }
         if !self.storm.is_empty() {
-            map.serialize_entry("storm", &valid_bounds(&self.storm).collect::<BTreeMap<_, _>>())?;
+            map.serialize_entry("storm", &valid_bounds(&self.storm).collect::<IndexMap<_, _>>())?;
         }
         if let Some(digest) = &self.digest {
             map.serialize_entry("digest", digest)?;
@@ -231,9 +232,10 @@ impl<'de> Deserialize<'de> for Expect {
                         "digest" => expect.digest = Some(map.next_value::<DigestText>()?.0),
                         "engine" => expect.engine = Some(map.next_value()?),
                         "storm" => {
-                            let bounds = map.next_value::<BTreeMap<String, Raw>>()?;
-                            expect.storm =
-                                bounds.into_iter().map(|(name, json)| (name, parse_bound(json))).collect();
+                            expect.storm.clear();
+                            for (name, json) in map.next_value::<IndexMap<String, Raw>>()? {
+                                expect.storm.insert(name, parse_bound(json));
+                            }
                         }
                         _ => _ = expect.bounds.insert(key, parse_bound(map.next_value::<Raw>()?)),
                     }

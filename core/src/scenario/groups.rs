@@ -37,11 +37,11 @@ pub struct NodeGroup {
 }
 
 /// Returns the path of the first invalid key, relative to `groups`, and a description.
-pub(super) fn problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Option<(String, String)> {
+pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Option<(String, String)> {
     if groups.is_empty() {
         return None;
     }
-    let mut named_by: Vec<Option<usize>> = vec![None; members.id_count() as usize];
+    let mut group_by_node: Vec<Option<usize>> = vec![None; members.id_count() as usize];
     let (mut total_share, mut has_rest) = (0.0, false);
     for (index, group) in groups.iter().enumerate() {
         let error = |key: &str, text: &str| Some((format!(".{index}{key}"), text.to_owned()));
@@ -59,12 +59,10 @@ pub(super) fn problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Opt
                     return error(".nodes", &format!("there is no {node}; the nodes are n0 to n{last}"));
                 }
                 for node in nodes.iter() {
-                    if let Some(other) = named_by[node.index()].replace(index).filter(|other| *other != index)
-                    {
-                        return error(
-                            ".nodes",
-                            &format!("{node} is in groups[{other}], too; remove it from one"),
-                        );
+                    let earlier = group_by_node[node.index()].replace(index).unwrap_or(index);
+                    if earlier != index {
+                        let text = format!("{node} is in groups[{earlier}], too; remove it from one");
+                        return error(".nodes", &text);
                     }
                 }
             }
@@ -74,14 +72,15 @@ pub(super) fn problem(groups: &[NodeGroup], seed: u64, members: &Members) -> Opt
             return error(".share", "the shares add up to more than 1; make them smaller");
         }
     }
-    let assignment = assign(groups, seed, members.id_count());
+    let assignment = assign_groups(groups, seed, members.id_count());
     let has_no_clients = members.iter().all(|node| client_weight(groups, assignment[node.index()]) == 0);
     has_no_clients
         .then(|| (String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()))
 }
 
-/// Returns the index of each node's group, indexed by node. Absent nodes take part in the draw, so removing a node changes no other.
-fn assign(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
+/// Returns the index of each node's group, indexed by node. Absent nodes take part in the draw, so removing a node does not
+/// regroup the others.
+fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
     let mut assignment = vec![None; node_count as usize];
     for (index, group) in groups.iter().enumerate() {
         if let Some(Group::Nodes(nodes)) = &group.nodes {
@@ -100,8 +99,8 @@ fn assign(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>
         unnamed[start..end].iter().for_each(|node| assignment[*node] = Some(index));
         start = end;
     }
-    let rest = groups.iter().position(|group| group.nodes == Some(Group::Rest));
-    unnamed[start..].iter().for_each(|node| assignment[*node] = rest);
+    let rest_group = groups.iter().position(|group| group.nodes == Some(Group::Rest));
+    unnamed[start..].iter().for_each(|node| assignment[*node] = rest_group);
     assignment
 }
 
@@ -110,11 +109,11 @@ fn client_weight(groups: &[NodeGroup], group: Option<usize>) -> u64 {
 }
 
 /// Returns the groups with the names of their nodes in place of shares. Groups without nodes are left out.
-pub(crate) fn drawn(scenario: &Scenario) -> Vec<NodeGroup> {
+pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
         return scenario.groups.clone();
     }
-    let assignment = assign(&scenario.groups, scenario.seed, scenario.nodes);
+    let assignment = assign_groups(&scenario.groups, scenario.seed, scenario.nodes);
     let with_names = |(index, group): (usize, &NodeGroup)| {
         let nodes = (0..scenario.nodes).map(NodeId).filter(|node| assignment[node.index()] == Some(index));
         let nodes = Some(NodeSet::of(nodes)).filter(|nodes| !nodes.is_empty())?;
@@ -133,7 +132,7 @@ pub(super) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
         })
     };
     let has_limit = groups.iter().any(|group| group.up.is_some() || group.down.is_some());
-    has_limit.then(|| assign(groups, scenario.seed, scenario.nodes).into_iter().map(rates).collect())
+    has_limit.then(|| assign_groups(groups, scenario.seed, scenario.nodes).into_iter().map(rates).collect())
 }
 
 /// The weights with which requests go to the nodes.
@@ -145,14 +144,14 @@ pub(super) struct ClientWeights {
 }
 
 impl ClientWeights {
-    /// Returns the weights, or `None` if no group has another weight than 1.
-    pub(super) fn of(scenario: &Scenario) -> Option<ClientWeights> {
+    /// Returns the weights, or `None` if all groups have the weight 1.
+    pub(super) fn for_scenario(scenario: &Scenario) -> Option<ClientWeights> {
         let groups = &scenario.groups;
         if groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
             return None;
         }
         let (mut running_totals, mut total) = (Vec::new(), 0);
-        for group in assign(groups, scenario.seed, scenario.nodes) {
+        for group in assign_groups(groups, scenario.seed, scenario.nodes) {
             total += client_weight(groups, group);
             running_totals.push(total);
         }
@@ -160,8 +159,8 @@ impl ClientWeights {
         (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.clients(), key })
     }
 
-    /// Draws the node of the operation with this index, and one of the clients of that node. If there are fewer clients than nodes, and the
-    /// node has none, the `scheduled` client sends the request.
+    /// Draws the node of the operation with this index, and one of the clients of that node. If the node has no client, the `scheduled`
+    /// client sends the request.
     pub(super) fn draw_target(&self, index: usize, scheduled: ClientId) -> (ClientId, NodeId) {
         let mut stream = self.key.with(index as u64).stream();
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));
@@ -188,19 +187,19 @@ mod tests {
     fn named_nodes_come_first_then_shares_then_the_rest() {
         let groups =
             parse(r#"[{ "nodes": "rest" }, { "share": 0.25 }, { "nodes": ["n0..n9"] }, { "share": 0.1 }]"#);
-        let assignment = assign(&groups, 1, 100);
+        let assignment = assign_groups(&groups, 1, 100);
         let count = |group| assignment.iter().filter(|other| **other == Some(group)).count();
         assert_eq!([0, 1, 2, 3].map(count), [55, 25, 10, 10]);
         assert_eq!(assignment[..10], [Some(2); 10]);
-        assert_ne!(assignment, assign(&groups, 2, 100));
+        assert_ne!(assignment, assign_groups(&groups, 2, 100));
     }
 
     #[test]
     fn shares_that_add_up_to_one_cover_all_nodes() {
         let groups = parse(r#"[{ "share": 0.1 }, { "share": 0.2 }, { "share": 0.7 }]"#);
         for count in 1..40 {
-            assert_eq!(problem(&groups, 1, &Members::all(count)), None);
-            assert!(assign(&groups, 1, count).iter().all(Option::is_some), "{count} nodes");
+            assert_eq!(find_problem(&groups, 1, &Members::all(count)), None);
+            assert!(assign_groups(&groups, 1, count).iter().all(Option::is_some), "{count} nodes");
         }
     }
 
@@ -215,7 +214,7 @@ mod tests {
             (r#"[{ "nodes": "rest" }, { "nodes": "rest" }]"#, ".1.nodes", "already"),
             (r#"[{ "nodes": "rest", "clients": 0 }]"#, "", "0 for all nodes"),
         ] {
-            let error = problem(&parse(json), 1, &Members::all(5)).unwrap();
+            let error = find_problem(&parse(json), 1, &Members::all(5)).unwrap();
             assert!(error.0 == key && error.1.contains(text), "{json}: {error:?}");
         }
     }

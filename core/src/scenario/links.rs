@@ -34,17 +34,18 @@ impl Links {
     }
 
     /// Finds the first pair with an unknown node or a self-loop. Returns its path, relative to `edges`, and a description.
-    pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
-        self.0.iter().enumerate().find_map(|(index, pair)| {
-            let unknown_node = |(side, node): (usize, &NodeId)| {
-                let last = members.id_count() - 1;
-                (node.0 > last).then(|| {
-                    (format!("{index}.{side}"), format!("there is no {node}; the nodes are n0 to n{last}"))
-                })
-            };
-            let self_loop = || (index.to_string(), format!("{} cannot be its own neighbour", pair[0]));
-            pair.iter().enumerate().find_map(unknown_node).or_else(|| (pair[0] == pair[1]).then(self_loop))
-        })
+    pub(super) fn find_problem(&self, members: &Members) -> Option<(String, String)> {
+        for (index, pair) in self.0.iter().enumerate() {
+            let last_id = members.id_count() - 1;
+            if let Some(column) = pair.iter().position(|node| node.0 > last_id) {
+                let text = format!("there is no {}; the nodes are n0 to n{last_id}", pair[column]);
+                return Some((format!("{index}.{column}"), text));
+            }
+            if pair[0] == pair[1] {
+                return Some((index.to_string(), format!("{} cannot be its own neighbour", pair[0])));
+            }
+        }
+        None
     }
 }
 
@@ -63,15 +64,13 @@ impl Serialize for Links {
 
 impl<'de> Deserialize<'de> for Links {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Links, D::Error> {
-        let pairs = Vec::<[String; 2]>::deserialize(deserializer)?;
-        let invalid = |name: &str| {
-            de::Error::custom(format!("`{name}` is no node; write pairs such as [\"n0\", \"n1\"]"))
-        };
-        let parse_pair = |[a, b]: [String; 2]| {
-            let node = |name: &str| parse_node(name).ok_or_else(|| invalid(name));
-            Ok([node(&a)?, node(&b)?])
-        };
-        pairs.into_iter().map(parse_pair).collect::<Result<_, _>>().map(Links)
+        let invalid = |name: &str| format!("`{name}` is no node; write pairs such as [\"n0\", \"n1\"]");
+        let parse = |name: &str| parse_node(name).ok_or_else(|| de::Error::custom(invalid(name)));
+        let mut pairs = Vec::new();
+        for [a, b] in Vec::<[String; 2]>::deserialize(deserializer)? {
+            pairs.push([parse(&a)?, parse(&b)?]);
+        }
+        Ok(Links(pairs))
     }
 }
 
@@ -95,12 +94,11 @@ mod tests {
     fn unknown_nodes_and_self_loops_are_rejected() {
         let links = |text: &str| serde_json::from_str::<Links>(text);
         let members = Members::all(3);
-        assert_eq!(links(r#"[["n0", "n1"]]"#).unwrap().problem(&members), None);
-        let (path, text) = links(r#"[["n0", "n1"], ["n0", "n3"]]"#).unwrap().problem(&members).unwrap();
+        assert_eq!(links(r#"[["n0", "n1"]]"#).unwrap().find_problem(&members), None);
+        let (path, text) = links(r#"[["n0", "n1"], ["n0", "n3"]]"#).unwrap().find_problem(&members).unwrap();
         assert_eq!((path.as_str(), text.as_str()), ("1.1", "there is no n3; the nodes are n0 to n2"));
-        assert!(
-            links(r#"[["n1", "n1"]]"#).unwrap().problem(&members).unwrap().1.contains("its own neighbour")
-        );
+        let (_, text) = links(r#"[["n1", "n1"]]"#).unwrap().find_problem(&members).unwrap();
+        assert!(text.contains("its own neighbour"));
         assert!(links(r#"[["n0", "x"]]"#).is_err());
     }
 }

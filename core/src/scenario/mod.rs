@@ -52,7 +52,8 @@ use regions::Regions;
 pub const FORMAT: u32 = 1;
 
 /// A scenario with nothing but the required keys.
-const BARE: &str = r#"{ "name": "-", "nodes": 1, "protocol": { "-": {} }, "workload": { "-": {} } }"#;
+const MINIMAL_SCENARIO: &str =
+    r#"{ "name": "-", "nodes": 1, "protocol": { "-": {} }, "workload": { "-": {} } }"#;
 
 /// A seeded run and its expected results.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -149,13 +150,6 @@ pub struct Scenario {
     pub program: Option<String>,
 }
 
-impl Scenario {
-    /// Returns the name of what the nodes run: the protocol, or the program that replaces it.
-    pub fn protocol_or_program(&self) -> &str {
-        self.program.as_deref().unwrap_or(&self.protocol.name)
-    }
-}
-
 fn default_format() -> u32 {
     FORMAT
 }
@@ -193,11 +187,10 @@ fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
         }
         fn visit_f64<E: de::Error>(self, nodes: f64) -> Result<u32, E> {
             // Accept 1e3 for 1000.
-            let integer = (nodes.fract() == 0.0 && (0.0..1e15).contains(&nodes)).then_some(nodes as u64);
-            match integer {
-                Some(nodes) => self.visit_u64(nodes),
-                None => Err(E::invalid_value(de::Unexpected::Float(nodes), &self)),
+            if nodes.fract() == 0.0 && (0.0..1e15).contains(&nodes) {
+                return self.visit_u64(nodes as u64);
             }
+            Err(E::invalid_value(de::Unexpected::Float(nodes), &self))
         }
     }
     deserializer.deserialize_u64(NodeCountVisitor)
@@ -232,8 +225,8 @@ impl<'de> Deserialize<'de> for Choice {
                 let (name, config) = map.next_entry()?.ok_or_else(empty_error)?;
                 match map.next_key::<String>()? {
                     None => Ok(Choice { name, config }),
-                    Some(other) => Err(de::Error::custom(format!(
-                        "both `{name}` and `{other}` are given; write only one of them"
+                    Some(second) => Err(de::Error::custom(format!(
+                        "both `{name}` and `{second}` are given; write only one of them"
                     ))),
                 }
             }
@@ -287,15 +280,15 @@ const MAX_CLIENTS: u32 = 1_000_000;
 impl Scenario {
     /// Parses a document, and checks everything that does not depend on the protocol or the workload.
     pub fn read(document: &Document) -> Result<Scenario, ScenarioError> {
-        let document = &*regions::expand(document);
+        let document = &*regions::expand_names(document);
         let document = &*rest::expand_rest(document);
         let mut scenario: Scenario = document.get("").expect("the root of a document always exists")?;
-        if document.get::<Span>("timeout").is_none() {
+        if document.root().child("timeout").is_none() {
             scenario.timeout = scenario.default_timeout();
         }
-        match scenario.problem() {
+        match scenario.find_error() {
             None => Ok(scenario),
-            Some((path, text)) => Err(document.locate_error(ScenarioError::at(path, text))),
+            Some(error) => Err(document.locate_error(error)),
         }
     }
 
@@ -333,12 +326,17 @@ impl Scenario {
     /// Returns the sizes of the values, or `None` if the workload sets no valid `size`.
     pub fn value_sizes(&self) -> Option<ValueSizes> {
         let settings = &self.workload.config.0;
-        // Searches call this for each run, so most settings are not parsed.
+        // Searches call this for each run, so parse the settings only if they may have a size.
         if !has_sized_values(&self.workload.name) || !settings.contains("size") {
             return None;
         }
         let load: Load = Document::parse("the workload", settings).ok()?.root().read().ok()?;
         Some(ValueSizes::new(load.size?, self.seed))
+    }
+
+    /// Returns the name of what the nodes run: the protocol, or the program that replaces it.
+    pub fn protocol_or_program(&self) -> &str {
+        self.program.as_deref().unwrap_or(&self.protocol.name)
     }
 
     /// Returns the members of the cluster.
@@ -358,18 +356,19 @@ impl Scenario {
 
     /// Returns the scenario as JSON, without the keys that have their default values.
     pub fn to_concise_json(&self) -> String {
-        let bare = Document::parse("a bare scenario", BARE).and_then(|bare| Scenario::read(&bare));
-        let mut bare = bare.expect("the bare scenario is valid");
-        // Keys with the same value as in `bare` are left out. The seed, the format and the number of nodes must always be written, so `bare`
-        // gets different values for them.
-        (bare.seed, bare.nodes, bare.format) = (!self.seed, 0, 0);
-        bare.timeout = self.default_timeout();
-        let mut document = self.document();
-        document.remove_keys_equal_to(&bare.document(), &["network"]);
+        let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
+            .and_then(|document| Scenario::read(&document));
+        let mut defaults = minimal.expect("the minimal scenario is valid");
+        // Keys with the same value as in `defaults` are left out. The seed, the format and the number of nodes must always be written, so
+        // `defaults` gets different values for them.
+        (defaults.seed, defaults.nodes, defaults.format) = (!self.seed, 0, 0);
+        defaults.timeout = self.default_timeout();
+        let mut document = self.to_document();
+        document.remove_keys_equal_to(&defaults.to_document(), &["network"]);
         document.root().pretty()
     }
 
-    fn document(&self) -> Document {
+    fn to_document(&self) -> Document {
         let json = serde_json::to_string(self).expect("a scenario can be written as JSON");
         Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON")
     }

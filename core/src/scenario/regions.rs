@@ -78,15 +78,13 @@ fn estimate_round_trip(kilometres: f64) -> Span {
 
 impl Regions {
     /// Returns the path of the first invalid key, relative to `regions`, and a description.
-    pub(super) fn problem(&self, members: &Members) -> Option<(String, String)> {
+    pub(super) fn find_problem(&self, members: &Members) -> Option<(String, String)> {
         let mut region_of: Vec<Option<&str>> = vec![None; members.id_count() as usize];
         for (name, nodes) in &self.nodes {
             let path = format!("nodes.{name}");
             if name.parse::<NodeSet>().is_ok() || name == "rest" {
-                return Some((
-                    path,
-                    format!("`{name}` already means nodes; choose another name for the region"),
-                ));
+                let text = format!("`{name}` already means nodes; choose another name for the region");
+                return Some((path, text));
             }
             if nodes.is_empty() {
                 return Some((path, "the region has no nodes".into()));
@@ -97,14 +95,14 @@ impl Regions {
                         let last = members.id_count() - 1;
                         return Some((path, format!("there is no {node}; the nodes are n0 to n{last}")));
                     }
-                    Some(Some(other)) => {
-                        return Some((path, format!("{node} is in the region {other}, too")));
+                    Some(Some(earlier)) => {
+                        return Some((path, format!("{node} is in the region {earlier}, too")));
                     }
                     Some(slot) => *slot = Some(name),
                 }
             }
         }
-        let known: Vec<&str> = self.nodes.keys().map(String::as_str).collect();
+        let known = self.names();
         let check_name = |name: &str| {
             let hint = || match nearest(name, &known) {
                 Some(closest) => format!("did you mean `{closest}`?"),
@@ -113,9 +111,9 @@ impl Regions {
             (!known.contains(&name)).then(|| format!("there is no region `{name}`; {}", hint()))
         };
         for (index, pair) in self.pairs.iter().enumerate() {
-            for (side, name) in pair.regions.iter().enumerate() {
+            for (position, name) in pair.regions.iter().enumerate() {
                 if let Some(text) = check_name(name) {
-                    return Some((format!("pairs.{index}.regions.{side}"), text));
+                    return Some((format!("pairs.{index}.regions.{position}"), text));
                 }
             }
             if pair.round_trip.is_some() && pair.kilometres.is_some() {
@@ -156,14 +154,16 @@ impl Regions {
         self.nodes.keys().map(String::as_str).collect()
     }
 
-    /// Returns the regions without these nodes, or `None` if no node is left in a region.
+    /// Returns the regions without these nodes, or `None` if all regions become empty.
     pub fn without(&self, removed: &NodeSet) -> Option<Regions> {
-        let mut nodes: BTreeMap<String, NodeSet> =
-            self.with_nodes(&|node| !removed.contains(node)).into_iter().collect();
-        nodes.retain(|_, nodes| !nodes.is_empty());
-        let mut pruned = Regions { nodes, ..self.clone() };
+        let mut pruned = Regions { nodes: BTreeMap::new(), places: BTreeMap::new(), ..self.clone() };
+        for (name, nodes) in self.with_nodes(&|node| !removed.contains(node)) {
+            if !nodes.is_empty() {
+                pruned.places.extend(self.places.get(&name).map(|place| (name.clone(), place.clone())));
+                pruned.nodes.insert(name, nodes);
+            }
+        }
         pruned.pairs.retain(|pair| pair.regions.iter().all(|name| pruned.nodes.contains_key(name)));
-        pruned.places.retain(|name, _| pruned.nodes.contains_key(name));
         (!pruned.nodes.is_empty()).then_some(pruned)
     }
 
@@ -174,7 +174,7 @@ impl Regions {
 
     /// Returns the links between all regions.
     pub fn links(&self, nodes: u32) -> RegionLinks {
-        let names: Vec<&str> = self.nodes.keys().map(String::as_str).collect();
+        let names = self.names();
         let sets: Vec<&NodeSet> = self.nodes.values().collect();
         RegionLinks::new(nodes, &sets, |from, to| self.link(names[from], names[to]))
     }
@@ -226,7 +226,7 @@ impl Regions {
 }
 
 /// Replaces region names by their nodes in `faults`, `network.links`, `groups` and `absent`.
-pub(super) fn expand(document: &Document) -> Cow<'_, Document> {
+pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     let Some(Ok(regions)) = document.get::<BTreeMap<String, NodeSet>>("regions.nodes") else {
         return Cow::Borrowed(document);
     };
@@ -249,17 +249,20 @@ fn collect_replacements(
 ) {
     let region_nodes = |item: &Value| regions.get(item.as_str()?);
     match value {
-        Value::String(_) if region_nodes(value).is_some() => {
-            changes.extend(
-                region_nodes(value).map(|nodes| (path.to_owned(), serde_json::json!(nodes).to_string())),
-            );
+        Value::String(name) => {
+            if let Some(nodes) = regions.get(name) {
+                changes.push((path.to_owned(), serde_json::json!(nodes).to_string()));
+            }
         }
         Value::Array(items) if items.iter().any(|item| region_nodes(item).is_some()) => {
-            let expand_item = |item: &Value| match region_nodes(item) {
-                Some(nodes) => serde_json::json!(nodes).as_array().cloned().unwrap_or_default(),
-                None => vec![item.clone()],
-            };
-            let expanded: Vec<Value> = items.iter().flat_map(expand_item).collect();
+            let mut expanded = Vec::new();
+            for item in items {
+                match region_nodes(item) {
+                    Some(nodes) => expanded
+                        .extend_from_slice(serde_json::json!(nodes).as_array().map_or(&[], Vec::as_slice)),
+                    None => expanded.push(item.clone()),
+                }
+            }
             changes.push((path.to_owned(), Value::Array(expanded).to_string()));
         }
         Value::Array(items) => {

@@ -6,27 +6,33 @@
 
 use std::borrow::Cow;
 
-use super::document::Document;
+use super::document::{Document, Item};
 use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 
 /// Replaces "rest" in `from` and `to` by all nodes that the opposite key does not name. If there are none, "rest" stays, and parsing reports an
 /// error.
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     let exists = |path: &String| document.root().find(path).is_some();
-    let faults = (0..).map(|index| format!("faults.{index}")).take_while(exists);
-    let faults = faults.flat_map(|fault| ["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
-    let links = (0..).map(|index| format!("network.links.{index}")).take_while(exists);
-    let path_pairs = faults.chain(links).flat_map(|path| {
-        [("from", "to"), ("to", "from")]
-            .map(|(side, opposite)| (format!("{path}.{side}"), format!("{path}.{opposite}")))
-    });
-    let edits = path_pairs.filter_map(|(side, opposite)| {
-        let text = document.root().find(&side)?.json();
-        let is_rest = text == r#""rest""# || text == r#"["rest"]"#;
-        let rest = if is_rest { complement(document, &opposite)? } else { return None };
-        Some((side, serde_json::to_string(&rest).expect("node names can be written as JSON")))
-    });
-    let edits: Vec<(String, String)> = edits.collect();
+    let mut link_paths = Vec::new();
+    for fault in (0..).map(|index| format!("faults.{index}")).take_while(exists) {
+        for kind in ["cut", "hold", "link"] {
+            link_paths.push(format!("{fault}.fault.{kind}"));
+        }
+    }
+    for link in (0..).map(|index| format!("network.links.{index}")).take_while(exists) {
+        link_paths.push(link);
+    }
+    let mut edits = Vec::new();
+    for link in &link_paths {
+        for (key, opposite_key) in [("from", "to"), ("to", "from")] {
+            let path = format!("{link}.{key}");
+            if let Some(r#""rest""# | r#"["rest"]"#) = document.root().find(&path).map(Item::json).as_deref()
+                && let Some(nodes) = complement(document, &format!("{link}.{opposite_key}"))
+            {
+                edits.push((path, serde_json::to_string(&nodes).expect("node names can be written as JSON")));
+            }
+        }
+    }
     if edits.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&edits)) }
 }
 

@@ -2,24 +2,21 @@
 //!
 //! These parts are checked once, when the file is read. Every error has a position in the file. Later code relies on the result.
 
-use super::document::{Document, Raw, ScenarioError, nearest};
+use super::document::{Document, Item, Raw, ScenarioError, nearest};
 use super::expect::{Bound, Bounds, ParseBoundError};
 use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario};
 use crate::base::figure::Figure;
 use crate::base::time::{Span, Time};
-use crate::node::Node;
 use crate::node::wire::{DecodeError, Payload as _, decode};
+use crate::node::{Data, Node, RequestOf};
 use crate::workload::load::Load;
 use crate::workload::{Workload, has_sized_values, has_unused_size};
 
-/// Properties of a workload's settings that do not depend on their type.
-struct LoadEstimate {
-    time_limit: Span,
-    /// Expected number of operations.
-    operations: f64,
-    /// Key and description of an invalid setting.
-    problem: Option<(&'static str, String)>,
-}
+/// Reads the settings of a protocol, and returns them with all defaults written out.
+type SettingsReader = fn(&Item) -> Result<Raw, ScenarioError>;
+
+/// Decodes a request from its type and its JSON body, and serializes it again.
+type RequestRoundTrip = fn(&str, &str) -> Result<String, DecodeError>;
 
 impl Raw {
     /// Serializes settings. `()` becomes an empty object, as in files, but `None` stays null.
@@ -39,22 +36,31 @@ impl Scenario {
         &self,
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
+        let mut scenario = self.with_protocol_defaults(document, fill_defaults::<N::Config>)?;
+        scenario.workload.config = self.read_workload::<N::Workload>(document)?;
+        self.check_requests(document, round_trip::<RequestOf<N>>)?;
+        Ok(scenario)
+    }
+
+    /// Checks the settings of the protocol, and returns the scenario with all of them written out.
+    fn with_protocol_defaults(
+        &self,
+        document: &Document,
+        read_settings: SettingsReader,
+    ) -> Result<Scenario, ScenarioError> {
         let name = &self.protocol.name;
-        let item = document.root().find("protocol").and_then(|item| item.child(name));
-        let item = item.expect("the protocol is in the document");
-        let locate =
-            |error: ScenarioError| document.locate_error(error.under_key(name).under_key("protocol"));
-        let config: N::Config = item.read().map_err(locate)?;
-        let workload_config = self.read_workload::<N::Workload>(document)?;
+        let settings = document.root().find("protocol").and_then(|protocol| protocol.child(name));
+        let config = read_settings(settings.expect("the protocol is in the document"))
+            .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
+        Ok(Scenario { protocol: Choice { name: name.clone(), config }, ..self.clone() })
+    }
+
+    fn check_requests(&self, document: &Document, round_trip: RequestRoundTrip) -> Result<(), ScenarioError> {
         for index in 0..self.operations.as_ref().map_or(0, Vec::len) {
             let path = format!("operations.{index}.request");
-            check_request::<N::Workload>(&path, document).map_err(|error| document.locate_error(error))?;
+            check_request(&path, document, round_trip).map_err(|error| document.locate_error(error))?;
         }
-        Ok(Scenario {
-            protocol: Choice { name: name.clone(), config: Raw::of_config(&config) },
-            workload: Choice { name: self.workload.name.clone(), config: Raw::of_config(&workload_config) },
-            ..self.clone()
-        })
+        Ok(())
     }
 
     /// Checks that all figures in `expect` exist, and that their bounds have the right units. Otherwise the bounds could never hold.
@@ -80,20 +86,21 @@ impl Scenario {
         problem.map_or(Ok(()), |error| Err(document.locate_error(error.under_key("expect"))))
     }
 
-    /// Parses and checks the settings of the workload.
-    fn read_workload<W: Workload>(&self, document: &Document) -> Result<W::Config, ScenarioError> {
+    /// Checks the settings of the workload, and returns them with all defaults written out.
+    fn read_workload<W: Workload>(&self, document: &Document) -> Result<Raw, ScenarioError> {
         self.check_workload(W::NAME, document)?;
         let path = format!("workload.{}", W::NAME);
-        let config = document.get(&path).expect("the workload is in the document");
-        let config: W::Config =
-            if has_unused_size::<W>() { config.map_err(without_size_key)? } else { config? };
-        let load = LoadEstimate {
-            time_limit: W::time_limit(&config),
-            operations: W::expected(&config),
-            problem: check_size_key(W::NAME, config.as_ref())
-                .or_else(|| W::problem_in(&config, &self.members())),
+        let config: W::Config = match document.get(&path).expect("the workload is in the document") {
+            Ok(config) => config,
+            Err(error) if has_unused_size::<W>() => return Err(without_size_key(error)),
+            Err(error) => return Err(error),
         };
-        self.check_load(&path, load).map_or(Ok(config), |error| Err(document.locate_error(error)))
+        let invalid_setting =
+            check_size_key(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
+        match self.check_load(&path, invalid_setting, W::expected(&config), W::time_limit(&config)) {
+            None => Ok(Raw::of_config(&config)),
+            Some(error) => Err(document.locate_error(error)),
+        }
     }
 
     /// Checks that the scenario names the workload that the protocol serves.
@@ -106,7 +113,7 @@ impl Scenario {
             None => {
                 format!("protocol `{}` serves the workload `{served}`, not `{name}`", self.protocol.name)
             }
-            Some(near) => format!("unknown workload `{name}`; did you mean `{near}`?"),
+            Some(closest) => format!("unknown workload `{name}`; did you mean `{closest}`?"),
         };
         let mut error = ScenarioError::at(name.clone(), text);
         error.allowed = vec![served.to_owned()];
@@ -114,11 +121,17 @@ impl Scenario {
     }
 
     /// Returns the first error in a workload's settings, its size, or the times of scheduled events.
-    fn check_load(&self, path: &str, load: LoadEstimate) -> Option<ScenarioError> {
-        let problem = load.problem.map(|(key, text)| ScenarioError::at(format!("{path}.{key}"), text));
-        problem
-            .or_else(|| self.check_size(path, load.operations, load.time_limit))
-            .or_else(|| self.check_times(load.time_limit))
+    fn check_load(
+        &self,
+        path: &str,
+        invalid_setting: Option<(&str, String)>,
+        expected_operations: f64,
+        time_limit: Span,
+    ) -> Option<ScenarioError> {
+        if let Some((key, text)) = invalid_setting {
+            return Some(ScenarioError::at(format!("{path}.{key}"), text));
+        }
+        self.check_size(path, expected_operations, time_limit).or_else(|| self.check_times(time_limit))
     }
 
     /// Checks that the operations and faults fit into memory.
@@ -138,45 +151,56 @@ impl Scenario {
     }
 
     /// Checks that no operation, fault or deviation starts after the end of the storm, the phase with load and faults.
-    fn check_times(&self, limit: Span) -> Option<ScenarioError> {
-        let end = Time::ZERO + self.warmup + limit;
-        let limit = match self.warmup {
-            Span::ZERO => format!("the workload's time limit of {limit}"),
-            warmup => format!("the end of the load at {end}, {warmup} warm-up and {limit} time limit"),
+    fn check_times(&self, time_limit: Span) -> Option<ScenarioError> {
+        let end = Time::ZERO + self.warmup + time_limit;
+        let end_text = match self.warmup {
+            Span::ZERO => format!("the workload's time limit of {time_limit}"),
+            warmup => format!("the end of the load at {end}, {warmup} warm-up and {time_limit} time limit"),
         };
         let mut operations = self.operations.iter().flatten().enumerate();
         if let Some((index, operation)) = operations.find(|(_, op)| op.at > end) {
-            let text = format!("{} is after {limit}", operation.at);
+            let text = format!("{} is after {end_text}", operation.at);
             return Some(ScenarioError::at(format!("operations.{index}.at"), text));
         }
         let too_late = |time: Time, path: String| {
-            let text = format!("{time} is not before {limit}, when all faults end");
+            let text = format!("{time} is not before {end_text}, when all faults end");
             Some(ScenarioError::at(path, text))
         };
         if let Some((index, fault)) = self.faults.iter().enumerate().find(|(_, fault)| fault.at >= end) {
             return too_late(fault.at, format!("faults.{index}.at"));
         }
-        let (index, deviation) =
-            self.deviations.iter().enumerate().find(|(_, entry)| entry.injection_point().at >= end)?;
+        let (index, deviation) = self
+            .deviations
+            .iter()
+            .enumerate()
+            .find(|(_, deviation)| deviation.injection_point().at >= end)?;
         too_late(deviation.injection_point().at, format!("deviations.{index}.{}.at", deviation.kind()))
     }
 }
 
+fn fill_defaults<T: Data>(settings: &Item) -> Result<Raw, ScenarioError> {
+    Ok(Raw::of_config(&settings.read::<T>()?))
+}
+
+fn round_trip<Q: Data>(tag: &str, body: &str) -> Result<String, DecodeError> {
+    Ok(decode::<Q>(tag, body)?.body())
+}
+
 /// Checks that the request at `path` has a known type and no unknown keys. Decoding alone would ignore unknown keys.
-fn check_request<W: Workload>(path: &str, document: &Document) -> Result<(), ScenarioError> {
-    let item = document.root().find(path).expect("the operation is in the document");
+fn check_request(path: &str, document: &Document, round_trip: RequestRoundTrip) -> Result<(), ScenarioError> {
+    let request = document.root().find(path).expect("the operation is in the document");
     let tag = document.get::<String>(&format!("{path}.type"));
     let tag = tag.ok_or_else(|| ScenarioError::at(path, "the request has no `type`"))??;
-    let request: W::Request = decode(&tag, &item.json()).map_err(|error| match error {
+    let body = round_trip(&tag, &request.json()).map_err(|error| match error {
         DecodeError::Unknown(allowed) => {
             ScenarioError::unknown_name("request", &tag, allowed).under_key(&format!("{path}.type"))
         }
         DecodeError::Malformed(text) => ScenarioError::at(path, text),
     })?;
     // The known keys are those that remain when the request is serialized again.
-    let round_trip = Document::parse(path, &request.body())?;
-    let known = round_trip.root().keys();
-    match item.keys().into_iter().find(|key| !known.contains(key)) {
+    let serialized = Document::parse(path, &body)?;
+    let known = serialized.root().keys();
+    match request.keys().into_iter().find(|key| !known.contains(key)) {
         Some(key) => Err(ScenarioError::unknown_name("key", key, &known).under_key(&format!("{path}.{key}"))),
         None => Ok(()),
     }

@@ -1,5 +1,6 @@
 //! Checks the parts of a scenario that do not depend on the types of its protocol and its workload.
 
+use super::document::ScenarioError;
 use super::{FORMAT, MAX_CLIENTS, Scenario, groups};
 use crate::base::id::Members;
 use crate::base::time::{Span, Time};
@@ -7,9 +8,9 @@ use crate::sim::fault::{Fault, FaultKind, Nemesis};
 use crate::sim::network::LinkOverride;
 
 impl Scenario {
-    /// Validates the scenario. Returns the first error as (key path, message).
-    pub(super) fn problem(&self) -> Option<(String, String)> {
-        let error = |path: &str, text: String| Some((path.to_owned(), text));
+    /// Returns the first invalid value, without its position in the file.
+    pub(super) fn find_error(&self) -> Option<ScenarioError> {
+        let error = |path: &str, text: String| Some(ScenarioError::at(path, text));
         if self.format != FORMAT {
             return error("format", format!("this program reads format {FORMAT}, not {}", self.format));
         }
@@ -23,16 +24,16 @@ impl Scenario {
         if members.present_count() == 0 {
             return error("absent", "all nodes are absent; leave at least one in the cluster".into());
         }
-        if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.problem(&members)) {
+        if let Some((key, text)) = self.regions.as_ref().and_then(|regions| regions.find_problem(&members)) {
             return error(&format!("regions.{key}"), text);
         }
-        if let Some((key, text)) = groups::problem(&self.groups, self.seed, &members) {
+        if let Some((key, text)) = groups::find_problem(&self.groups, self.seed, &members) {
             return error(&format!("groups{key}"), text);
         }
         if let Some(text) = self.topology.problem(self.nodes) {
             return error("topology", text);
         }
-        if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.problem(&members)) {
+        if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.find_problem(&members)) {
             return error(&format!("edges.{key}"), text);
         }
         if self.regions.is_none()
@@ -60,36 +61,32 @@ impl Scenario {
         }
         for (index, change) in self.network.links.iter().enumerate() {
             if let Some((key, text)) = validate_link(change, &members) {
-                return Some((format!("network.links.{index}{key}"), text));
+                return error(&format!("network.links.{index}{key}"), text);
             }
         }
         for (index, fault) in self.faults.iter().enumerate() {
             if let Some((key, text)) = fault.problem(&members) {
-                return Some((format!("faults.{index}.{key}"), text));
+                return error(&format!("faults.{index}.{key}"), text);
             }
         }
         if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::problem) {
-            return Some((format!("nemesis.{key}"), text));
+            return error(&format!("nemesis.{key}"), text);
         }
         for (index, deviation) in self.deviations.iter().enumerate() {
             if let Some((key, text)) = deviation.problem(&members) {
-                return Some((format!("deviations.{index}.{key}"), text));
+                return error(&format!("deviations.{index}.{key}"), text);
             }
         }
         for (index, operation) in self.operations.iter().flatten().enumerate() {
             if !members.contains(operation.node) {
-                let text = format!(
-                    "there is no {}; the nodes are n0 to n{}, without the absent ones",
-                    operation.node,
-                    self.nodes - 1
-                );
-                return Some((format!("operations.{index}.node"), text));
+                let (node, last_id) = (operation.node, self.nodes - 1);
+                let text =
+                    format!("there is no {node}; the nodes are n0 to n{last_id}, without the absent ones");
+                return error(&format!("operations.{index}.node"), text);
             }
             if operation.client >= MAX_CLIENTS {
-                return Some((
-                    format!("operations.{index}.client"),
-                    format!("clients are numbered from 0 to {}", MAX_CLIENTS - 1),
-                ));
+                let text = format!("clients are numbered from 0 to {}", MAX_CLIENTS - 1);
+                return error(&format!("operations.{index}.client"), text);
             }
         }
         None

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::de;
 
-use super::{ItemOrigin, quoted};
+use super::{Item, ItemOrigin, quoted};
 
 /// An invalid value: what is wrong, where, and what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -64,6 +64,11 @@ impl ScenarioError {
         self
     }
 
+    /// Adds a key in front of the path, and points to the key's value unless the error already has an origin.
+    pub(super) fn in_child(self, key: &dyn fmt::Display, child: &Item) -> ScenarioError {
+        self.or_origin(&child.origin).under_key(&key.to_string())
+    }
+
     /// Sets the origin, unless the error already has one.
     pub(super) fn or_origin(mut self, origin: &ItemOrigin) -> ScenarioError {
         self.at.get_or_insert_with(|| origin.clone());
@@ -91,8 +96,8 @@ impl de::Error for ScenarioError {
         ScenarioError::unknown_name("word", word, allowed)
     }
     fn invalid_type(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
-        let expected = describe_expected(&expected.to_string());
-        ScenarioError::new(format!("{}; write {expected}", describe_unexpected(&actual)))
+        let expected = describe_expected(&expected.to_string()).to_owned();
+        ScenarioError::new(format!("{} is not valid here; write {expected}", describe_unexpected(&actual)))
     }
     fn invalid_value(actual: de::Unexpected<'_>, expected: &dyn de::Expected) -> ScenarioError {
         ScenarioError::invalid_type(actual, expected)
@@ -104,30 +109,30 @@ impl de::Error for ScenarioError {
 
 fn describe_unexpected(actual: &de::Unexpected<'_>) -> String {
     match actual {
-        de::Unexpected::Bool(value) => format!("{value} is not valid here"),
-        de::Unexpected::Unsigned(number) => format!("{number} is not valid here"),
-        de::Unexpected::Signed(number) => format!("{number} is not valid here"),
-        de::Unexpected::Float(number) => format!("{number} is not valid here"),
-        de::Unexpected::Str(text) => format!("{} is not valid here", quoted(text)),
-        de::Unexpected::Unit | de::Unexpected::Option => "null is not valid here".to_owned(),
-        de::Unexpected::Seq => "a list is not valid here".to_owned(),
-        de::Unexpected::Map => "an object is not valid here".to_owned(),
-        other => format!("{other} is not valid here"),
+        de::Unexpected::Bool(value) => value.to_string(),
+        de::Unexpected::Unsigned(number) => number.to_string(),
+        de::Unexpected::Signed(number) => number.to_string(),
+        de::Unexpected::Float(number) => number.to_string(),
+        de::Unexpected::Str(text) => quoted(text),
+        de::Unexpected::Unit | de::Unexpected::Option => "null".to_owned(),
+        de::Unexpected::Seq => "a list".to_owned(),
+        de::Unexpected::Map => "an object".to_owned(),
+        _ => actual.to_string(),
     }
 }
 
 /// Translates serde's name for an expected type into JSON terms.
-fn describe_expected(expected: &str) -> String {
+fn describe_expected(expected: &str) -> &str {
     match expected {
-        "u8" => "a whole number from 0 to 255".to_owned(),
-        "u16" => "a whole number from 0 to 65535".to_owned(),
-        "u32" => "a whole number from 0 to 4294967295".to_owned(),
-        "u64" | "usize" => "a whole number from 0 to 18446744073709551615".to_owned(),
-        "f32" | "f64" => "a number".to_owned(),
-        "a sequence" => "a list".to_owned(),
-        "a map" => "an object".to_owned(),
-        other if other.starts_with("struct ") => "an object".to_owned(),
-        other => other.to_owned(),
+        "u8" => "a whole number from 0 to 255",
+        "u16" => "a whole number from 0 to 65535",
+        "u32" => "a whole number from 0 to 4294967295",
+        "u64" | "usize" => "a whole number from 0 to 18446744073709551615",
+        "f32" | "f64" => "a number",
+        "a sequence" => "a list",
+        "a map" => "an object",
+        _ if expected.starts_with("struct ") => "an object",
+        _ => expected,
     }
 }
 

@@ -10,17 +10,17 @@ pub(super) fn to_strict_json(text: &str) -> String {
     let mut json = String::with_capacity(text.len());
     // Position of the last comma, if nothing but white space and comments has followed it.
     let mut trailing_comma = None;
-    let mut rest = text;
-    while let Some(c) = rest.chars().next() {
+    let mut unread = text;
+    while let Some(c) = unread.chars().next() {
         let token_len = match c {
-            '"' => string_len(rest),
-            _ if TYPOGRAPHIC_QUOTES.contains(&c) => typographic_string_len(rest),
-            '/' if rest.starts_with("//") => line_len(rest),
-            '/' if rest.starts_with("/*") => rest.find("*/").map_or(rest.len(), |end| end + 2),
-            '#' => line_len(rest),
+            '"' => string_len(unread),
+            _ if TYPOGRAPHIC_QUOTES.contains(&c) => typographic_string_len(unread),
+            '/' if unread.starts_with("//") => line_len(unread),
+            '/' if unread.starts_with("/*") => unread.find("*/").map_or(unread.len(), |end| end + 2),
+            '#' => line_len(unread),
             _ => c.len_utf8(),
         };
-        let (token, tail) = rest.split_at(token_len);
+        let (token, after_token) = unread.split_at(token_len);
         match c {
             '"' => json.push_str(token),
             _ if TYPOGRAPHIC_QUOTES.contains(&c) => {
@@ -53,7 +53,7 @@ pub(super) fn to_strict_json(text: &str) -> String {
             _ if c.is_whitespace() => trailing_comma,
             _ => None,
         };
-        rest = tail;
+        unread = after_token;
     }
     json
 }

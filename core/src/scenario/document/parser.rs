@@ -7,15 +7,16 @@ use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 use super::{Item, ItemKind, ItemOrigin, MAX_NESTING, ScenarioError, json_error_message};
+use crate::base::hash::IndexSet;
 
 pub(super) struct ItemParser<'a> {
     pub(super) text: &'a str,
 }
 
 impl<'a> ItemParser<'a> {
-    /// Returns the byte offset of `part`, which must be a subslice of `self.text`.
-    fn offset(&self, part: &str) -> usize {
-        (part.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
+    /// Returns the byte offset of `slice`, which must be a subslice of `self.text`.
+    fn offset(&self, slice: &str) -> usize {
+        (slice.as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
     }
 
     /// Converts valid JSON into an item, recursively. Fails on duplicate keys and on nesting that is too deep.
@@ -25,21 +26,19 @@ impl<'a> ItemParser<'a> {
         let to_error =
             |error: serde_json::Error| ScenarioError::new(json_error_message(&error)).or_origin(&origin);
         if depth > MAX_NESTING {
-            return Err(
-                ScenarioError::new(format!("nested deeper than {MAX_NESTING} levels")).or_origin(&origin)
-            );
+            let text = format!("nested deeper than {MAX_NESTING} levels");
+            return Err(ScenarioError::new(text).or_origin(&origin));
         }
         let kind = match json.as_bytes()[0] {
             b'{' => {
                 let RawFields(fields) = serde_json::from_str(json).map_err(to_error)?;
                 let mut object: Vec<(String, Item)> = Vec::with_capacity(fields.len());
-                let mut keys = std::collections::BTreeSet::new();
+                let mut keys = IndexSet::default();
                 let mut previous_end = self.offset(json) + 1;
                 for (key, raw) in fields {
                     // Only a comma and white space separate a value from the next key.
-                    let origin = ItemOrigin::Text(
-                        previous_end + self.text[previous_end..].find('"').unwrap_or_default(),
-                    );
+                    let key_offset = previous_end + self.text[previous_end..].find('"').unwrap_or_default();
+                    let origin = ItemOrigin::Text(key_offset);
                     previous_end = self.offset(raw.get()) + raw.get().len();
                     if !keys.insert(key.clone()) {
                         return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
@@ -52,12 +51,15 @@ impl<'a> ItemParser<'a> {
                 ItemKind::Object(object)
             }
             b'[' => {
-                let parts: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
-                let items = parts.into_iter().enumerate();
-                let items = items.map(|(index, raw)| {
-                    self.parse_item(raw, depth + 1).map_err(|error| error.under_key(&index.to_string()))
-                });
-                ItemKind::List(items.collect::<Result<_, _>>()?)
+                let elements: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
+                let mut items = Vec::with_capacity(elements.len());
+                for (index, raw) in elements.iter().enumerate() {
+                    items.push(
+                        self.parse_item(raw, depth + 1)
+                            .map_err(|error| error.under_key(&index.to_string()))?,
+                    );
+                }
+                ItemKind::List(items)
             }
             b'"' => ItemKind::Text(serde_json::from_str(json).map_err(to_error)?),
             b't' => ItemKind::Bool(true),

@@ -2,11 +2,13 @@
 //!
 //! A value of an enum is written as the name of its variant, or as an object with this name as its only key. A value without content can
 //! be written as `{}`.
+//!
+//! The generic methods are compiled once for each type that is read, so they leave as much as they can to non-generic functions.
 
 use std::fmt;
 
 use serde::de::value::StrDeserializer;
-use serde::de::{self, DeserializeSeed, IntoDeserializer, Visitor};
+use serde::de::{self, DeserializeSeed, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser};
 use serde_json::value::RawValue;
 
@@ -42,6 +44,14 @@ impl Serialize for Raw {
     }
 }
 
+macro_rules! forward_to_deserialize_integer {
+    ($($method:ident)*) => {$(
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
+            self.deserialize_integer(visitor)
+        }
+    )*};
+}
+
 impl<'de> Deserializer<'de> for &Item {
     type Error = ScenarioError;
 
@@ -50,28 +60,14 @@ impl<'de> Deserializer<'de> for &Item {
             ItemKind::Null => visitor.visit_unit(),
             ItemKind::Bool(value) => visitor.visit_bool(*value),
             ItemKind::Text(text) => visitor.visit_str(text),
-            ItemKind::Number(text) => match (text.parse::<u64>(), text.parse::<i64>(), text.parse::<f64>()) {
-                (Ok(number), _, _) => visitor.visit_u64(number),
-                (_, Ok(number), _) => visitor.visit_i64(number),
-                (_, _, Ok(number)) if number.is_finite() && text.contains(['.', 'e', 'E']) => {
-                    visitor.visit_f64(number)
-                }
-                _ => Err(ScenarioError::new(format!("{text} is too large"))),
-            },
+            ItemKind::Number(text) => visit_number(text, visitor),
             ItemKind::List(items) => visitor.visit_seq(ListAccess { items, next: 0 }),
             ItemKind::Object(fields) => visitor.visit_map(ObjectAccess { fields, next: 0 }),
         }
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        match self.kind {
-            ItemKind::Null => visitor.visit_none(),
-            ItemKind::Bool(_)
-            | ItemKind::Number(_)
-            | ItemKind::Text(_)
-            | ItemKind::List(_)
-            | ItemKind::Object(_) => visitor.visit_some(self),
-        }
+        if matches!(self.kind, ItemKind::Null) { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(
@@ -87,17 +83,10 @@ impl<'de> Deserializer<'de> for &Item {
 
     /// Accepts `{}` for a type without fields.
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        match &self.kind {
-            ItemKind::Object(fields) if fields.is_empty() => visitor.visit_unit(),
-            ItemKind::Object(fields) => {
-                let (key, item) = &fields[0];
-                Err(ScenarioError::unknown_name("key", key, &[]).under_key(key).or_origin(&item.origin))
-            }
-            ItemKind::Null
-            | ItemKind::Bool(_)
-            | ItemKind::Number(_)
-            | ItemKind::Text(_)
-            | ItemKind::List(_) => self.deserialize_any(visitor),
+        let ItemKind::Object(fields) = &self.kind else { return self.deserialize_any(visitor) };
+        match fields.first() {
+            None => visitor.visit_unit(),
+            Some((key, item)) => Err(ScenarioError::unknown_name("key", key, &[]).in_child(key, item)),
         }
     }
 
@@ -116,27 +105,9 @@ impl<'de> Deserializer<'de> for &Item {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         match &self.kind {
-            // The number lacks its unit, which the visitor's description shows.
-            ItemKind::Number(_) if name == distribution::TYPE_NAME => self.deserialize_any(visitor),
-            ItemKind::Text(tag) => visitor.visit_enum(Variant { tag, content: None, origin: &self.origin }),
-            ItemKind::Object(fields) if fields.len() == 1 => {
-                let (tag, content) = &fields[0];
-                visitor.visit_enum(Variant { tag, content: Some(content), origin: &content.origin })
-            }
-            ItemKind::Object(fields) if fields.len() > 1 => {
-                let text =
-                    format!("both `{}` and `{}` are given; write only one of them", fields[0].0, fields[1].0);
-                Err(ScenarioError::new(text).or_origin(&fields[1].1.origin))
-            }
-            ItemKind::Null
-            | ItemKind::Bool(_)
-            | ItemKind::Number(_)
-            | ItemKind::List(_)
-            | ItemKind::Object(_) => {
-                let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
-                let text = "write one of the allowed words, or an object with one of them as its only key";
-                Err(ScenarioError { allowed, ..ScenarioError::new(text) })
-            }
+            // The number lacks its unit. The visitor rejects it with a message that shows the units.
+            ItemKind::Number(text) if name == distribution::TYPE_NAME => visit_number(text, visitor),
+            _ => visitor.visit_enum(self.as_variant(allowed)?),
         }
     }
 
@@ -147,13 +118,7 @@ impl<'de> Deserializer<'de> for &Item {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
-        match &self.kind {
-            ItemKind::Object(_) => self.deserialize_any(visitor),
-            ItemKind::List(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
-            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
-                Err(ScenarioError::new(format!("{} is not valid here; write an object", self.json())))
-            }
-        }
+        visitor.visit_map(self.as_object()?)
     }
 
     /// Rejects a list of the wrong length. Serde alone would ignore extra entries.
@@ -170,21 +135,7 @@ impl<'de> Deserializer<'de> for &Item {
         }
     }
 
-    fn deserialize_u8<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.deserialize_integer(visitor)
-    }
-
-    fn deserialize_u16<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.deserialize_integer(visitor)
-    }
-
-    fn deserialize_u32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.deserialize_integer(visitor)
-    }
-
-    fn deserialize_u64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
-        self.deserialize_integer(visitor)
-    }
+    forward_to_deserialize_integer! { deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 }
 
     serde::forward_to_deserialize_any! {
         bool i8 i16 i32 i64 i128 u128 f32 f64 char str string bytes byte_buf
@@ -195,21 +146,92 @@ impl<'de> Deserializer<'de> for &Item {
 impl Item {
     /// Reads a whole number. Accepts 7.0 and 1e3, which spreadsheets and scripts may write.
     fn deserialize_integer<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value, ScenarioError> {
-        /// Greatest number up to which every whole number has an exact `f64`.
-        const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
-        let number = match &self.kind {
-            ItemKind::Number(text) if text.contains(['.', 'e', 'E']) => text.parse::<f64>().ok(),
-            ItemKind::Number(_)
-            | ItemKind::Null
-            | ItemKind::Bool(_)
-            | ItemKind::Text(_)
-            | ItemKind::List(_)
-            | ItemKind::Object(_) => None,
-        };
-        match number.filter(|number| number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(number)) {
-            Some(number) => visitor.visit_u64(number as u64),
+        match self.as_whole_float() {
+            Some(number) => visitor.visit_u64(number),
             None => self.deserialize_any(visitor),
         }
+    }
+
+    /// Returns the value of a whole number that is written as a float, such as 7.0.
+    fn as_whole_float(&self) -> Option<u64> {
+        /// Greatest number up to which every whole number has an exact `f64`.
+        const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
+        let ItemKind::Number(text) = &self.kind else { return None };
+        let number = parse_float(text)?;
+        (number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(&number)).then_some(number as u64)
+    }
+
+    fn as_object(&self) -> Result<ObjectAccess<'_>, ScenarioError> {
+        match &self.kind {
+            ItemKind::Object(fields) => Ok(ObjectAccess { fields, next: 0 }),
+            ItemKind::List(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
+                Err(ScenarioError::new(format!("{} is not valid here; write an object", self.json())))
+            }
+        }
+    }
+
+    /// Returns the value as an enum variant. `allowed` lists the names of all variants, for the error.
+    fn as_variant(&self, allowed: &[&str]) -> Result<Variant<'_>, ScenarioError> {
+        let fields = match &self.kind {
+            ItemKind::Text(tag) => return Ok(Variant { tag, content: None, origin: &self.origin }),
+            ItemKind::Object(fields) => fields.as_slice(),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::List(_) => &[],
+        };
+        match fields {
+            [(tag, content)] => Ok(Variant { tag, content: Some(content), origin: &content.origin }),
+            [(first, _), (second, content), ..] => {
+                let text = format!("both `{first}` and `{second}` are given; write only one of them");
+                Err(ScenarioError::new(text).or_origin(&content.origin))
+            }
+            [] => {
+                let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
+                let text = "write one of the allowed words, or an object with one of them as its only key";
+                Err(ScenarioError { allowed, ..ScenarioError::new(text) })
+            }
+        }
+    }
+}
+
+/// A JSON number, in the first of these types that can hold it.
+enum Number {
+    Unsigned(u64),
+    Signed(i64),
+    Float(f64),
+}
+
+fn visit_number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> Result<V::Value, ScenarioError> {
+    match parse_number(text) {
+        Ok(Number::Unsigned(number)) => visitor.visit_u64(number),
+        Ok(Number::Signed(number)) => visitor.visit_i64(number),
+        Ok(Number::Float(number)) => visitor.visit_f64(number),
+        Err(error) => Err(error),
+    }
+}
+
+fn parse_number(text: &str) -> Result<Number, ScenarioError> {
+    match (text.parse(), text.parse(), parse_float(text)) {
+        (Ok(number), _, _) => Ok(Number::Unsigned(number)),
+        (_, Ok(number), _) => Ok(Number::Signed(number)),
+        (_, _, Some(number)) => Ok(Number::Float(number)),
+        _ => Err(ScenarioError::new(format!("{text} is too large"))),
+    }
+}
+
+/// Parses a finite number that is written with a decimal point or an exponent.
+fn parse_float(text: &str) -> Option<f64> {
+    text.parse().ok().filter(|number: &f64| number.is_finite() && text.contains(['.', 'e', 'E']))
+}
+
+/// Attributes an error to the child with this key. Unlike `map_err` with a closure, it is compiled only once for each `T`.
+fn in_child<T>(
+    result: Result<T, ScenarioError>,
+    key: &dyn fmt::Display,
+    child: &Item,
+) -> Result<T, ScenarioError> {
+    match result {
+        Ok(value) => Ok(value),
+        Err(error) => Err(error.in_child(key, child)),
     }
 }
 
@@ -226,9 +248,11 @@ impl<'de> de::SeqAccess<'de> for ListAccess<'_> {
         seed: T,
     ) -> Result<Option<T::Value>, ScenarioError> {
         let Some(item) = self.items.get(self.next) else { return Ok(None) };
-        let key = self.next.to_string();
         self.next += 1;
-        seed.deserialize(item).map(Some).map_err(|error| error.or_origin(&item.origin).under_key(&key))
+        match seed.deserialize(item) {
+            Ok(value) => Ok(Some(value)),
+            Err(error) => Err(error.in_child(&(self.next - 1), item)),
+        }
     }
 }
 
@@ -242,14 +266,16 @@ impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, ScenarioError> {
         let Some((key, item)) = self.fields.get(self.next) else { return Ok(None) };
-        let name: StrDeserializer<'_, ScenarioError> = key.as_str().into_deserializer();
-        seed.deserialize(name).map(Some).map_err(|error| error.or_origin(&item.origin).under_key(key))
+        match seed.deserialize(StrDeserializer::<ScenarioError>::new(key)) {
+            Ok(value) => Ok(Some(value)),
+            Err(error) => Err(error.in_child(key, item)),
+        }
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ScenarioError> {
         let (key, item) = &self.fields[self.next];
         self.next += 1;
-        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).under_key(key))
+        in_child(seed.deserialize(item), key, item)
     }
 }
 
@@ -268,12 +294,11 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
         self,
         seed: V,
     ) -> Result<(V::Value, Variant<'a>), ScenarioError> {
-        let tag: StrDeserializer<'_, ScenarioError> = self.tag.into_deserializer();
-        let variant = seed.deserialize(tag).map_err(|error| {
-            let error = error.or_origin(self.origin);
-            if self.content.is_some() { error.under_key(self.tag) } else { error }
-        })?;
-        Ok((variant, self))
+        match (seed.deserialize(StrDeserializer::<ScenarioError>::new(self.tag)), self.content) {
+            (Ok(variant), _) => Ok((variant, self)),
+            (Err(error), Some(content)) => Err(error.in_child(&self.tag, content)),
+            (Err(error), None) => Err(error.or_origin(self.origin)),
+        }
     }
 }
 
@@ -297,12 +322,12 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ScenarioError> {
         let item = self.content()?;
-        seed.deserialize(item).map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
+        in_child(seed.deserialize(item), &self.tag, item)
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
-        item.deserialize_any(visitor).map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
+        in_child(item.deserialize_any(visitor), &self.tag, item)
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -311,7 +336,6 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
         visitor: V,
     ) -> Result<V::Value, ScenarioError> {
         let item = self.content()?;
-        item.deserialize_struct("", fields, visitor)
-            .map_err(|error| error.or_origin(&item.origin).under_key(self.tag))
+        in_child(item.deserialize_struct("", fields, visitor), &self.tag, item)
     }
 }

@@ -18,7 +18,7 @@ const ROW_IDS: [&str; 9] = ["", "#", "id", "index", "nr", "no", "number", "row",
 /// A 1-based line number, and the text of a row that is neither empty nor a comment.
 type NumberedRow<'a> = (usize, &'a str);
 
-/// What precedes the links in a table, and which columns contain the nodes.
+/// The structure of a table: where its links begin, and which columns contain the nodes.
 struct Layout {
     /// The cell delimiter, or `None` to detect it for each row.
     delimiter: Option<char>,
@@ -68,7 +68,7 @@ pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
             return Err((*line, text));
         }
         let pair = Links(vec![[a, b]]);
-        if let Some((_, text)) = pair.problem(&Members::all(nodes)) {
+        if let Some((_, text)) = pair.find_problem(&Members::all(nodes)) {
             return Err((*line, text));
         }
         links.extend(pair.0);
@@ -90,19 +90,11 @@ impl Layout {
             |row: &str| split_cells(row, delimiter).iter().take(2).any(|cell| is_number_or_node(cell));
         let preamble: Vec<&str> =
             rows[start..].iter().map(|(_, row)| *row).take_while(|row| !begins_with_node(row)).collect();
-        let named_heading = preamble
-            .iter()
-            .enumerate()
-            .rev()
-            .find_map(|(index, row)| Some((index, named_columns(row, delimiter)?)));
-        if let Some((index, (delimiter, columns))) = named_heading {
-            let first_data_row = start + index + 1;
-            return Layout {
-                delimiter: Some(delimiter),
-                columns,
-                heading: Heading::NamesColumns,
-                first_data_row,
-            };
+        for (index, row) in preamble.iter().enumerate().rev() {
+            if let Some((delimiter, columns)) = named_columns(row, delimiter) {
+                let (heading, first_data_row) = (Heading::NamesColumns, start + index + 1);
+                return Layout { delimiter: Some(delimiter), columns, heading, first_data_row };
+            }
         }
         // A row with a single cell is a title, not a heading.
         let is_heading =
@@ -121,8 +113,8 @@ impl Layout {
         Layout { delimiter, columns: [column, column + 1], heading, first_data_row }
     }
 
-    /// Returns whether a row may mean something other than one pair, such as an adjacency list. `width` is the number of non-empty cells in this
-    /// row, and `first_width` that in the first data row.
+    /// Returns whether a row may mean something other than one pair, such as an adjacency list. `width` and `first_width` count the non-empty
+    /// cells of this row and of the first data row.
     fn is_ambiguous(&self, cells: &[String], width: usize, first_width: usize) -> bool {
         let name_columns = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
         let has_names_elsewhere = || name_columns().any(|column| !self.columns.contains(&column));
@@ -181,10 +173,8 @@ fn unquoted_chars(text: &str) -> impl Iterator<Item = (usize, char)> {
 /// Splits a row into trimmed, unquoted cells. Detects the delimiter if the `expected` one does not occur.
 fn split_cells(row: &str, expected: Option<char>) -> Vec<String> {
     let detect = || unquoted_chars(row).map(|(_, c)| c).find(|c| DELIMITERS.contains(c));
-    match expected
-        .and_then(|delimiter| split_at_delimiter(row, delimiter))
-        .or_else(|| split_at_delimiter(row, detect()?))
-    {
+    let cells = expected.and_then(|delimiter| split_at_delimiter(row, delimiter));
+    match cells.or_else(|| split_at_delimiter(row, detect()?)) {
         Some(cells) => cells,
         // Some programs quote whole rows.
         None if row.contains('"') && row.contains(DELIMITERS) => split_cells(&row.replace('"', ""), expected),
@@ -199,7 +189,8 @@ fn split_at_delimiter(row: &str, delimiter: char) -> Option<Vec<String>> {
         cells.push(trim_cell(&row[start..offset]));
         start = offset + delimiter.len_utf8();
     }
-    (!cells.is_empty()).then(|| cells.into_iter().chain([trim_cell(&row[start..])]).collect())
+    cells.push(trim_cell(&row[start..]));
+    (cells.len() > 1).then_some(cells)
 }
 
 fn trim_cell(cell: &str) -> String {

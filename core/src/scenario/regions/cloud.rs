@@ -30,7 +30,7 @@ const LOCATIONS: [(&str, LatLon); 20] = [
 ];
 
 pub(super) fn location(name: &str) -> Option<LatLon> {
-    LOCATIONS.iter().find(|(other, _)| *other == name).map(|(_, location)| *location)
+    LOCATIONS.iter().find(|(region, _)| *region == name).map(|(_, location)| *location)
 }
 
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
