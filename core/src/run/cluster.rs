@@ -264,10 +264,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.assert_member(node);
         let effect = if N::Workload::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
         let client = ClientId(node % self.scenario.clients());
-        let at = self.next_idle_instant();
-        let operation = Operation { at, client, node: NodeId(node), request, effect, phase: Phase::Storm };
+        let time = self.next_idle_instant();
+        let operation =
+            Operation { at: time, client, node: NodeId(node), request, effect, phase: Phase::Storm };
         let index = self.schedule(Command::Request(operation));
-        self.run_through(at);
+        self.run_through(time);
         Sent(index)
     }
 

@@ -9,12 +9,12 @@ use crate::sim::{Observer, TraceEvent, WhenBusy};
 
 /// Returns the scenario with its randomly generated operations, faults and groups listed explicitly. It produces the same run, event by event.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let Drawn { mut operations, faults, when_busy, turns } = protocol.drawn(scenario);
+    let Drawn { mut operations, faults, when_busy, turns: worker_count } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
         // Only a run shows which client sends each request, and when.
         let mut recorder = RequestRecorder {
             scheduled: operations.into_iter().map(|operation| Some(operation.request)).collect(),
-            worker_count: turns,
+            worker_count,
             operations: Vec::new(),
         };
         protocol.run(scenario, None, Some(&mut recorder));
@@ -24,7 +24,7 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
         operations: Some(operations),
         faults,
         nemesis: None,
-        groups: groups::drawn(scenario),
+        groups: groups::with_explicit_nodes(scenario),
         ..scenario.clone()
     }
 }
@@ -39,16 +39,16 @@ struct RequestRecorder {
 }
 
 impl Observer for RequestRecorder {
-    fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
             && let Some(scheduled) = self.scheduled.get_mut(index).and_then(Option::take)
         {
-            // Only clients with state change a request. The scheduled one also has the short value, where a program gets a long text.
+            // A stateless client sends the scheduled request. Record that form, because an external program gets its value padded to a long text.
             let (client, request) = match self.worker_count {
                 Some(count) => (client % count, scheduled),
                 None => (client, Raw(request.body())),
             };
-            self.operations.push(ExplicitOperation { at, client, node, request });
+            self.operations.push(ExplicitOperation { at: now, client, node, request });
         }
     }
 }

@@ -167,15 +167,17 @@ pub fn explore_while(
     let mut results = Found::default();
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for deviations in 0..=bounds.most {
-        let next_part = AtomicU64::new(0);
+        let next_index = AtomicU64::new(0);
         let explore_parts = |_| {
-            let claimed = std::iter::from_fn(|| {
-                Some(next_part.fetch_add(1, Ordering::Relaxed)).filter(|part| *part < PARTS)
-            });
-            claimed.map(|part| (part, explorer.part(deviations, part, keep_going))).collect::<Vec<_>>()
+            let mut parts = Vec::new();
+            while let index @ ..PARTS = next_index.fetch_add(1, Ordering::Relaxed) {
+                parts.push((index, explorer.part(deviations, index, keep_going)));
+            }
+            parts
         };
-        let mut parts: Vec<(u64, Part)> = run_scoped(0..jobs, explore_parts).into_iter().flatten().collect();
-        sort::by_key(&mut parts, |(part, _)| *part);
+        let mut parts: Vec<(u64, Part)> = Vec::new();
+        run_scoped(0..jobs, explore_parts).iter_mut().for_each(|thread_parts| parts.append(thread_parts));
+        sort::by_key(&mut parts, |(index, _)| *index);
         parts.into_iter().for_each(|(_, part)| results.add(deviations, part));
         if results.is_finished() || !results.0[&deviations].is_complete() {
             break;
@@ -217,7 +219,7 @@ struct SearchState<'a, 'b> {
     only_state_changes: bool,
     /// The deviations on the current path through the search tree.
     chosen: Vec<Deviation>,
-    part: Part,
+    results: Part,
 }
 
 impl<'a> Explorer<'a> {
@@ -252,19 +254,19 @@ impl<'a> Explorer<'a> {
             keep_going,
             only_state_changes: part < half,
             chosen: Vec::new(),
-            part: Part::default(),
+            results: Part::default(),
         };
         if deviations == 0 {
             if part == 0 {
-                self.judge(&mut search);
+                self.run_and_judge(&mut search);
             }
-            return search.part;
+            return search.results;
         }
         let roots = self.roots.iter().enumerate().filter(|(index, _)| *index as u64 % half == part % half);
         for (_, root) in roots {
             self.run_extensions(&mut search, *root, deviations - 1, true);
         }
-        search.part
+        search.results
     }
 
     /// Runs every set that consists of `search.chosen`, `next` and `remaining` more deviations. `all_change_state` says whether every deviation
@@ -279,7 +281,7 @@ impl<'a> Explorer<'a> {
         let all_change_state =
             all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
         // Skip the sets that belong to a part in the other half, and all sets once the search was stopped.
-        if !search.part.is_complete()
+        if !search.results.is_complete()
             || (search.only_state_changes && !all_change_state)
             || (remaining == 0 && search.only_state_changes != all_change_state)
         {
@@ -287,7 +289,7 @@ impl<'a> Explorer<'a> {
         }
         search.chosen.push(next.deviation);
         if remaining == 0 {
-            self.judge(search);
+            self.run_and_judge(search);
         } else {
             let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
             for next in self.candidates(&mut **reruns, &search.chosen) {
@@ -302,25 +304,24 @@ impl<'a> Explorer<'a> {
         possible_deviations(&reruns.decisions(chosen, &self.window), &self.bounds, self.storm_end)
     }
 
-    /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.part`.
-    fn judge(&self, search: &mut SearchState<'a, '_>) {
+    /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.results`.
+    fn run_and_judge(&self, search: &mut SearchState<'a, '_>) {
         if !(search.keep_going)() {
-            return search.part.mark_incomplete();
+            return search.results.mark_incomplete();
         }
         let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
         let judgement = reruns.judge(&search.chosen);
         let to_failure =
             |class, fingerprint| Failure { class, fingerprint, deviations: search.chosen.clone() };
         let failure = match &judgement.fails {
-            // The message or input of a deviation did not occur, although it did in the run that proposed the deviation. So the nodes are not
-            // deterministic.
+            // A deviation missed its message or input, which occurred in the parent run. So the nodes are not deterministic.
             _ if judgement.missed > 0 => Some(to_failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
             None => None,
             Some(fingerprint) => {
                 Some(to_failure(self.classify(&judgement, &search.chosen), fingerprint.clone()))
             }
         };
-        search.part.add(failure);
+        search.results.add(failure);
     }
 
     /// Classifies a failing run: whether a better protocol could have passed it.

@@ -144,13 +144,13 @@ const BYTE_FIGURES: [(Figure, ByteMetricFn); 4] = [
     ),
 ];
 
-/// Computed last, because warnings depend on the scenario.
+/// The number of warnings of the kinds that the first release had. It is computed last, because warnings depend on the scenario.
 pub(super) const WARNINGS: Figure = Figure::count(
     "warnings",
     "warnings of the report about faults and deviations without effect, and about few results",
 );
 
-/// Computed last, like [`WARNINGS`].
+/// The number of all warnings. It is computed last, like [`WARNINGS`].
 pub(super) const ALL_WARNINGS: Figure = Figure::count(
     "all_warnings",
     "all warnings in the report: reasons why a passing verdict proves little. A later version may know more reasons",
@@ -168,10 +168,10 @@ pub const METRICS: &[Figure] = &{
     figures
 };
 
-/// Returns the figures of a run whose traffic is not measured, except the warnings.
-pub(super) fn common_metrics(counters: &Counters, stats: &Stats) -> Vec<(Figure, Metric)> {
-    let measured = FIGURES.iter().map(|(figure, compute)| (*figure, compute(counters, stats)));
-    measured.chain(BYTE_FIGURES.map(|(figure, _)| (figure, Metric::None))).collect()
+/// Appends the figures that every run has, except the warnings. The byte figures have no values yet.
+pub(super) fn push_common_metrics(metrics: &mut Vec<(Figure, Metric)>, counters: &Counters, stats: &Stats) {
+    metrics.extend(FIGURES.iter().map(|(figure, compute)| (*figure, compute(counters, stats))));
+    metrics.extend(BYTE_FIGURES.iter().map(|(figure, _)| (*figure, Metric::None)));
 }
 
 /// The traffic of a run in bytes per second, except `per_value`, which is in bytes.
@@ -205,7 +205,9 @@ impl Summary {
             between_regions: (!regions.is_empty()).then(|| bytes.between_regions as f64 / seconds),
         };
         for (figure, metric) in &mut self.metrics {
-            if let Some((_, select)) = BYTE_FIGURES.iter().find(|(other, _)| other.name == figure.name) {
+            if let Some((_, select)) =
+                BYTE_FIGURES.iter().find(|(byte_figure, _)| byte_figure.name == figure.name)
+            {
                 *metric = select(&rates).map_or(Metric::None, Metric::Number);
             }
         }

@@ -32,14 +32,14 @@ use sites::Setting;
 #[derive(Clone, Debug)]
 pub struct Shrinker {
     /// The smallest failing scenario found so far.
-    current: Scenario,
+    smallest: Scenario,
     pass: ShrinkPass,
     /// Whether the current round has changed anything.
-    changed: bool,
+    has_progressed: bool,
     /// The proposed scenario, until it is accepted or rejected.
     candidate: Option<Scenario>,
     /// Number of candidates accepted or rejected so far.
-    decided: u64,
+    decided_count: u64,
 }
 
 /// Position of the search within a round.
@@ -63,20 +63,21 @@ impl Shrinker {
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
-        let pass = ShrinkPass::list(List::FIRST, &failing);
-        let mut shrinker = Shrinker { current: failing, pass, changed: false, candidate: None, decided: 0 };
+        let pass = ShrinkPass::for_list(List::FIRST, &failing);
+        let mut shrinker =
+            Shrinker { smallest: failing, pass, has_progressed: false, candidate: None, decided_count: 0 };
         shrinker.propose();
         shrinker
     }
 
     /// Returns the smallest failing scenario found so far.
     pub fn smallest(&self) -> &Scenario {
-        &self.current
+        &self.smallest
     }
 
     /// Returns the number of candidates accepted or rejected so far. It does not depend on the number of threads.
     pub fn decided_count(&self) -> u64 {
-        self.decided
+        self.decided_count
     }
 
     /// Returns the next scenario to test, or `None` at the fixed point.
@@ -90,14 +91,14 @@ impl Shrinker {
     /// Panics if there is no candidate.
     pub fn accept(&mut self) {
         let smaller = self.candidate.take().expect("there is a candidate");
-        self.decided += 1;
-        self.current = smaller;
-        self.changed = true;
+        self.decided_count += 1;
+        self.smallest = smaller;
+        self.has_progressed = true;
         match &mut self.pass {
             // Stay at this index: the entries after the removed range have moved here.
             ShrinkPass::List { .. } => {}
             ShrinkPass::Setting { setting, candidates } => {
-                *candidates = setting.candidates(&self.current).into_iter();
+                *candidates = setting.candidates(&self.smallest).into_iter();
             }
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
@@ -110,7 +111,7 @@ impl Shrinker {
     /// Panics if there is no candidate.
     pub fn reject(&mut self) {
         assert!(self.candidate.take().is_some(), "there is no candidate to reject");
-        self.decided += 1;
+        self.decided_count += 1;
         if let ShrinkPass::List { chunk_len, start, .. } = &mut self.pass {
             *start += *chunk_len;
         }
@@ -122,10 +123,10 @@ impl Shrinker {
         while self.candidate.is_none() && !matches!(self.pass, ShrinkPass::Done) {
             match &mut self.pass {
                 ShrinkPass::List { list, chunk_len, start } => {
-                    let length = list.length(&self.current);
+                    let length = list.length(&self.smallest);
                     if *start < length {
                         let range = *start..(*start + *chunk_len).min(length);
-                        self.candidate = list.without(&self.current, range);
+                        self.candidate = list.without(&self.smallest, range);
                         if self.candidate.is_none() {
                             *start += *chunk_len;
                         }
@@ -147,22 +148,20 @@ impl Shrinker {
 
     /// Advances to the next list, or else to the next setting. After the last setting, starts another round if this one made progress.
     fn next_pass(&mut self) {
-        let next_list = match &self.pass {
-            ShrinkPass::List { list, .. } => list.next(),
-            ShrinkPass::Setting { .. } | ShrinkPass::Done => None,
-        };
-        let next_setting = match &self.pass {
-            ShrinkPass::List { .. } => Some(Setting::FIRST),
-            ShrinkPass::Setting { setting, .. } => setting.next(&self.current),
-            ShrinkPass::Done => None,
+        let (next_list, next_setting) = match &self.pass {
+            ShrinkPass::List { list, .. } => (list.next(), Some(Setting::FIRST)),
+            ShrinkPass::Setting { setting, .. } => (None, setting.next(&self.smallest)),
+            ShrinkPass::Done => (None, None),
         };
         self.pass = match (next_list, next_setting) {
-            (Some(list), _) => ShrinkPass::list(list, &self.current),
+            (Some(list), _) => ShrinkPass::for_list(list, &self.smallest),
             (None, Some(setting)) => {
-                let candidates = setting.candidates(&self.current).into_iter();
+                let candidates = setting.candidates(&self.smallest).into_iter();
                 ShrinkPass::Setting { setting, candidates }
             }
-            (None, None) if std::mem::take(&mut self.changed) => ShrinkPass::list(List::FIRST, &self.current),
+            (None, None) if std::mem::take(&mut self.has_progressed) => {
+                ShrinkPass::for_list(List::FIRST, &self.smallest)
+            }
             (None, None) => ShrinkPass::Done,
         };
     }
@@ -170,7 +169,7 @@ impl Shrinker {
 
 impl ShrinkPass {
     /// Starts a pass over a list by trying to remove all entries at once.
-    fn list(list: List, scenario: &Scenario) -> ShrinkPass {
+    fn for_list(list: List, scenario: &Scenario) -> ShrinkPass {
         ShrinkPass::List { list, chunk_len: list.length(scenario).max(1), start: 0 }
     }
 }
@@ -195,6 +194,16 @@ pub fn shrink(
     fails: impl Fn(&Scenario) -> bool + Sync,
     mut keep_going: impl FnMut(&Scenario) -> bool,
 ) -> End {
+    run_search(shrinker, jobs, &fails, &mut keep_going)
+}
+
+/// The body of [`shrink`]. It is not generic, so it is compiled only once.
+fn run_search(
+    shrinker: &mut Shrinker,
+    jobs: usize,
+    fails: &FailureTest<'_>,
+    keep_going: &mut dyn FnMut(&Scenario) -> bool,
+) -> End {
     while shrinker.candidate().is_some() {
         if !keep_going(shrinker.smallest()) {
             return End::Stopped;
@@ -208,7 +217,7 @@ pub fn shrink(
             candidates.push(candidate);
             lookahead.reject();
         }
-        match first_failing(&candidates, &fails) {
+        match first_failing(&candidates, fails) {
             Some(first) => {
                 (0..first).for_each(|_| shrinker.reject());
                 shrinker.accept();
@@ -219,23 +228,26 @@ pub fn shrink(
     End::FixedPoint
 }
 
+type FailureTest<'a> = dyn Fn(&Scenario) -> bool + Sync + 'a;
+
 /// Tests the candidates in parallel, and returns the index of the first that fails.
-fn first_failing(candidates: &[Scenario], fails: &(impl Fn(&Scenario) -> bool + Sync)) -> Option<usize> {
-    let next = AtomicUsize::new(0);
+fn first_failing(candidates: &[Scenario], fails: &FailureTest<'_>) -> Option<usize> {
+    let next_index = AtomicUsize::new(0);
+    // Each thread takes its candidates in order, so it can stop at its first failing one.
     let failing = run_scoped(0..candidates.len(), |_| {
-        let mut claimed = std::iter::from_fn(|| {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            candidates.get(index).map(|candidate| (index, candidate))
-        });
-        // Each thread takes its candidates in order, so it can stop at its first failing one.
-        claimed.find_map(|(index, candidate)| fails(candidate).then_some(index))
+        loop {
+            let index = next_index.fetch_add(1, Ordering::Relaxed);
+            if fails(candidates.get(index)?) {
+                return Some(index);
+            }
+        }
     });
     failing.into_iter().flatten().min()
 }
 
 /// Returns the scenario without faults, deviations, message loss, duplicates and link overrides.
 ///
-/// A failure caused by the storm disappears in this calm version. If a candidate fails even when calm, it fails for another reason, for
+/// A failure caused by the storm disappears in this version. A candidate that fails even without faults fails for another reason, for
 /// example because removed nodes have split its topology.
 pub fn without_faults(scenario: &Scenario) -> Scenario {
     Scenario {
@@ -258,5 +270,5 @@ pub fn with_total_topology(scenario: &Scenario) -> Scenario {
 }
 
 fn without_range<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {
-    list[..range.start].iter().chain(&list[range.end..]).cloned().collect()
+    [&list[..range.start], &list[range.end..]].concat()
 }

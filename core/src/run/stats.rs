@@ -1,11 +1,12 @@
 //! Statistics of operations: how many had which outcome, in total and by name. The JSON keys are those of Jepsen's stats checker.
 
-use indexmap::IndexMap;
 use serde::Serialize;
 
+use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
+use crate::base::sort;
 use crate::node::ErrorCode;
-use crate::workload::{EntryOf, Outcome, Phase, Reason, Verdict, Workload};
+use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload};
 
 /// Number of operations by outcome, as in Jepsen's stats checker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -38,7 +39,7 @@ pub struct Stats {
     #[serde(flatten)]
     all: Tallies,
     /// Counts by operation name, which Jepsen calls `:f`.
-    by_f: IndexMap<&'static str, Tallies, crate::base::hash::BuildWordHasher>,
+    by_f: IndexMap<&'static str, Tallies>,
     /// Number of operations that may change state.
     #[serde(skip)]
     pub(super) changes: u64,
@@ -58,19 +59,13 @@ pub(super) struct ResponseCounts {
 }
 
 impl ResponseCounts {
-    fn from_entries<'a, W: Workload>(entries: impl Iterator<Item = &'a EntryOf<W>>) -> ResponseCounts {
-        entries.fold(ResponseCounts::default(), |ResponseCounts { invoked, answered }, entry| {
-            let is_answered = match &entry.outcome {
-                Outcome::Ok(_) => true,
-                Outcome::Fail(reason) | Outcome::Info(reason) => is_informative(reason),
-                Outcome::Open => false,
-            };
-            ResponseCounts { invoked: invoked + 1, answered: answered + u64::from(is_answered) }
-        })
+    fn add(&mut self, has_result: bool) {
+        self.invoked += 1;
+        self.answered += u64::from(has_result);
     }
 }
 
-/// Returns whether a rejection carries information about the state, such as that of a `cas` that finds another value.
+/// Returns whether a rejection carries information about the state, as when a `cas` finds another value.
 fn is_informative(reason: &Reason) -> bool {
     use ErrorCode::{KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed, TxnConflict};
     let codes = [KeyDoesNotExist, KeyAlreadyExists, PreconditionFailed, TxnConflict];
@@ -80,19 +75,32 @@ fn is_informative(reason: &Reason) -> bool {
 impl Stats {
     pub(super) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Stats {
         let mut stats = Stats::default();
-        for entry in history {
-            stats.all.add::<W>(&entry.outcome);
-            stats.failed += u64::from(matches!(entry.outcome, Outcome::Fail(_)));
-            stats.changes += u64::from(!W::is_read(&entry.request));
-            stats.by_f.entry(W::function(&entry.request)).or_default().add::<W>(&entry.outcome);
+        let (mut load_reads, mut load_writes) = (ResponseCounts::default(), ResponseCounts::default());
+        for Entry { request, outcome, phase, .. } in history {
+            let is_read = W::is_read(request);
+            stats.all.add::<W>(outcome);
+            stats.failed += u64::from(matches!(outcome, Outcome::Fail(_)));
+            stats.changes += u64::from(!is_read);
+            stats.by_f.entry(W::function(request)).or_default().add::<W>(outcome);
+            if *phase == Phase::Storm {
+                let counts = if is_read { &mut load_reads } else { &mut load_writes };
+                counts.add(match outcome {
+                    Outcome::Ok(_) => true,
+                    Outcome::Fail(reason) | Outcome::Info(reason) => is_informative(reason),
+                    Outcome::Open => false,
+                });
+            }
         }
-        let load = || history.iter().filter(|entry| entry.phase == Phase::Storm);
-        let changes = ResponseCounts::from_entries::<W>(load().filter(|entry| !W::is_read(&entry.request)));
-        stats.load_responses =
-            if changes.invoked > 0 { changes } else { ResponseCounts::from_entries::<W>(load()) };
-        stats.all.valid = stats.by_f.values().all(|counts| counts.valid);
-        stats.by_f.sort_unstable_keys();
-        stats
+        stats.load_responses = if load_writes.invoked > 0 { load_writes } else { load_reads };
+        stats.finish()
+    }
+
+    /// Sorts the kinds of operations by name, and sets the overall `valid`.
+    fn finish(self) -> Stats {
+        let valid = self.by_f.values().all(|counts| counts.valid);
+        let mut by_name: Vec<_> = self.by_f.into_iter().collect();
+        sort::by_key(&mut by_name, |(name, _)| *name);
+        Stats { all: Tallies { valid, ..self.all }, by_f: by_name.into_iter().collect(), ..self }
     }
 
     /// Returns the verdict of Jepsen's stats checker: pass if some operations of each kind were ok.
@@ -123,12 +131,8 @@ impl Stats {
         let kinds = self.by_f.iter().map(|(name, counts)| {
             let suffix =
                 |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
-            format!(
-                "{name} {} ok{}{}",
-                counts.ok_count,
-                suffix(counts.fail_count, "fail"),
-                suffix(counts.info_count, "info")
-            )
+            let (fail, info) = (suffix(counts.fail_count, "fail"), suffix(counts.info_count, "info"));
+            format!("{name} {} ok{fail}{info}", counts.ok_count)
         });
         format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())
     }

@@ -48,13 +48,12 @@ use crate::workload::Workload;
 pub struct Storms {
     checks_determinism: bool,
     is_first_storm: AtomicBool,
-    scenario: Scenario,
-    protocol: &'static dyn Protocol,
-    node_type: &'static str,
+    /// The scenario before its random choices are made.
+    template: Storm,
 }
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults of the nemesis and random
-/// partitions differ in each case. The first storm, and one that fails, run twice, and the test panics if the two runs differ.
+/// partitions differ in each case. The first storm and any failing storm are run twice. The test panics if the two runs differ.
 ///
 /// # Panics
 /// If the text is not a valid scenario for the node. The message contains the error with its position, as from `rumormill check`.
@@ -62,8 +61,8 @@ pub struct Storms {
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let protocol = of::<N>();
     let scenario = or_panic(read(protocol, "the scenario", scenario));
-    let (node_type, is_first_storm) = (type_name::<N>(), AtomicBool::new(true));
-    Storms { scenario, protocol, node_type, checks_determinism: true, is_first_storm }
+    let template = Storm { scenario, protocol, node_type: type_name::<N>() };
+    Storms { template, checks_determinism: true, is_first_storm: AtomicBool::new(true) }
 }
 
 impl Storms {
@@ -76,7 +75,7 @@ impl Storms {
 
 impl fmt::Debug for Storms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "storms of {}", self.scenario.name)
+        write!(f, "storms of {}", self.template.scenario.name)
     }
 }
 
@@ -102,12 +101,8 @@ impl Storm {
 
 impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "a scenario. {}\n{}",
-            replay_hint(self.node_type, "storm.json"),
-            self.scenario.to_concise_json()
-        )
+        let hint = replay_hint(self.node_type, "storm.json");
+        write!(f, "a scenario. {hint}\n{}", self.scenario.to_concise_json())
     }
 }
 
@@ -116,13 +111,13 @@ impl Strategy for Storms {
     type Value = Storm;
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let scenario = Scenario { seed: runner.rng().random(), ..self.scenario.clone() };
-        let original = explicit(self.protocol, &scenario);
-        let Storms { protocol, node_type, checks_determinism, .. } = *self;
-        if checks_determinism && self.is_first_storm.swap(false, Ordering::Relaxed) {
-            or_panic(check_scenario(protocol, &original));
+        let Storms { template, checks_determinism, is_first_storm } = self;
+        let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
+        let original = Storm { scenario: explicit(template.protocol, &scenario), ..*template };
+        if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
+            or_panic(check_scenario(original.protocol, &original.scenario));
         }
-        Ok(StormTree { original, protocol, node_type, checks_determinism, search: StormSearch::NotStarted })
+        Ok(StormTree { original, checks_determinism: *checks_determinism, search: StormSearch::NotStarted })
     }
 }
 
@@ -130,9 +125,7 @@ impl Strategy for Storms {
 #[doc(hidden)]
 pub struct StormTree {
     checks_determinism: bool,
-    original: Scenario,
-    protocol: &'static dyn Protocol,
-    node_type: &'static str,
+    original: Storm,
     search: StormSearch,
 }
 
@@ -147,7 +140,7 @@ enum StormSearch {
 
 impl fmt::Debug for StormTree {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a storm of {}", self.original.name)
+        write!(f, "a storm of {}", self.original.scenario.name)
     }
 }
 
@@ -155,19 +148,16 @@ impl StormTree {
     /// Runs the storm, and starts shrinking. If the workload's judge rejects the run, the storm is shrunk completely here. Otherwise only the
     /// test's own assertions fail, so proptest must drive the search.
     fn start_search(&self) -> StormSearch {
+        let Storm { protocol, ref scenario, .. } = self.original;
         if self.checks_determinism {
-            or_panic(check_scenario(self.protocol, &self.original));
+            or_panic(check_scenario(protocol, scenario));
         }
-        let mut shrinker = Shrinker::new(self.original.clone());
-        match Reason::of(self.protocol, &self.original) {
+        let mut shrinker = Shrinker::new(scenario.clone());
+        match Reason::of(protocol, scenario) {
             None => StormSearch::ByProperty(Box::new(shrinker)),
             Some((reason, _)) => {
-                shrink(
-                    &mut shrinker,
-                    1,
-                    |candidate| reason.is_reproduced_by(self.protocol, candidate),
-                    |_| true,
-                );
+                let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
+                shrink(&mut shrinker, 1, still_fails, |_| true);
                 StormSearch::ByJudge(Box::new(shrinker.smallest().clone()))
             }
         }
@@ -179,13 +169,11 @@ impl ValueTree for StormTree {
 
     fn current(&self) -> Storm {
         let scenario = match &self.search {
-            StormSearch::NotStarted => self.original.clone(),
-            StormSearch::ByJudge(smallest) => (**smallest).clone(),
-            StormSearch::ByProperty(shrinker) => {
-                shrinker.candidate().unwrap_or_else(|| shrinker.smallest()).clone()
-            }
+            StormSearch::NotStarted => &self.original.scenario,
+            StormSearch::ByJudge(smallest) => smallest,
+            StormSearch::ByProperty(shrinker) => shrinker.candidate().unwrap_or_else(|| shrinker.smallest()),
         };
-        Storm { scenario, protocol: self.protocol, node_type: self.node_type }
+        Storm { scenario: scenario.clone(), ..self.original }
     }
 
     /// Called when the property fails for the current storm.
@@ -210,7 +198,8 @@ impl ValueTree for StormTree {
             StormSearch::NotStarted => false,
             // The shrunk storm fails the judge but satisfies the property. Shrink the original again, guided by the property.
             StormSearch::ByJudge(_) => {
-                self.search = StormSearch::ByProperty(Box::new(Shrinker::new(self.original.clone())));
+                self.search =
+                    StormSearch::ByProperty(Box::new(Shrinker::new(self.original.scenario.clone())));
                 true
             }
             StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,

@@ -2,19 +2,17 @@
 //! are summarized in the same way.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-
-use indexmap::IndexMap;
 
 use super::Stats;
-use super::figures::common_metrics;
+use super::figures::push_common_metrics;
 use crate::base::figure::{Figure, Metric, Unit, key};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
-use crate::scenario::expect::{Bound, valid_bounds};
+use crate::scenario::expect::valid_bounds;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::kind_of;
@@ -97,18 +95,16 @@ impl Summary {
         }
     }
 
-    /// Returns a short reason why the run fails, or `None` if it does not. Runs that fail in the same way have the same reason, so the
-    /// shrinker can compare them. The reason names the judge and the kind of the worst problem, or the first violated bound. A run that
-    /// passes although the scenario expects a failure does not count as failed, and its bounds are ignored, because they describe the
-    /// expected failure.
+    /// Returns a short reason why the run fails, or `None` if it passes.
+    ///
+    /// The reason names the judge and the kind of the worst problem, or the first violated bound. Runs that fail in the same way have the
+    /// same reason, so the shrinker can compare them. If the scenario expects a failure and the run passes, the bounds are ignored, because
+    /// they describe the expected failure.
     pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
         let judge = &scenario.workload.name;
         let violated_bound = || {
-            let bounds = scenario.expect.bounds.iter();
-            let holds =
-                |name: &str, bound: &Bound| bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None));
-            let mut violations =
-                bounds.filter(|(name, bound)| bound.as_ref().is_ok_and(|bound| !holds(name, bound)));
+            let mut violations = valid_bounds(&scenario.expect.bounds)
+                .filter(|(name, bound)| !bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None)));
             violations.next().map(|(name, _)| format!("bound: {name}"))
         };
         match (self.verdict, self.problems.first()) {
@@ -142,20 +138,27 @@ impl Summary {
         &self,
         scenario: &'a Scenario,
         requested: impl Iterator<Item = &'a str>,
-    ) -> IndexMap<String, Metric, BuildWordHasher> {
-        let with_limit = requested.chain(valid_bounds(&scenario.expect.bounds).map(|(name, _)| name));
-        let with_limit = with_limit.filter_map(|name| {
-            let metric = self.times.iter().find_map(|times| times.named(name))?;
-            Some((name.to_owned(), metric))
-        });
-        let plain = self.metrics.iter().map(|(figure, metric)| (key(figure.name, figure.unit), *metric));
-        plain.chain(with_limit).collect()
+    ) -> IndexMap<String, Metric> {
+        let mut metrics = IndexMap::default();
+        for (figure, metric) in &self.metrics {
+            metrics.insert(key(figure.name, figure.unit), *metric);
+        }
+        for name in requested.chain(valid_bounds(&scenario.expect.bounds).map(|(name, _)| name)) {
+            if let Some(metric) = self.metric_with_limit(name) {
+                metrics.insert(name.to_owned(), metric);
+            }
+        }
+        metrics
     }
 
     /// Returns a figure by its name, which may contain a limit.
     pub fn metric(&self, name: &str) -> Option<Metric> {
         let plain = self.metrics.iter().find(|(figure, _)| figure.name == name).map(|(_, metric)| *metric);
-        plain.or_else(|| self.times.iter().find_map(|times| times.named(name)))
+        plain.or_else(|| self.metric_with_limit(name))
+    }
+
+    fn metric_with_limit(&self, name: &str) -> Option<Metric> {
+        self.times.iter().find_map(|times| times.named(name))
     }
 }
 
@@ -169,69 +172,111 @@ pub fn summarize<W: Workload>(
     counters: Counters,
     requested: Option<&[&str]>,
 ) -> Summary {
-    let mismatches = wrong_answers::<W>(history);
-    let history = if mismatches.is_empty() {
-        Cow::Borrowed(history)
-    } else {
-        Cow::Owned(mask_wrong_answers::<W>(history))
-    };
+    let (mut masked_history, mut wrong_answers) = (Cow::Borrowed(history), Vec::new());
+    for (index, entry) in history.iter().enumerate() {
+        if let Some(response) = response_of_wrong_type::<W>(entry) {
+            wrong_answers.push((entry.node, W::function(&entry.request), kind_of(response)));
+            // As in Maelstrom, the outcome of such an operation is unknown.
+            masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
+        }
+    }
     let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
-        None => W::judge_by(config, &history, collector, run_context),
-        Some(requested) => W::judge_for(config, &history, collector, run_context, requested),
+        None => W::judge_by(config, &masked_history, collector, run_context),
+        Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
     };
-    let rows = match rows.is_empty() {
-        true => metrics.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect(),
-        false => rows,
+    let figures = match requested {
+        None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
+        Some(_) => String::new(),
     };
-    let unknown = metrics.iter().find(|(name, _)| Figure::find(W::METRICS, name).is_none());
-    let warning = |(name, _): &(&str, Metric)| {
-        format!(
-            "the judge of {} returns the figure `{name}`, but METRICS does not have it, so no table shows it",
-            W::NAME
-        )
-    };
-    let warnings: Vec<String> = unknown.map(warning).into_iter().collect();
-    let stats = Stats::from_history::<W>(&history);
-    let workload_metrics = W::METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| {
-        let entry = metrics.iter().find(|(name, _)| *name == figure.name);
-        (*figure, entry.map_or(Metric::None, |(_, metric)| *metric))
-    });
-    let sent = counters.sent.saturating_sub(counters.services);
-    let idle = collector.last_news().map(|(since, sent_before)| Idle {
-        since,
-        messages: sent.saturating_sub(sent_before),
-        is_endless: false,
-    });
-    Summary {
-        verdict: if mismatches.is_empty() { strict } else { Verdict::Fail },
-        maelstrom,
-        nodes: run_context.members.present_count(),
+    let result = WorkloadResult {
+        name: W::NAME,
+        declared_figures: W::METRICS,
         is_in_maelstrom: W::IS_IN_MAELSTROM,
-        aborts: false,
-        mutes: false,
-        problems: mismatches.into_iter().chain(problems).collect(),
-        stories: Vec::new(),
-        warnings,
-        metrics: workload_metrics.chain(common_metrics(&counters, &stats)).collect(),
-        times,
-        reached: Vec::new(),
-        rows,
-        workload: match requested {
-            None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
-            Some(_) => String::new(),
-        },
-        stats,
-        greetings: u64::from(run_context.members.present_count()) * W::GREETINGS,
-        counters,
-        disk: DiskCounters::default(),
-        idle,
-        faults: Vec::new(),
-        cut_by: Vec::new(),
-        missed: Vec::new(),
-        storm_end: Time::ZERO,
-        settled: Time::ZERO,
-        ended: Time::ZERO,
-        digest: Digest::NONE,
+        greetings_per_node: W::GREETINGS,
+        judged: Judged { strict, maelstrom, problems, figures, metrics, times, rows },
+        wrong_answers,
+        stats: Stats::from_history::<W>(&masked_history),
+        last_update: collector.last_news(),
+    };
+    result.into_summary(run_context.members.present_count(), counters)
+}
+
+/// A response of the wrong type: the node, the type of the request, and the type of the response.
+type WrongAnswer = (NodeId, &'static str, String);
+
+/// What a workload contributes to a summary. It has no type parameter, so the code that builds the summary is compiled only once.
+struct WorkloadResult {
+    name: &'static str,
+    declared_figures: &'static [Figure],
+    is_in_maelstrom: bool,
+    greetings_per_node: u64,
+    /// The judge's result, with its figures as JSON.
+    judged: Judged<String>,
+    wrong_answers: Vec<WrongAnswer>,
+    stats: Stats,
+    /// The last time at which a node learned something new, and the number of messages that had been sent by then.
+    last_update: Option<(Time, u64)>,
+}
+
+impl WorkloadResult {
+    fn into_summary(self, node_count: u32, counters: Counters) -> Summary {
+        let Judged { strict, maelstrom, mut problems, figures, metrics: measured, times, mut rows } =
+            self.judged;
+        if rows.is_empty() {
+            rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
+        }
+        let mut warnings = Vec::new();
+        if let Some((name, _)) =
+            measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none())
+        {
+            warnings.push(format!(
+                "the judge of {} returns the figure `{name}`, but METRICS does not have it, so no table shows it",
+                self.name
+            ));
+        }
+        let mut metrics = Vec::new();
+        for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
+            let measurement = measured.iter().find(|(name, _)| *name == figure.name);
+            metrics.push((*figure, measurement.map_or(Metric::None, |(_, metric)| *metric)));
+        }
+        push_common_metrics(&mut metrics, &counters, &self.stats);
+        let peer_messages = counters.sent.saturating_sub(counters.services);
+        let idle = self.last_update.map(|(since, sent_before)| Idle {
+            since,
+            messages: peer_messages.saturating_sub(sent_before),
+            is_endless: false,
+        });
+        let verdict = if self.wrong_answers.is_empty() { strict } else { Verdict::Fail };
+        let mut all_problems = describe_wrong_answers(self.wrong_answers);
+        all_problems.append(&mut problems);
+        Summary {
+            verdict,
+            maelstrom,
+            nodes: node_count,
+            is_in_maelstrom: self.is_in_maelstrom,
+            aborts: false,
+            mutes: false,
+            problems: all_problems,
+            stories: Vec::new(),
+            warnings,
+            metrics,
+            times,
+            reached: Vec::new(),
+            rows,
+            workload: figures,
+            stats: self.stats,
+            greetings: u64::from(node_count) * self.greetings_per_node,
+            counters,
+            disk: DiskCounters::default(),
+            idle,
+            faults: Vec::new(),
+            cut_by: Vec::new(),
+            missed: Vec::new(),
+            storm_end: Time::ZERO,
+            settled: Time::ZERO,
+            ended: Time::ZERO,
+            digest: Digest::NONE,
+        }
     }
 }
 
@@ -242,36 +287,27 @@ pub(super) fn passes<W: Workload>(
     collector: &W::Witness,
     run_context: &RunContext<'_>,
 ) -> bool {
-    !history.iter().any(has_wrong_answer::<W>)
+    history.iter().all(|entry| response_of_wrong_type::<W>(entry).is_none())
         && W::verdict(config, history, collector, run_context) == Verdict::Pass
 }
 
-fn has_wrong_answer<W: Workload>(entry: &EntryOf<W>) -> bool {
-    matches!(&entry.outcome, Outcome::Ok(response) if !W::answers(&entry.request, response))
+/// Returns the response of an operation if it belongs to another kind of request.
+fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Response> {
+    let Outcome::Ok(response) = &entry.outcome else { return None };
+    if W::answers(&entry.request, response) { None } else { Some(response) }
 }
 
-/// Returns a problem for each node that sent responses of the wrong type, with the number of such responses.
-fn wrong_answers<W: Workload>(history: &[EntryOf<W>]) -> Vec<Problem> {
-    let mut counts: BTreeMap<(NodeId, &str, String), u64> = BTreeMap::new();
-    for entry in history.iter().filter(|entry| has_wrong_answer::<W>(entry)) {
-        let Outcome::Ok(response) = &entry.outcome else { continue };
-        *counts.entry((entry.node, W::function(&entry.request), kind_of(response))).or_default() += 1;
-    }
-    let problem = |((node, request, answer), count): ((NodeId, &str, String), u64)| {
-        let times = if count == 1 { "once".to_owned() } else { format!("{count} times") };
+/// Returns a problem for each distinct wrong answer, with the number of its occurrences.
+fn describe_wrong_answers(mut answers: Vec<WrongAnswer>) -> Vec<Problem> {
+    sort::by(&mut answers, Ord::cmp);
+    let mut problems = Vec::new();
+    for repeats in answers.chunk_by(PartialEq::eq) {
+        let (node, request, answer) = &repeats[0];
+        let times = if repeats.len() == 1 { "once".to_owned() } else { format!("{} times", repeats.len()) };
         let text = format!(
             "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
         );
-        Problem::new("wrong answer", text)
-    };
-    counts.into_iter().map(problem).collect()
-}
-
-/// Returns the history with unknown outcomes for operations that had a response of the wrong type, as in Maelstrom.
-fn mask_wrong_answers<W: Workload>(history: &[EntryOf<W>]) -> Vec<EntryOf<W>> {
-    let mut history = history.to_vec();
-    for entry in history.iter_mut().filter(|entry| has_wrong_answer::<W>(entry)) {
-        entry.outcome = Outcome::Info(Reason::NoAnswer);
+        problems.push(Problem::new("wrong answer", text));
     }
-    history
+    problems
 }

@@ -41,39 +41,38 @@ impl Summary {
         let members = scenario.members();
         self.measure_idle(members.present_count());
         let peer_messages = self.counters.sent.saturating_sub(self.counters.services);
-        let diagnose = |(fault, dropped): (&Fault, &u64)| match fault.fault {
-            FaultKind::Disk(_) if self.disk.syncs == 0 => Some(Ineffective::NoSyncs),
-            _ => ineffective_fault(fault, *dropped, peer_messages, &members),
-        };
-        let explicit_count = scenario.faults.len();
-        let causes: Vec<Option<Ineffective>> = self.faults.iter().zip(&self.cut_by).map(diagnose).collect();
-        for (index, cause) in causes.iter().take(explicit_count).enumerate() {
-            if let Some(cause) = cause {
-                let kind = self.faults[index].fault.name();
+        let mut nemesis_faults = Vec::new();
+        for (index, (fault, dropped)) in self.faults.iter().zip(&self.cut_by).enumerate() {
+            let cause = match fault.fault {
+                FaultKind::Disk(_) if self.disk.syncs == 0 => Some(NoEffectCause::NoSyncs),
+                _ => why_no_effect(fault, *dropped, peer_messages, &members),
+            };
+            if index >= scenario.faults.len() {
+                nemesis_faults.push((fault, cause));
+            } else if let Some(cause) = cause {
+                let kind = fault.fault.name();
                 self.warnings.push(format!("faults[{index}] ({kind}) had no effect: {}", cause.reason()));
             }
         }
         if let Some(nemesis) = &scenario.nemesis {
-            let faults: Vec<(&Fault, Option<Ineffective>)> =
-                self.faults.iter().zip(causes).skip(explicit_count).collect();
-            let warnings = nemesis_warnings(nemesis, &faults, self.storm_end.since(Time::ZERO));
+            let warnings = nemesis_warnings(nemesis, &nemesis_faults, self.storm_end.since(Time::ZERO));
             // The first release had a single warning, for a nemesis that had no effect at all.
-            let legacy_count = u64::from(faults.iter().all(|(_, cause)| cause.is_some()));
+            let legacy_count = u64::from(nemesis_faults.iter().all(|(_, cause)| cause.is_some()));
             newer_warnings += (warnings.len() as u64).saturating_sub(legacy_count);
             self.warnings.extend(warnings);
         }
-        for (index, deviation) in
-            self.missed.iter().filter_map(|index| Some((index, scenario.deviations.get(*index)?)))
-        {
-            self.warnings.push(format!(
-                "deviations[{index}] had no effect: its message or input did not occur ({deviation})"
-            ));
+        for &index in &self.missed {
+            if let Some(deviation) = scenario.deviations.get(index) {
+                self.warnings.push(format!(
+                    "deviations[{index}] had no effect: its message or input did not occur ({deviation})"
+                ));
+            }
         }
         self.warnings.extend(self.few_results_warning());
-        let newer = no_region_warning(scenario, &members).into_iter().chain(self.endless_messages_warning());
-        let newer: Vec<String> = newer.collect();
-        newer_warnings += newer.len() as u64;
-        self.warnings.extend(newer);
+        for warning in [no_region_warning(scenario, &members), self.endless_messages_warning()] {
+            newer_warnings += u64::from(warning.is_some());
+            self.warnings.extend(warning);
+        }
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
         self.metrics.push((ALL_WARNINGS, Metric::Count(total)));
@@ -81,9 +80,9 @@ impl Summary {
     }
 
     /// Sets the figures for idle messages: those sent after the last node learned something new.
-    fn measure_idle(&mut self, nodes: u32) {
+    fn measure_idle(&mut self, node_count: u32) {
         let Some(Idle { since, messages, .. }) = self.idle else { return };
-        let node_seconds = f64::from(nodes) * self.ended.since(since).as_secs_f64();
+        let node_seconds = f64::from(node_count) * self.ended.since(since).as_secs_f64();
         let rate =
             if node_seconds > 0.0 { Metric::Number(messages as f64 / node_seconds) } else { Metric::None };
         for (figure, metric) in &mut self.metrics {
@@ -122,7 +121,11 @@ impl Summary {
 
 /// Returns a warning for each of the nemesis's fault kinds that had no effect. `faults` pairs each fault with the reason why it had no effect, if
 /// any.
-fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)], storm: Span) -> Vec<String> {
+fn nemesis_warnings(
+    nemesis: &Nemesis,
+    faults: &[(&Fault, Option<NoEffectCause>)],
+    storm: Span,
+) -> Vec<String> {
     let interval_note = format!(
         "its interval is {} on average, but faults are injected only in the first {storm}",
         nemesis.interval
@@ -132,27 +135,25 @@ fn nemesis_warnings(nemesis: &Nemesis, faults: &[(&Fault, Option<Ineffective>)],
             "the nemesis injected no faults: {interval_note}. Choose a shorter interval or a longer run"
         )];
     }
-    let warning_for = |kind: &NemesisKind| {
-        let faults_of_kind: Vec<_> = faults.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).collect();
+    let mut warnings = Vec::new();
+    for kind in &nemesis.kinds {
         let name = format!("{kind:?}").to_lowercase();
-        // There is no warning if any fault of this kind may have had an effect.
-        let causes: Vec<Ineffective> =
-            faults_of_kind.iter().map(|(_, cause)| *cause).collect::<Option<_>>()?;
-        match causes.first() {
-            // A swarm leaves out kinds on purpose.
-            None if nemesis.kinds.contains(&NemesisKind::Swarm) => None,
-            None => Some(format!(
+        let causes = || faults.iter().filter(|(fault, _)| is_of_kind(fault, *kind)).map(|(_, cause)| *cause);
+        match causes().next() {
+            None if !nemesis.kinds.contains(&NemesisKind::Swarm) => warnings.push(format!(
                 "the nemesis injected no `{name}` faults: {interval_note}. Choose a shorter interval, a longer run or another seed"
             )),
-            Some(cause) => Some(format!(
+            Some(Some(cause)) if causes().all(|cause| cause.is_some()) => warnings.push(format!(
                 "the nemesis injected {} without effect: {}. {}",
-                format_count(faults_of_kind.len() as u64, &format!("`{name}` fault")),
+                format_count(causes().count() as u64, &format!("`{name}` fault")),
                 cause.reason(),
                 cause.advice()
             )),
+            // A swarm left out this kind on purpose, or some fault of this kind may have had an effect.
+            None | Some(_) => {}
         }
-    };
-    nemesis.kinds.iter().filter_map(warning_for).collect()
+    }
+    warnings
 }
 
 /// Returns a warning if a node is outside all regions and therefore has zero latency.
@@ -165,7 +166,7 @@ fn no_region_warning(scenario: &Scenario, members: &Members) -> Option<String> {
     ))
 }
 
-/// Returns whether a nemesis of this kind draws such faults.
+/// Returns whether a nemesis of this kind can draw this fault.
 fn is_of_kind(fault: &Fault, kind: NemesisKind) -> bool {
     match &fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } => kind == NemesisKind::Partition,
@@ -184,7 +185,7 @@ fn is_of_kind(fault: &Fault, kind: NemesisKind) -> bool {
 
 /// Why a fault certainly had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ineffective {
+enum NoEffectCause {
     /// No message used the links that the fault cut.
     DropsNothing,
     /// The nodes sent each other no messages at all.
@@ -197,45 +198,45 @@ enum Ineffective {
     NoSyncs,
 }
 
-impl Ineffective {
+impl NoEffectCause {
     fn reason(self) -> &'static str {
         match self {
-            Ineffective::DropsNothing => "it dropped no message",
-            Ineffective::NothingBetweenNodes => "the nodes send each other no messages",
-            Ineffective::SingleNode => "there is only one node",
-            Ineffective::NodesAbsent => "its nodes are absent",
-            Ineffective::NoSyncs => "no node calls `ctx.sync`",
+            NoEffectCause::DropsNothing => "it dropped no message",
+            NoEffectCause::NothingBetweenNodes => "the nodes send each other no messages",
+            NoEffectCause::SingleNode => "there is only one node",
+            NoEffectCause::NodesAbsent => "its nodes are absent",
+            NoEffectCause::NoSyncs => "no node calls `ctx.sync`",
         }
     }
 
     /// Returns advice for the user on making a nemesis fault effective.
     fn advice(self) -> &'static str {
         match self {
-            Ineffective::DropsNothing => "Try another seed, more nodes or a longer run",
-            Ineffective::NothingBetweenNodes => {
+            NoEffectCause::DropsNothing => "Try another seed, more nodes or a longer run",
+            NoEffectCause::NothingBetweenNodes => {
                 "Choose faults that concern single nodes, such as kill or pause"
             }
-            Ineffective::SingleNode => "Add nodes",
-            Ineffective::NodesAbsent => "Try another seed",
-            Ineffective::NoSyncs => "See docs/disks.md",
+            NoEffectCause::SingleNode => "Add nodes",
+            NoEffectCause::NodesAbsent => "Try another seed",
+            NoEffectCause::NoSyncs => "See docs/disks.md",
         }
     }
 }
 
 /// Returns why a fault certainly had no effect, or `None` if it may have had one. `dropped` counts the messages that the fault dropped, and
 /// `peer_messages` all messages between nodes.
-fn ineffective_fault(
+fn why_no_effect(
     fault: &Fault,
     dropped: u64,
     peer_messages: u64,
     members: &Members,
-) -> Option<Ineffective> {
+) -> Option<NoEffectCause> {
     match &fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, peer_messages) {
             (1.., _) => None,
-            (0, _) if members.present_count() == 1 => Some(Ineffective::SingleNode),
-            (0, 0) => Some(Ineffective::NothingBetweenNodes),
-            (0, 1..) => Some(Ineffective::DropsNothing),
+            (0, _) if members.present_count() == 1 => Some(NoEffectCause::SingleNode),
+            (0, 0) => Some(NoEffectCause::NothingBetweenNodes),
+            (0, 1..) => Some(NoEffectCause::DropsNothing),
         },
         FaultKind::Crash(nodes)
         | FaultKind::Wipe(nodes)
@@ -245,7 +246,7 @@ fn ineffective_fault(
         | FaultKind::Busy(Busy { nodes, .. })
         | FaultKind::Disk(DiskFault { nodes, .. })
         | FaultKind::Suspend(nodes) => {
-            (!nodes.iter().any(|node| members.contains(node))).then_some(Ineffective::NodesAbsent)
+            (!nodes.iter().any(|node| members.contains(node))).then_some(NoEffectCause::NodesAbsent)
         }
         FaultKind::Link(_) | FaultKind::Skew(_) | FaultKind::Hold { .. } => None,
     }

@@ -95,7 +95,7 @@ impl Observer for Instants {
 impl Instants {
     /// Returns the instant that is `steps` instants after `time`, or before it if `steps` is negative. Stays within the run.
     pub fn step_from(&self, time: Time, steps: isize) -> Time {
-        let index = self.0.partition_point(|instant| *instant < time);
+        let index = self.index_of(time);
         let last = self.0.len().saturating_sub(1);
         self.0.get(index.saturating_add_signed(steps).min(last)).copied().unwrap_or_default()
     }
@@ -140,8 +140,8 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
     let jobs = budget.jobs.clamp(1, budget.samples.max(1) as usize);
     with_threads(jobs, new_replay, |pool, mut replay| {
         let measure = |from| {
-            let runs = seeds(seed, from).take(budget.samples as usize);
-            let outcomes = pool.run_all(runs.map(|seed| Reseed { from, seed }), stop, &mut replay)?;
+            let seeds = derive_seeds(seed, from).take(budget.samples as usize);
+            let outcomes = pool.run_all(seeds.map(|seed| Reseed { from, seed }), stop, &mut replay)?;
             let count = |kind| outcomes.iter().filter(|outcome| **outcome == kind).count() as u32;
             let (same, other) = (count(ReplayOutcome::Same), count(ReplayOutcome::Other));
             Some(Point { from, same, other, samples: budget.samples })
@@ -151,7 +151,7 @@ pub fn why_on_threads<F: FnMut(Reseed) -> ReplayOutcome>(
 }
 
 /// Derives the seeds for the reruns that are reseeded at `from`.
-fn seeds(seed: u64, from: Time) -> impl Iterator<Item = u64> {
+fn derive_seeds(seed: u64, from: Time) -> impl Iterator<Item = u64> {
     let key = Key::new(seed, "why").with(from.as_nanos());
     (0..).map(move |sample: u64| key.with(sample).stream().next_word())
 }
@@ -169,15 +169,15 @@ fn search(
         on_point(&point);
         Some((index, point))
     };
-    let count = instants.0.len();
-    let last_point = (count, Point { from: Time::MAX, same: samples, other: 0, samples });
-    let end = instants.0.last().map_or(0, |last| last.as_nanos());
+    let instant_count = instants.0.len();
+    let last_point = (instant_count, Point { from: Time::MAX, same: samples, other: 0, samples });
+    let end_nanos = instants.0.last().map_or(0, |last| last.as_nanos());
     let grid_indices = (1..u128::from(grid)).map(|step| {
-        let time = u128::from(end) * step / u128::from(grid);
+        let time = u128::from(end_nanos) * step / u128::from(grid);
         instants.index_of(Time::from_nanos(time as u64))
     });
     let mut indices: Vec<usize> =
-        std::iter::once(0).chain(grid_indices).filter(|index| *index < count).collect();
+        std::iter::once(0).chain(grid_indices).filter(|index| *index < instant_count).collect();
     indices.dedup();
     let mut points = Vec::new();
     for index in indices {
@@ -198,7 +198,7 @@ fn search(
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 
-/// Narrows the step with the greatest rise in failures, while half of `total_rise` stays within it. Each point comes with the index of its
+/// Bisects the interval in which failures rise most, as long as it contains half of `total_rise`. Each point comes with the index of its
 /// instant, and new points are appended to `points`. Returns `None` if `measure` was stopped.
 fn bisect_steepest_step(
     points: &mut Vec<(usize, Point)>,
@@ -297,17 +297,11 @@ mod tests {
         let instants = Instants((0..100).map(at_secs).collect());
         let budget = SearchBudget { samples: 40, grid: 10, jobs: 2 };
         let (stop, mut measured) = (AtomicBool::new(false), Vec::new());
-        let result = why(
-            1,
-            &instants,
-            budget,
-            &stop,
-            |_| ReplayOutcome::Passes,
-            |point| {
-                measured.push(point.from);
-                stop.store(measured.len() == 3, Ordering::Relaxed);
-            },
-        );
+        let on_point = |point: &Point| {
+            measured.push(point.from);
+            stop.store(measured.len() == 3, Ordering::Relaxed);
+        };
+        let result = why(1, &instants, budget, &stop, |_| ReplayOutcome::Passes, on_point);
         assert_eq!((result, measured), (None, vec![at_secs(0), at_secs(10), at_secs(20)]));
     }
 

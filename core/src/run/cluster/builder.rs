@@ -112,7 +112,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If the probability is not from 0 to 1.
     #[track_caller]
     pub fn loss(mut self, probability: f64) -> Self {
-        self.scenario.network.loss = chance(probability);
+        self.scenario.network.loss = to_chance(probability);
         self
     }
 
@@ -122,7 +122,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If the probability is not from 0 to 1.
     #[track_caller]
     pub fn duplicate(mut self, probability: f64) -> Self {
-        self.scenario.network.duplicate = chance(probability);
+        self.scenario.network.duplicate = to_chance(probability);
         self
     }
 
@@ -217,7 +217,7 @@ pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) ->
 }
 
 #[track_caller]
-fn chance(probability: f64) -> Chance {
+fn to_chance(probability: f64) -> Chance {
     let error = || format!("{probability} is not a probability; write a number from 0 to 1");
     or_panic(Chance::new(probability).ok_or_else(error))
 }

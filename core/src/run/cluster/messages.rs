@@ -27,14 +27,11 @@ pub struct InFlight<'a, M> {
 impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the messages between nodes that are in flight and not [held](Cluster::hold). The message that arrives first comes first.
     pub fn in_flight(&self) -> Vec<InFlight<'_, N::Message>> {
-        let to_in_flight = |(due, Envelope { src, dst, sent }, message)| InFlight {
-            from: src.0,
-            to: dst.0,
-            sent,
-            due,
-            message,
-        };
-        self.sim.in_flight().into_iter().map(to_in_flight).collect()
+        let mut messages = Vec::new();
+        for (due, Envelope { src, dst, sent }, message) in self.sim.in_flight() {
+            messages.push(InFlight { from: src.0, to: dst.0, sent, due, message });
+        }
+        messages
     }
 
     /// Returns the pending timers of a node, each with the time at which it fires. The timer that fires first comes first.

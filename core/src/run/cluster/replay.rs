@@ -1,7 +1,5 @@
 //! Converts a manually driven run into a scenario, which is printed if the test fails.
 
-use std::fmt::Write as _;
-
 use super::{Cluster, type_name};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
@@ -21,14 +19,15 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns a scenario that repeats the run so far, event by event. After the recorded events, the cluster settles, and the judge checks
     /// the final reads.
     pub fn scenario(&self) -> Scenario {
-        const MILLISECOND: u64 = 1_000_000;
-        let next_millisecond = Time::from_nanos((self.now.as_nanos() / MILLISECOND + 1) * MILLISECOND);
+        const NANOS_PER_MILLI: u64 = 1_000_000;
+        let next_millisecond =
+            Time::from_nanos((self.now.as_nanos() / NANOS_PER_MILLI + 1) * NANOS_PER_MILLI);
         let time_limit = N::Workload::time_limit(&self.scenario.workload_config::<N::Workload>());
         let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
         let end = next_millisecond.max(storm_end);
         let mut settings: serde_json::Value =
             serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
-        settings["time_limit"] = format!("{}ms", end.as_nanos() / MILLISECOND).into();
+        settings["time_limit"] = format!("{}ms", end.as_nanos() / NANOS_PER_MILLI).into();
         let workload = Choice { config: Raw(settings.to_string()), ..self.scenario.workload.clone() };
         Scenario {
             workload,
@@ -59,7 +58,7 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
         if std::thread::panicking() {
             let (scenario, run_failed) = (self.scenario(), self.run_failed.get());
             let checks_determinism = self.journal.checks_determinism;
-            // Replay on another thread. A second panic on this one, which is already unwinding, would abort the process.
+            // Replay on another thread. A second panic on the unwinding thread would abort the process.
             let report = std::thread::scope(|scope| {
                 let build_report = || {
                     if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
@@ -85,28 +84,17 @@ fn failure_report(
     max_candidates: u64,
 ) -> String {
     let _quiet = QuietPanics::begin();
-    let mut report = String::new();
     let original = explicit(protocol, scenario);
-    let smallest = match run_failed.then(|| Reason::of(protocol, &original)).flatten() {
-        Some((reason, _)) => {
-            let mut shrinker = Shrinker::new(original);
-            let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
-            // With one thread, `shrink` asks whether to continue before each candidate.
-            let mut budget = 0..max_candidates;
-            shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
-            _ = writeln!(
-                report,
-                "The smallest scenario that fails for the same reason ({}):",
-                reason.fingerprint()
-            );
-            shrinker.smallest().clone()
-        }
-        None => {
-            report += "This scenario repeats the run:\n";
-            scenario.clone()
-        }
+    let Some((reason, _)) = run_failed.then(|| Reason::of(protocol, &original)).flatten() else {
+        return format!("This scenario repeats the run:\n{}", scenario.to_concise_json());
     };
-    report + &smallest.to_concise_json()
+    let mut shrinker = Shrinker::new(original);
+    let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
+    // With one thread, `shrink` asks whether to continue before each candidate.
+    let mut budget = 0..max_candidates;
+    shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
+    let smallest = shrinker.smallest().to_concise_json();
+    format!("The smallest scenario that fails for the same reason ({}):\n{smallest}", reason.fingerprint())
 }
 
 #[cfg(test)]

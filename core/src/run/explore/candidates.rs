@@ -16,18 +16,18 @@ pub(super) fn possible_deviations(
     bounds: &Bounds,
     storm_end: Time,
 ) -> Vec<Candidate> {
-    let late_times = delayed_deliveries(points);
-    let in_bounds = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
+    let delayed_arrivals = delayed_arrival_times(points);
+    let is_in_bounds = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
     let mut candidates = Vec::new();
-    for (point, late_time) in points.iter().zip(late_times) {
-        let InjectionPointId { at, what, nth } = point.decided;
+    for (point, delayed_arrival) in points.iter().zip(delayed_arrivals) {
+        let InjectionPointId { at, what: target, nth } = point.decided;
         let mut add = |deviation| candidates.push(Candidate { deviation, changes_state: point.bears });
-        match what {
-            InjectionTarget::Message { from, to } if in_bounds(from) => {
+        match target {
+            InjectionTarget::Message { from, to } if is_in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
                 // Deliver the message just after all other messages that are in flight at the same time, or at the end of the storm.
                 let arrival_times =
-                    || late_time.into_iter().chain([storm_end]).filter(|until| *until > point.due);
+                    || delayed_arrival.into_iter().chain([storm_end]).filter(|until| *until > point.due);
                 for kind in &bounds.kinds {
                     match kind {
                         Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
@@ -39,7 +39,7 @@ pub(super) fn possible_deviations(
                     }
                 }
             }
-            InjectionTarget::Input { node, input } if in_bounds(node) => {
+            InjectionTarget::Input { node, input } if is_in_bounds(node) => {
                 let outage =
                     |side| NodeOutage { node, at, when: When { side, input }, nth, lasts: bounds.lasting };
                 for kind in &bounds.kinds {
@@ -60,16 +60,16 @@ pub(super) fn possible_deviations(
 
 /// For each injection point that is a message, returns the time to which it can be delayed: just after the last message of its group arrives.
 ///
-/// A group is a maximal run of messages whose intervals in flight overlap. The last message to arrive gets `None`, because delaying it would not
+/// A group is a maximal sequence of messages whose intervals in flight overlap. The last message to arrive gets `None`, because delaying it would not
 /// change the order.
-fn delayed_deliveries(points: &[InjectionPoint]) -> Vec<Option<Time>> {
+fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message = |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();
-    let mut late_times = vec![None; points.len()];
-    let mut rest = &messages[..];
-    while let Some(&first) = rest.first() {
+    let mut delayed_arrivals = vec![None; points.len()];
+    let mut ungrouped = &messages[..];
+    while let Some(&first) = ungrouped.first() {
         let (mut last_to_arrive, mut group_len) = (first, 1);
-        while let Some(&next) = rest.get(group_len)
+        while let Some(&next) = ungrouped.get(group_len)
             && points[next].decided.at <= points[last_to_arrive].due
         {
             if points[next].due >= points[last_to_arrive].due {
@@ -77,10 +77,10 @@ fn delayed_deliveries(points: &[InjectionPoint]) -> Vec<Option<Time>> {
             }
             group_len += 1;
         }
-        let late_time = points[last_to_arrive].due + Span::from_nanos(1);
-        let earlier = rest[..group_len].iter().filter(|index| **index != last_to_arrive);
-        earlier.for_each(|index| late_times[*index] = Some(late_time));
-        rest = &rest[group_len..];
+        let delayed_arrival = points[last_to_arrive].due + Span::from_nanos(1);
+        let earlier = ungrouped[..group_len].iter().filter(|index| **index != last_to_arrive);
+        earlier.for_each(|index| delayed_arrivals[*index] = Some(delayed_arrival));
+        ungrouped = &ungrouped[group_len..];
     }
-    late_times
+    delayed_arrivals
 }

@@ -81,15 +81,14 @@ impl Part {
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
         if let Some(Failure { class, fingerprint, deviations }) = failure {
-            let failure = FailureKind {
+            self.merge_failure(FailureKind {
                 class,
                 fingerprint,
                 count: 1,
                 first: deviations,
                 place: self.runs,
                 scenario: None,
-            };
-            self.merge_failure(failure);
+            });
         }
     }
 
@@ -167,8 +166,8 @@ impl Found {
         passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
-    /// Removes the levels beyond the first one at which the exploration is over. A shard may have continued past that level, because it does not
-    /// see the failures of other shards.
+    /// Removes the levels after the one that [finishes](Found::is_finished) the exploration. A shard may have explored further levels, because
+    /// it does not see the failures of other shards.
     #[must_use]
     pub fn without_excess_levels(self) -> Found {
         let mut results = Found::default();
@@ -225,11 +224,11 @@ impl Found {
     /// Panics if the protocol did not survive. The message lists the failing runs, with a scenario that replays the first.
     #[track_caller]
     pub fn assert_survived(&self) {
-        let empty = self.empty().map_or(String::new(), |empty| format!("{empty}\n"));
+        let vacuous = self.empty().map_or(String::new(), |reason| format!("{reason}\n"));
         let scenario = self.minimal_failure(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
         let hint = replay_hint("YourNode", "explored.json");
         let replay = scenario.map_or(String::new(), |file| format!("The first failing run:\n{file}\n{hint}"));
-        assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{empty}{replay}");
+        assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{vacuous}{replay}");
     }
 }
 

@@ -68,20 +68,20 @@ impl Explorer<'_> {
         (leaves > 0.0).then(|| Size::About((parent_runs as f64 * leaves / parents) as u64))
     }
 
-    /// Counts the sets that extend `set` by one of the candidates in `next` and then by `depth` further deviations.
+    /// Counts the sets that extend `set` by one of `candidates` and then by `depth` further deviations.
     fn count_sets(
         &self,
         reruns: &mut dyn RepeatedRuns,
-        next: &[Candidate],
+        candidates: &[Candidate],
         set: &mut Vec<Deviation>,
         depth: u32,
         keep_going: &dyn Fn() -> bool,
     ) -> Option<u64> {
         if depth == 0 {
-            return Some(next.len() as u64);
+            return Some(candidates.len() as u64);
         }
         let mut count = 0;
-        for candidate in next {
+        for candidate in candidates {
             if !keep_going() {
                 return None;
             }
@@ -101,14 +101,14 @@ impl Explorer<'_> {
             |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();
         // Multiples of the golden ratio spread consecutive samples evenly over the roots.
-        let first = &self.roots[pick_index(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
-        let mut set = vec![first.deviation];
+        let root = &self.roots[pick_index(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
+        let mut set = vec![root.deviation];
         // Estimated sizes of the previous and of the current level of the tree.
         let mut level_sizes = [1.0, self.roots.len() as f64];
         for step in 1..=depth {
-            let next = self.candidates(reruns, &set);
-            level_sizes = [level_sizes[1], level_sizes[1] * next.len() as f64];
-            match next.get(pick_index(next.len(), rng.next_word())) {
+            let children = self.candidates(reruns, &set);
+            level_sizes = [level_sizes[1], level_sizes[1] * children.len() as f64];
+            match children.get(pick_index(children.len(), rng.next_word())) {
                 Some(candidate) => set.push(candidate.deviation),
                 // The path ends above `depth`, so it contributes to neither level.
                 None if step < depth => return [0.0; 2],

@@ -9,7 +9,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
 use crate::scenario::groups::NodeGroup;
 use crate::sim::fault::{Fault, FaultKind, Group, Partition};
-use crate::sim::network::{LinkOverride, NetworkConfig};
+use crate::sim::network::LinkOverride;
 
 /// A list whose entries can be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,40 +72,31 @@ impl List {
 
 /// Marks nodes as absent, and removes their operations and all other references to them.
 fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
-    let operations = scenario.operations.as_ref().map(|list| {
-        let remaining = list.iter().filter(|operation| !removed.contains(operation.node));
-        remaining.cloned().collect()
-    });
+    let mut smaller = without_references(scenario, removed);
+    if let Some(operations) = &mut smaller.operations {
+        operations.retain(|operation| !removed.contains(operation.node));
+    }
     let mut absent: Vec<NodeId> = scenario.absent.iter().chain(removed.iter()).collect();
     absent.sort_unstable();
-    Scenario { absent: NodeSet::of(absent), operations, ..without_references(scenario, removed) }
+    smaller.absent = NodeSet::of(absent);
+    smaller
 }
 
 /// Removes these nodes from all faults, deviations, groups and link overrides. Entries that then name no node are dropped.
 pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scenario {
-    let regions = scenario.regions.as_ref().and_then(|regions| regions.without(removed));
-    let edges = scenario.edges.as_ref().map(|edges| edges.without(removed));
-    let links =
+    let mut smaller = scenario.clone();
+    smaller.regions = scenario.regions.as_ref().and_then(|regions| regions.without(removed));
+    smaller.edges = scenario.edges.as_ref().map(|edges| edges.without(removed));
+    smaller.network.links =
         scenario.network.links.iter().filter_map(|change| link_without_nodes(change, removed)).collect();
-    let mut network = NetworkConfig { links, ..scenario.network.clone() };
     // A limit between regions is an error in a scenario without regions.
-    if let (None, Some(limits)) = (&regions, &mut network.bandwidth) {
+    if let (None, Some(limits)) = (&smaller.regions, &mut smaller.network.bandwidth) {
         limits.between_regions = None;
     }
-    Scenario {
-        regions,
-        groups: scenario.groups.iter().filter_map(|group| group_without_nodes(group, removed)).collect(),
-        edges,
-        network,
-        faults: scenario.faults.iter().filter_map(|fault| fault_without_nodes(fault, removed)).collect(),
-        deviations: scenario
-            .deviations
-            .iter()
-            .filter(|deviation| !deviation.nodes().any(|node| removed.contains(node)))
-            .copied()
-            .collect(),
-        ..scenario.clone()
-    }
+    smaller.groups = scenario.groups.iter().filter_map(|group| group_without_nodes(group, removed)).collect();
+    smaller.faults = scenario.faults.iter().filter_map(|fault| fault_without_nodes(fault, removed)).collect();
+    smaller.deviations.retain(|deviation| !deviation.nodes().any(|node| removed.contains(node)));
+    smaller
 }
 
 /// Returns `nodes` without `removed`, or `None` if no node is left.
@@ -114,7 +105,7 @@ fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     (!remaining.is_empty()).then_some(remaining)
 }
 
-/// Removes nodes from a group, and its weight, which explicit operations do not need. Returns `None` if no node is left.
+/// Removes nodes from a group. Also removes its weight, which explicit operations do not need. Returns `None` if no node is left.
 fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup> {
     let nodes = match &group.nodes {
         Some(Group::Nodes(nodes)) => Some(Group::Nodes(subtract(nodes, removed)?)),
@@ -125,7 +116,7 @@ fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup
 
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.
 fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOverride> {
-    // An unset side means all nodes, and stays unset. The outer `None` means that a side became empty.
+    // An unset `from` or `to` means all nodes, and stays unset. The outer `None` means that no node is left in the set.
     let prune = |nodes: &Option<NodeSet>| match nodes {
         None => Some(None),
         Some(nodes) => subtract(nodes, removed).map(Some),

@@ -29,8 +29,8 @@ pub struct Reason {
 const ACKNOWLEDGED: &str = "acknowledged";
 
 impl Reason {
-    /// Runs a scenario and returns the reason for its failure, with the summary of the run. Returns `None` if it passes. Everything that
-    /// the seed draws must be written out.
+    /// Runs a scenario and returns the reason for its failure, with the summary of the run. Returns `None` if it passes. The scenario must
+    /// list its operations and faults explicitly.
     pub fn of(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
         let fingerprint = summary.fingerprint(scenario)?;
@@ -78,8 +78,8 @@ impl Reason {
     }
 
     fn passes_without_faults(&self, protocol: &dyn Protocol, scenario: &Scenario) -> bool {
-        let calm = without_faults(scenario);
-        self.run(protocol, &calm).fingerprint(&calm).is_none()
+        let fault_free = without_faults(scenario);
+        self.run(protocol, &fault_free).fingerprint(&fault_free).is_none()
     }
 
     /// Runs a scenario with the event limit for candidates.

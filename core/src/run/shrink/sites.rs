@@ -12,7 +12,7 @@ use crate::scenario::document::{Document, Raw};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
 use crate::sim::bandwidth::Bandwidth;
-use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::fault::FaultKind;
 use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
 
 /// A value, or a group of values, that can be simplified.
@@ -48,9 +48,9 @@ impl Setting {
 
     /// Returns the next setting to simplify: global settings come first, then each fault, each operation, and the time limit.
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
-        let (faults, operations) = (scenario.faults.len(), scenario.operations.as_ref().map_or(0, Vec::len));
-        let operation = |i| if i < operations { Setting::Operation(i) } else { Setting::TimeLimit };
-        let fault = |i| if i < faults { Setting::FaultDuration(i) } else { operation(0) };
+        let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
+        let operation = |i| if i < operation_count { Setting::Operation(i) } else { Setting::TimeLimit };
+        let fault = |i| if i < scenario.faults.len() { Setting::FaultDuration(i) } else { operation(0) };
         Some(match self {
             Setting::Network => Setting::Disk,
             Setting::Disk => Setting::ClusterShape,
@@ -67,57 +67,72 @@ impl Setting {
 
     /// Returns one scenario for each simpler value of this setting, the simplest first.
     pub(super) fn candidates(self, scenario: &Scenario) -> Vec<Scenario> {
-        let edit = |change: &dyn Fn(&mut Scenario)| {
+        let mut candidates = Vec::new();
+        let mut propose = |edit: &dyn Fn(&mut Scenario)| {
             let mut copy = scenario.clone();
-            change(&mut copy);
-            copy
+            edit(&mut copy);
+            candidates.push(copy);
         };
-        let edit_fault = |i: usize, change: &dyn Fn(&mut Fault)| edit(&|copy| change(&mut copy.faults[i]));
         match self {
-            Setting::Network => shrink_network(&scenario.network)
-                .into_iter()
-                .map(|network| edit(&|copy| copy.network = network.clone()))
-                .chain(
-                    (scenario.profile != Profile::Ideal).then(|| edit(&|copy| copy.profile = Profile::Ideal)),
-                )
-                .collect(),
-            Setting::Disk if scenario.disk.is_default() => Vec::new(),
+            Setting::Network => {
+                for network in shrink_network(&scenario.network) {
+                    propose(&|copy| copy.network = network.clone());
+                }
+                if scenario.profile != Profile::Ideal {
+                    propose(&|copy| copy.profile = Profile::Ideal);
+                }
+            }
+            Setting::Disk if scenario.disk.is_default() => {}
             Setting::Disk => {
-                let times =
-                    [DiskConfig::default().sync].into_iter().chain(shrink_latency(scenario.disk.sync));
-                times.map(|sync| edit(&|copy| copy.disk.sync = sync)).collect()
+                propose(&|copy| copy.disk.sync = DiskConfig::default().sync);
+                for latency in shrink_latency(scenario.disk.sync) {
+                    propose(&|copy| copy.disk.sync = latency);
+                }
             }
-            Setting::ClusterShape => shrink_cluster_shape(scenario),
+            Setting::ClusterShape => return shrink_cluster_shape(scenario),
             Setting::AllTimes => {
-                UNITS_MS.into_iter().filter_map(|millis| round_all_times(scenario, millis)).collect()
+                return UNITS_MS.iter().filter_map(|millis| round_all_times(scenario, *millis)).collect();
             }
-            Setting::Shift => shift_earlier(scenario),
-            Setting::FaultDuration(i) => match scenario.faults[i].lasts {
-                None | Some(Span::FOREVER) => Vec::new(),
-                Some(lasts) => shorter_spans(lasts, Span::from_millis(1))
-                    .map(|lasts| edit_fault(i, &|copy| copy.lasts = Some(lasts)))
-                    .collect(),
-            },
-            Setting::FaultTargets(i) => shrink_fault_targets(&scenario.faults[i].fault)
-                .into_iter()
-                .map(|kind| edit_fault(i, &|copy| copy.fault = kind.clone()))
-                .collect(),
-            Setting::FaultStart(i) => earlier_times(scenario.faults[i].at)
-                .map(|time| edit_fault(i, &|copy| copy.at = time))
-                .collect(),
-            Setting::Operation(i) => {
-                let operations = scenario.operations.as_deref().unwrap_or_default();
-                let with_time = |time| {
-                    edit(&|copy| {
-                        if let Some(operations) = &mut copy.operations {
-                            operations[i].at = time;
-                        }
-                    })
-                };
-                earlier_times(operations[i].at).map(with_time).collect()
+            Setting::Shift => {
+                let lead_time = event_times(scenario).into_iter().min().unwrap_or_default() - Time::ZERO;
+                for shift in [lead_time, Span::from_nanos(lead_time.as_nanos() / 2)] {
+                    if shift > Span::from_millis(1) {
+                        propose(&|copy| shift_earlier(copy, shift));
+                    }
+                }
             }
-            Setting::TimeLimit => shrink_time_limit(scenario),
+            Setting::FaultDuration(index) => {
+                if let Some(duration) = scenario.faults[index].lasts.filter(|span| *span != Span::FOREVER) {
+                    for shorter in shorter_spans(duration, Span::from_millis(1)) {
+                        propose(&|copy| copy.faults[index].lasts = Some(shorter));
+                    }
+                }
+            }
+            Setting::FaultTargets(index) => {
+                for kind in shrink_fault_targets(&scenario.faults[index].fault) {
+                    propose(&|copy| copy.faults[index].fault = kind.clone());
+                }
+            }
+            Setting::FaultStart(index) => {
+                for time in earlier_times(scenario.faults[index].at) {
+                    propose(&|copy| copy.faults[index].at = time);
+                }
+            }
+            Setting::Operation(index) => {
+                for time in earlier_times(scenario.operations.as_deref().unwrap_or_default()[index].at) {
+                    propose(&|copy| copy.operations.get_or_insert_default()[index].at = time);
+                }
+            }
+            Setting::TimeLimit => {
+                for limit in shorter_time_limits(scenario) {
+                    let assignment = format!("time_limit={limit}");
+                    let set_limit =
+                        |settings: &mut Document| settings.set(&assignment).expect("settings are an object");
+                    propose(&|copy| copy.workload = edit_settings(&scenario.workload, &set_limit));
+                }
+            }
         }
+        candidates
     }
 }
 
@@ -152,21 +167,13 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
         Latency::Exponential { mean } => (mean, false),
         Latency::Lognormal { median, .. } => (median, false),
     };
-    let mut spans: Vec<Span> = shorter_spans(typical, Span::ZERO).collect();
+    let mut spans = shorter_spans(typical, Span::ZERO);
     spans.extend((!is_constant).then_some(typical));
     spans.into_iter().map(Latency::Constant).collect()
 }
 
-/// Returns the scenario without regions and without the bandwidth limit between them.
-fn without_regions(scenario: &Scenario) -> Scenario {
-    let mut copy = Scenario { regions: None, ..scenario.clone() };
-    if let Some(limits) = &mut copy.network.bandwidth {
-        limits.between_regions = None;
-    }
-    copy
-}
-
-/// Returns candidates that each drop one thing: trailing absent nodes, edges, regions, client ids above their node's id, or `concurrency`.
+/// Returns candidates that each drop one thing: trailing absent nodes, edges, the topology's seed, a group, the sizes of values, regions,
+/// client ids above their node's id, or `concurrency`.
 fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
     let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
@@ -184,18 +191,20 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     }
     for index in 0..scenario.groups.len() {
         let mut groups = without_range(&scenario.groups, index..index + 1);
-        // Explicit operations need no weights, and those of the remaining groups alone may be invalid.
+        // Explicit operations need no weights, and the remaining weights alone may be invalid.
         groups.iter_mut().for_each(|group| group.clients = None);
         candidates.push(Scenario { groups, ..scenario.clone() });
     }
     if scenario.value_sizes().is_some() {
-        candidates.push(Scenario {
-            workload: edit_settings(&scenario.workload, &|settings| settings.leave_out("size")),
-            ..scenario.clone()
-        });
+        let workload = edit_settings(&scenario.workload, &|settings| settings.remove_key("size"));
+        candidates.push(Scenario { workload, ..scenario.clone() });
     }
     if scenario.regions.is_some() {
-        candidates.push(without_regions(scenario));
+        let mut copy = Scenario { regions: None, ..scenario.clone() };
+        if let Some(limits) = &mut copy.network.bandwidth {
+            limits.between_regions = None;
+        }
+        candidates.push(copy);
     }
     let with_client_of_node =
         |operation: &ExplicitOperation| ExplicitOperation { client: operation.node.0, ..operation.clone() };
@@ -211,67 +220,67 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
 }
 
 /// Returns shorter durations, the shortest first: the minimum, half of the duration, and rounded values.
-fn shorter_spans(length: Span, min: Span) -> impl Iterator<Item = Span> {
-    let half = Span::from_nanos(length.as_nanos() / 2);
-    let round = |millis: u64| Span::from_millis(length.as_millis() / millis * millis);
-    let mut shorter: Vec<Span> = UNITS_MS.into_iter().map(round).chain([half, min]).collect();
+fn shorter_spans(length: Span, min: Span) -> Vec<Span> {
+    let mut shorter = vec![min, Span::from_nanos(length.as_nanos() / 2)];
+    for millis in UNITS_MS {
+        shorter.push(Span::from_millis(length.as_millis() / millis * millis));
+    }
     shorter.retain(|span| *span < length && *span >= min);
     shorter.sort_unstable();
     shorter.dedup();
-    shorter.into_iter()
+    shorter
 }
 
 /// Returns earlier times, the earliest first: the start of the run, and rounded values.
-fn earlier_times(time: Time) -> impl Iterator<Item = Time> {
-    let round =
-        move |millis: u64| Time::from_nanos(time.as_nanos() / (millis * 1_000_000) * (millis * 1_000_000));
-    let earlier = std::iter::once(Time::ZERO).chain(UNITS_MS.map(round));
-    let mut earlier: Vec<Time> = earlier.filter(|earlier| *earlier < time).collect();
-    earlier.dedup();
-    earlier.into_iter()
+fn earlier_times(time: Time) -> Vec<Time> {
+    let mut times = vec![Time::ZERO];
+    for millis in UNITS_MS {
+        times.push(Time::from_nanos(round_down(time.as_nanos(), millis)));
+    }
+    times.retain(|earlier| *earlier < time);
+    times.dedup();
+    times
+}
+
+/// Rounds a number of nanoseconds down to a multiple of `unit_millis`.
+fn round_down(nanos: u64, unit_millis: u64) -> u64 {
+    nanos - nanos % (unit_millis * 1_000_000)
 }
 
 /// Rounds the times of operations and faults down to multiples of `millis`. Returns `None` if nothing changes.
 fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
-    let unit = millis * 1_000_000;
-    let round = |time: Time| Time::from_nanos(time.as_nanos() / unit * unit);
+    let round = |time: Time| Time::from_nanos(round_down(time.as_nanos(), millis));
     let mut copy = scenario.clone();
-    for operation in copy.operations.iter_mut().flatten() {
+    for operation in copy.operations.as_deref_mut().unwrap_or_default() {
         operation.at = round(operation.at);
     }
     for fault in &mut copy.faults {
         fault.at = round(fault.at);
-        fault.lasts = fault.lasts.map(|lasts| {
-            if lasts == Span::FOREVER {
-                return lasts;
-            }
-            let rounded = Span::from_nanos(lasts.as_nanos() / unit * unit);
-            if rounded == Span::ZERO { lasts } else { rounded }
-        });
+        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER)
+            && let nanos @ 1.. = round_down(duration.as_nanos(), millis)
+        {
+            fault.lasts = Some(Span::from_nanos(nanos));
+        }
     }
-    (!event_times(&copy).eq(event_times(scenario)) || copy.faults != scenario.faults).then_some(copy)
+    (event_times(&copy) != event_times(scenario) || copy.faults != scenario.faults).then_some(copy)
 }
 
 /// Returns the times of all operations, faults and deviations.
-fn event_times(scenario: &Scenario) -> impl Iterator<Item = Time> {
-    let operations = scenario.operations.iter().flatten().map(|operation| operation.at);
-    let deviations = scenario.deviations.iter().map(|deviation| deviation.injection_point().at);
-    operations.chain(scenario.faults.iter().map(|fault| fault.at)).chain(deviations)
+fn event_times(scenario: &Scenario) -> Vec<Time> {
+    let operations = scenario.operations.as_deref().unwrap_or_default();
+    let mut times: Vec<Time> = operations.iter().map(|operation| operation.at).collect();
+    scenario.faults.iter().for_each(|fault| times.push(fault.at));
+    scenario.deviations.iter().for_each(|deviation| times.push(deviation.injection_point().at));
+    times
 }
 
-/// Moves all times earlier: by the whole time before the first event, or by half of it.
-fn shift_earlier(scenario: &Scenario) -> Vec<Scenario> {
-    let first = event_times(scenario).min().unwrap_or_default() - Time::ZERO;
-    let shift_by = |span: Span| {
-        let shift = |time: Time| Time::from_nanos(time.as_nanos() - span.as_nanos());
-        let mut copy = scenario.clone();
-        copy.operations.iter_mut().flatten().for_each(|operation| operation.at = shift(operation.at));
-        copy.faults.iter_mut().for_each(|fault| fault.at = shift(fault.at));
-        copy.deviations.iter_mut().for_each(|deviation| *deviation = deviation.map_times(shift));
-        copy
-    };
-    let spans = [first, Span::from_nanos(first.as_nanos() / 2)];
-    spans.into_iter().filter(|span| *span > Span::from_millis(1)).map(shift_by).collect()
+/// Moves all operations, faults and deviations earlier by `span`.
+fn shift_earlier(scenario: &mut Scenario, span: Span) {
+    let shift = |time: Time| Time::from_nanos(time.as_nanos() - span.as_nanos());
+    let operations = scenario.operations.as_deref_mut().unwrap_or_default();
+    operations.iter_mut().for_each(|operation| operation.at = shift(operation.at));
+    scenario.faults.iter_mut().for_each(|fault| fault.at = shift(fault.at));
+    scenario.deviations.iter_mut().for_each(|deviation| *deviation = deviation.map_times(shift));
 }
 
 /// Returns copies of the fault, each with one node less.
@@ -291,32 +300,29 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     candidates
 }
 
-/// Returns scenarios whose storm ends earlier, but not before the last operation, fault or deviation has started.
-fn shrink_time_limit(scenario: &Scenario) -> Vec<Scenario> {
+/// Returns shorter lengths of the storm, the shortest first. With each of them, all operations, faults and deviations still start.
+fn shorter_time_limits(scenario: &Scenario) -> Vec<Span> {
     let Some(limit) = time_limit(&scenario.workload) else { return Vec::new() };
-    let last = event_times(scenario).max().unwrap_or_default() - Time::ZERO;
-    let end = |fault: &Fault| match fault.lasts {
-        None | Some(Span::FOREVER) => Span::ZERO,
-        Some(lasts) => fault.at + lasts - Time::ZERO,
-    };
-    let faults_end = scenario.faults.iter().map(end).max().unwrap_or_default();
-    let round_up = |span: Span, millis: u64| Span::from_millis((span.as_millis() / millis + 1) * millis);
-    let ends =
-        [last, faults_end.max(last)].into_iter().flat_map(|end| UNITS_MS.map(|millis| round_up(end, millis)));
-    let mut limits: Vec<Span> = ends.filter(|end| *end < limit).collect();
+    let last_start = event_times(scenario).into_iter().max().unwrap_or_default() - Time::ZERO;
+    let mut last_end = last_start;
+    for fault in &scenario.faults {
+        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {
+            last_end = last_end.max(fault.at + duration - Time::ZERO);
+        }
+    }
+    let mut limits = Vec::new();
+    for millis in UNITS_MS {
+        let round_up = |span: Span| Span::from_millis((span.as_millis() / millis + 1) * millis);
+        limits.extend([round_up(last_start), round_up(last_end)]);
+    }
+    limits.retain(|shorter| *shorter < limit);
     limits.sort_unstable();
     limits.dedup();
-    let candidate = |limit| Scenario {
-        workload: edit_settings(&scenario.workload, &|settings| {
-            settings.set(&format!("time_limit={limit}")).expect("settings are an object")
-        }),
-        ..scenario.clone()
-    };
-    limits.into_iter().map(candidate).collect()
+    limits
 }
 
 /// Reads `time_limit`, the length of the storm, from the workload's settings.
-pub(super) fn time_limit(workload: &Choice) -> Option<Span> {
+fn time_limit(workload: &Choice) -> Option<Span> {
     let config = Document::parse("the workload", &workload.config.0).ok()?;
     config.get("time_limit")?.ok()
 }

@@ -3,8 +3,9 @@
 //! Shrinking can produce scenarios that every protocol fails: the topology is split, a permanent partition isolates the only request, or the
 //! remaining nodes have no majority. Such a scenario says nothing about the tested node.
 
-use crate::base::id::{Members, NodeId};
+use crate::base::id::NodeId;
 use crate::base::ratio::Chance;
+use crate::base::time::Span;
 use crate::base::topology::Adjacency;
 use crate::run::{Protocol, read};
 use crate::scenario::document::Raw;
@@ -53,27 +54,24 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
             continue;
         }
         unreached_count -= 1;
+        let mut visit = |peer: NodeId| {
+            if !reached[peer.index()] && is_usable(node, peer) {
+                stack.push(peer);
+            }
+        };
         // `None` means that all other nodes are neighbours.
         match neighbours.of(node) {
             None if dead.is_empty() => return true,
-            None => stack.extend(unreached(&members, &reached).filter(|peer| is_usable(node, *peer))),
-            Some(peers) => {
-                let next = peers.iter().filter(|peer| !reached[peer.index()] && is_usable(node, **peer));
-                stack.extend(next);
-            }
+            None => members.iter().for_each(visit),
+            Some(peers) => peers.iter().for_each(|peer| visit(*peer)),
         }
     }
     unreached_count == 0
 }
 
-fn unreached<'a>(members: &'a Members, reached: &'a [bool]) -> impl Iterator<Item = NodeId> + 'a {
-    members.iter().filter(|node| !reached[node.index()])
-}
-
 /// Returns the link overrides with 100% loss that never end.
 pub(super) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
-    let permanent =
-        scenario.faults.iter().filter(|fault| fault.lasts == Some(crate::base::time::Span::FOREVER));
+    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
     let permanent = permanent.filter_map(|fault| match &fault.fault {
         FaultKind::Link(change) => Some(change),
         _ => None,
