@@ -2,10 +2,9 @@
 //!
 //! This module knows no protocol: it describes a payload by its type and its fields.
 
-use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
@@ -13,7 +12,7 @@ use crate::sim::Cause;
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
-pub(super) fn brief(payload: &dyn Payload, max_chars: usize) -> String {
+pub(super) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
     if packet_kind(&body).is_some() {
@@ -62,7 +61,7 @@ pub fn kind_of(payload: &dyn Payload) -> String {
 }
 
 /// The fields of a JSON object in their order, with unparsed values.
-pub(super) type Fields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
+pub(super) type Fields<'a> = IndexMap<String, &'a RawValue>;
 
 /// Splits a JSON object into its `type` ("" if missing) and its other non-null fields, as (key, compact value).
 fn tag_and_fields(body: &str) -> (String, Vec<(String, String)>) {
@@ -140,7 +139,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
 }
 
 /// Describes why a message was dropped, including the case that it never left its sender.
-pub(super) fn describe_drop_of(message: &dyn Payload, cause: Cause) -> String {
+pub(super) fn describe_message_drop(message: &dyn Payload, cause: Cause) -> String {
     message.send_failure().map_or_else(|| describe_drop(cause), |failure| failure.describe().to_owned())
 }
 
@@ -173,17 +172,17 @@ mod tests {
         let entry = |hops| Told { message: Value::from(3), hops };
         let tell = |messages: Vec<_>, receipt| Message::Tell { messages: messages.into(), receipt };
         let receipt = Receipt { disk: 12, numbers: vec![1, 2].into() };
-        assert_eq!(brief(&Request::Read, 80), "read");
-        assert_eq!(brief(&Request::Broadcast { message: Value::from(3) }, 80), "broadcast 3");
-        assert_eq!(brief(&tell(vec![entry(None)], None), 80), "tell [{message 3}]");
+        assert_eq!(describe_payload(&Request::Read, 80), "read");
+        assert_eq!(describe_payload(&Request::Broadcast { message: Value::from(3) }, 80), "broadcast 3");
+        assert_eq!(describe_payload(&tell(vec![entry(None)], None), 80), "tell [{message 3}]");
         assert_eq!(
-            brief(&tell(vec![entry(Some(1))], Some(receipt)), 80),
+            describe_payload(&tell(vec![entry(Some(1))], Some(receipt)), 80),
             "tell messages [{message 3, hops 1}], receipt {disk 12, numbers [1, 2]}"
         );
         let delivered = Event::Delivered { value: Value::from(3), hops: 1 };
-        assert_eq!(brief(&delivered, 80), "delivered value 3, hops 1");
-        assert_eq!(brief(&vec![1, 2, 3], 80), "[1, 2, 3]");
-        assert_eq!(brief(&(0..100).collect::<Vec<_>>(), 12), "[0, 1, 2, ..");
+        assert_eq!(describe_payload(&delivered, 80), "delivered value 3, hops 1");
+        assert_eq!(describe_payload(&vec![1, 2, 3], 80), "[1, 2, 3]");
+        assert_eq!(describe_payload(&(0..100).collect::<Vec<_>>(), 12), "[0, 1, 2, ..");
         assert_eq!(kind_of(&tell(vec![entry(None)], None)), "tell");
     }
 }

@@ -5,11 +5,7 @@
 //! This module knows no protocol. It uses the events in which nodes report their values. Without such events, it assumes that a node holds
 //! every value that it received in a message or request.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use indexmap::IndexMap;
-
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -26,7 +22,7 @@ pub struct DurableCopies<'a> {
     /// For each counter slot, the extent that each node knows.
     ///
     /// A slot holds the increments that one node accepted. Its extent is the sum of their absolute values, so it only grows.
-    slots: IndexMap<Slot, BTreeMap<NodeId, u64>, BuildWordHasher>,
+    slots: IndexMap<Slot, IndexMap<NodeId, u64>>,
     /// Whether an increment was lost with the last disk that held it.
     has_lost_increment: bool,
 }
@@ -43,14 +39,14 @@ struct ValueCopies<'a> {
 
 #[derive(Debug, Default)]
 struct Holders {
-    nodes: BTreeSet<NodeId>,
+    nodes: IndexSet<NodeId>,
     /// Whether at some time the last holder lost its disk.
     was_lost: bool,
 }
 
 impl Holders {
     fn wipe(&mut self, node: NodeId) {
-        self.was_lost |= self.nodes.remove(&node) && self.nodes.is_empty();
+        self.was_lost |= self.nodes.swap_remove(&node) && self.nodes.is_empty();
     }
 }
 
@@ -66,7 +62,7 @@ impl<'a> DurableCopies<'a> {
         }
     }
 
-    /// Returns whether every tracked value lost its last durable copy at some time. For a counter: whether any increment was lost that way.
+    /// Returns whether every tracked value lost its last durable copy at some time. For a counter, returns whether any increment did.
     pub fn has_lost_all_copies(&self) -> bool {
         // Received messages count only if no node has reported the value.
         let is_lost = |ValueCopies { reported, received, .. }: &ValueCopies<'_>| {
@@ -78,12 +74,8 @@ impl<'a> DurableCopies<'a> {
     /// Records the extent of a counter slot that `node` reports in `event`. Other events are ignored.
     fn record_increments(&mut self, node: NodeId, event: &dyn Payload) {
         let body = event.body();
-        let (slot, extent) = match decode::<counter::Event>(&tag(&body), &body) {
-            Ok(counter::Event::Added { slot, extent, .. } | counter::Event::Learned { slot, extent }) => {
-                (slot, extent)
-            }
-            Err(_) => return,
-        };
+        let Ok(event) = decode::<counter::Event>(&tag(&body), &body) else { return };
+        let (counter::Event::Added { slot, extent, .. } | counter::Event::Learned { slot, extent }) = event;
         let max_extent = self.slots.entry(slot).or_default().entry(node).or_default();
         *max_extent = extent.max(*max_extent);
     }
@@ -95,9 +87,9 @@ impl<'a> DurableCopies<'a> {
             copies.received.wipe(node);
         }
         for extents in self.slots.values_mut() {
-            let wiped_extent = extents.remove(&node).unwrap_or(0);
+            let wiped_extent = extents.swap_remove(&node).unwrap_or(0);
             self.has_lost_increment |=
-                wiped_extent > 0 && extents.values().all(|other| *other < wiped_extent);
+                wiped_extent > 0 && extents.values().all(|extent| *extent < wiped_extent);
         }
     }
 

@@ -26,7 +26,7 @@ pub(super) struct EventFields<'a> {
 impl<'a> EventFields<'a> {
     /// Returns the name of the event's kind, and the common fields that the event has.
     #[inline]
-    pub(super) fn of(event: &TraceEvent<'a>) -> Self {
+    pub(super) fn from_event(event: &TraceEvent<'a>) -> Self {
         use Endpoint::{Client, Node, Service};
         let global = |kind| Self { kind, ..Self::default() };
         let at_node = |kind, node| Self { src: Some(Node(node)), ..global(kind) };

@@ -81,7 +81,7 @@ impl<W: Write> Exporter<W> {
         let trailer = match &mut self.state {
             FormatState::Csv => String::new(),
             FormatState::Mermaid(diagram) => diagram.render().map_err(ExportError::TooMuch)?,
-            FormatState::Perfetto(events) => events.finish(),
+            FormatState::Perfetto(encoder) => encoder.finish(),
         };
         self.write(&trailer);
         match self.error {
@@ -109,7 +109,7 @@ pub enum ExportError {
 impl Part {
     fn matches(&self, now: Time, event: &TraceEvent<'_>) -> bool {
         let Window { from, until, node } = self.window;
-        let fields = EventFields::of(event);
+        let fields = EventFields::from_event(event);
         let matches_value = |value| match (event, fields.body) {
             (TraceEvent::Response(..) | TraceEvent::Timer(..), _) => false,
             (_, Some(body)) => body.mentions(value),
@@ -127,12 +127,9 @@ impl<W: Write> Observer for Exporter<W> {
             return;
         }
         let text = match &mut self.state {
-            FormatState::Csv => csv::row(now, event),
-            FormatState::Mermaid(diagram) => {
-                diagram.add(now, event);
-                return;
-            }
-            FormatState::Perfetto(events) => events.encode(now, event),
+            FormatState::Csv => csv::format_row(now, event),
+            FormatState::Mermaid(diagram) => return diagram.add(now, event),
+            FormatState::Perfetto(encoder) => encoder.encode(now, event),
         };
         self.write(&text);
     }

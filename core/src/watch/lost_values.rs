@@ -3,8 +3,7 @@
 //! This module knows no protocol: a message carries a value if it [mentions](crate::node::wire::Payload::mentions) the value. Receiving a value
 //! does not prove that the node kept it. Only events that the node emits and responses to reads prove that.
 
-use std::collections::BTreeMap;
-
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
 use crate::base::sort;
 use crate::base::text::format_count;
@@ -30,7 +29,7 @@ pub struct LostValueTraces<'a> {
     /// The time at which the final reads begin.
     final_reads_from: Time,
     /// The time at which each open read was sent, by operation.
-    open_reads: BTreeMap<usize, Time>,
+    open_reads: IndexMap<usize, Time>,
 }
 
 #[derive(Debug)]
@@ -55,7 +54,7 @@ struct ValueAtNode {
     /// The strongest evidence that the node had the value at some time.
     evidence: Option<Evidence>,
     /// Whether the node has the value, in memory or possibly on disk.
-    holds: bool,
+    has_value: bool,
     /// The most recent dropped message that would have brought the value to this node.
     last_drop: Option<DroppedMessage>,
     /// The last crash while the node had the value, and whether the disk was lost, too.
@@ -72,8 +71,8 @@ enum DiskAfterCrash {
 }
 
 impl<'a> LostValueTraces<'a> {
-    /// Creates an observer for these values. `end` is the time at which the final reads begin.
-    pub fn new(values: &'a [Value], members: &'a Members, end: Time) -> LostValueTraces<'a> {
+    /// Creates an observer for these values.
+    pub fn new(values: &'a [Value], members: &'a Members, final_reads_from: Time) -> LostValueTraces<'a> {
         let nodes = vec![ValueAtNode::default(); members.id_count() as usize];
         let history = |value| ValueHistory {
             value,
@@ -83,11 +82,8 @@ impl<'a> LostValueTraces<'a> {
             nodes: nodes.clone(),
             may_be_hidden: false,
         };
-        LostValueTraces {
-            histories: values.iter().map(history).collect(),
-            final_reads_from: end,
-            open_reads: BTreeMap::new(),
-        }
+        let histories = values.iter().map(history).collect();
+        LostValueTraces { histories, final_reads_from, open_reads: IndexMap::default() }
     }
 
     /// Returns an explanation for each value.
@@ -95,14 +91,12 @@ impl<'a> LostValueTraces<'a> {
     /// Values missing from the most nodes come first. Explanations that repeat an earlier reason come last.
     pub fn explain_losses(mut self, faults: &[Fault]) -> Vec<String> {
         sort::by_key(&mut self.histories, |history| std::cmp::Reverse(history.lacking_nodes().count()));
-        let reason =
-            |history: &ValueHistory<'_>| history.last_drops().last().map(|dropped| dropped.explain(faults));
-        let mut seen_reasons: Vec<Option<String>> = Vec::new();
-        let (mut distinct, mut repeats) = (Vec::new(), Vec::new());
+        let (mut seen_reasons, mut distinct, mut repeats) = (Vec::new(), Vec::new(), Vec::new());
         for history in &self.histories {
-            let group = if seen_reasons.contains(&reason(history)) { &mut repeats } else { &mut distinct };
+            let reason = history.last_drops().last().map(|dropped| dropped.explain(faults));
+            let group = if seen_reasons.contains(&reason) { &mut repeats } else { &mut distinct };
             group.push(history.explain(faults));
-            seen_reasons.push(reason(history));
+            seen_reasons.push(reason);
         }
         distinct.append(&mut repeats);
         distinct
@@ -120,7 +114,7 @@ impl ValueHistory<'_> {
         // If a node shows a value that no visible message brought, some message carried it undetected.
         self.may_be_hidden |= evidence == Evidence::Shown && state.reached_at.is_none();
         state.reached_at.get_or_insert(time);
-        state.holds = true;
+        state.has_value = true;
         if evidence == Evidence::Shown {
             // The node certainly has the value, so an earlier crash does not explain why it is missing later.
             (state.evidence, state.last_crash) = (Some(Evidence::Shown), None);
@@ -130,9 +124,9 @@ impl ValueHistory<'_> {
 
     fn record_crash(&mut self, node: NodeId, time: Time, disk: DiskAfterCrash) {
         let state = &mut self.nodes[node.index()];
-        if state.holds {
+        if state.has_value {
             state.last_crash = Some((time, disk));
-            state.holds = disk != DiskAfterCrash::Lost;
+            state.has_value = disk != DiskAfterCrash::Lost;
         }
     }
 
@@ -192,11 +186,9 @@ impl ValueHistory<'_> {
             lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&never_sent_to)));
         }
         let lost_at_nodes = reached.into_iter().filter(|node| self.state(*node).failed_read_at.is_some());
-        lines.extend(
-            lost_at_nodes
-                .take(MAX_LISTED_LOSSES)
-                .map(|node| format!("  {node} {}", self.state(node).explain_loss())),
-        );
+        for node in lost_at_nodes.take(MAX_LISTED_LOSSES) {
+            lines.push(format!("  {node} {}", self.state(node).explain_loss()));
+        }
         lines.join("\n")
     }
 }
@@ -235,23 +227,19 @@ impl Observer for LostValueTraces<'_> {
                 _ = self.open_reads.insert(*operation, time)
             }
             TraceEvent::Response(operation, _, node, Ok(response)) => {
-                if let Some(invoked_at) = self.open_reads.remove(operation) {
-                    let is_final = invoked_at >= self.final_reads_from;
-                    for history in &mut self.histories {
-                        let has_value = response.mentions(history.value);
-                        if has_value {
-                            history.record_arrival(*node, time, Evidence::Shown);
-                        }
-                        let state = &mut history.nodes[node.index()];
-                        let arrived_before_read =
-                            state.reached_at.is_some_and(|reached_at| reached_at < invoked_at);
-                        if arrived_before_read && !has_value {
-                            // The node has already lost the value, so a later crash must not be blamed.
-                            state.holds = false;
-                        }
-                        if is_final {
-                            state.failed_read_at = (!has_value).then_some(invoked_at);
-                        }
+                let Some(invoked_at) = self.open_reads.swap_remove(operation) else { return };
+                for history in &mut self.histories {
+                    let is_returned = response.mentions(history.value);
+                    if is_returned {
+                        history.record_arrival(*node, time, Evidence::Shown);
+                    }
+                    let state = &mut history.nodes[node.index()];
+                    if !is_returned && state.reached_at.is_some_and(|reached_at| reached_at < invoked_at) {
+                        // The node has already lost the value, so a later crash must not be blamed.
+                        state.has_value = false;
+                    }
+                    if invoked_at >= self.final_reads_from {
+                        state.failed_read_at = (!is_returned).then_some(invoked_at);
                     }
                 }
             }
@@ -301,7 +289,7 @@ struct DroppedMessage {
     envelope: Envelope,
     cause: Cause,
     time: Time,
-    /// The limit because of which the message was dropped, if any.
+    /// The limit of bandwidth or size that dropped the message, if any.
     failure: Option<SendFailure>,
 }
 

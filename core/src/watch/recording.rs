@@ -32,10 +32,9 @@ mod values;
 pub use observations::Observations;
 pub use recorder::Recorder;
 pub use sightings::Evidence;
-pub use texts::tag;
-pub use texts::{Names, Texts};
+pub use texts::{Names, Texts, tag};
 pub(super) use values::is_about_values;
-pub use values::label_of as label;
+pub use values::value_label as label;
 
 /// All data of a run that a picture may show. Lists are in order of time.
 ///
@@ -46,7 +45,7 @@ pub struct Recording {
     pub messages: Vec<Message>,
     /// Indices of the messages that were dropped by a limit of bandwidth or size.
     pub unsent: BTreeSet<u32>,
-    /// The part of `unsent` that was too long.
+    /// Indices of the messages in `unsent` that were too long.
     pub too_long: BTreeSet<u32>,
     /// Each arrival or loss of a value at a node, including duplicate arrivals.
     pub news: Vec<ValueUpdate>,
@@ -89,11 +88,17 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// Returns the limit because of which the message with this index was dropped, if any.
+    /// Returns the limit of bandwidth or size that dropped the message with this index, if any.
     pub fn send_failure(&self, index: u32) -> Option<SendFailure> {
         let failure =
             if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull };
         self.unsent.contains(&index).then_some(failure)
+    }
+
+    /// Iterates over the times at which a node started or resumed.
+    fn recoveries(&self) -> impl Iterator<Item = (Time, NodeId)> {
+        let is_recovery = |change| matches!(change, Lifecycle::Starts | Lifecycle::Resumes);
+        self.lives.iter().filter_map(move |&(time, node, change)| is_recovery(change).then_some((time, node)))
     }
 }
 

@@ -1,20 +1,21 @@
 //! A sequence diagram of a small run for the terminal: a column for each node, time from top to bottom, and only the relevant events.
 //!
-//! This module knows no protocol. A diagram can follow certain values. Then a message is relevant if it carries one of them. So is
-//! the next message in the opposite direction, because it may be a wrong acknowledgement, which often causes a failure.
+//! This module knows no protocol. A diagram can follow certain values. Then a message is relevant if it carries one of them. The next
+//! message in the opposite direction is relevant, too: it may be a wrong acknowledgement, which often causes a failure.
 //! Without values to follow, all messages are relevant. Repeated lines are folded, and omitted lines are counted.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId};
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::base::value::Value;
 pub use crate::former_names::sequence_diagram::*;
 use crate::node::Rejection;
+use crate::node::wire::Payload;
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::descriptions::{brief, describe_drop_of, fault};
+use crate::watch::descriptions::{describe_message_drop, describe_payload, fault};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -33,12 +34,12 @@ const MAX_LABEL_CHARS: usize = 44;
 #[derive(Debug)]
 pub struct SequenceDiagram<'a> {
     values: &'a [Value],
-    operations: BTreeMap<usize, DiagramOp>,
+    operations: IndexMap<usize, InvokedOperation>,
     /// Nodes that have one of the values, according to messages and requests.
-    holders: BTreeSet<NodeId>,
+    holders: IndexSet<NodeId>,
     /// For each (sender, receiver): the number of messages with a followed value that the receiver has not replied to.
-    unanswered: BTreeMap<(NodeId, NodeId), u32>,
-    down: BTreeSet<NodeId>,
+    unanswered: IndexMap<(NodeId, NodeId), u32>,
+    down: IndexSet<NodeId>,
     /// Nodes that were up at the beginning of the run.
     initially_up: Vec<NodeId>,
     lines: Vec<DiagramLine>,
@@ -47,7 +48,7 @@ pub struct SequenceDiagram<'a> {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct DiagramOp {
+struct InvokedOperation {
     relevance: Relevance,
     access: ReadOrWrite,
     /// Index of the line that shows the request.
@@ -61,7 +62,7 @@ enum Relevance {
     Essential,
     /// A message that could have carried a followed value but did not: the sender has a followed value, and the receiver has none.
     CouldCarry,
-    /// The reply to a message with a followed value, if it does not carry such a value itself.
+    /// A message without a followed value that replies to a message with one.
     Reply,
     /// A request or response without a followed value.
     Request,
@@ -129,10 +130,10 @@ impl<'a> SequenceDiagram<'a> {
     pub fn new(values: &'a [Value]) -> SequenceDiagram<'a> {
         SequenceDiagram {
             values,
-            operations: BTreeMap::new(),
-            holders: BTreeSet::new(),
-            unanswered: BTreeMap::new(),
-            down: BTreeSet::new(),
+            operations: IndexMap::default(),
+            holders: IndexSet::default(),
+            unanswered: IndexMap::default(),
+            down: IndexSet::default(),
             initially_up: Vec::new(),
             lines: Vec::new(),
             head_lines: MAX_DIAGRAM_LINES / 2,
@@ -206,6 +207,21 @@ impl<'a> SequenceDiagram<'a> {
         self.lines.push(DiagramLine { time, relevance, kind });
     }
 
+    /// Adds a note that ends with a payload. The note is `Essential` if the payload mentions a followed value, otherwise `default`.
+    fn add_payload_note(
+        &mut self,
+        time: Time,
+        default: Relevance,
+        node: NodeId,
+        prefix: &str,
+        payload: &dyn Payload,
+    ) {
+        let relevance =
+            if self.followed_values_in(payload).is_some() { Relevance::Essential } else { default };
+        let text = format!("{prefix}: {}", describe_payload(payload, MAX_LABEL_CHARS));
+        self.add(time, relevance, LineKind::Note(node, text));
+    }
+
     fn add_fault(&mut self, time: Time, text: String) {
         self.add(time, Relevance::Essential, LineKind::Fault(text));
     }
@@ -215,7 +231,7 @@ impl<'a> SequenceDiagram<'a> {
         if state == LaneState::Down {
             self.down.insert(node);
         } else {
-            self.down.remove(&node);
+            self.down.swap_remove(&node);
         }
         self.add(time, Relevance::Essential, LineKind::State(node, state, format!("{node} {text}")));
     }
@@ -229,7 +245,7 @@ impl<'a> SequenceDiagram<'a> {
         text: String,
         relevance: Relevance,
     ) {
-        let DiagramOp { relevance: request_relevance, line, .. } = self.operations[&operation];
+        let InvokedOperation { relevance: request_relevance, line, .. } = self.operations[&operation];
         let relevance = relevance.min(request_relevance);
         match &mut self.lines[line] {
             DiagramLine { time: invoked_at, relevance: line_relevance, kind: LineKind::Note(_, note) }
@@ -275,7 +291,7 @@ impl Observer for SequenceDiagram<'_> {
             TraceEvent::Start(node, _) => self.set_state(time, *node, LaneState::Up, "restarts"),
             TraceEvent::Crash(node) => self.set_state(time, *node, LaneState::Down, "crashes"),
             TraceEvent::Wipe(node) => {
-                self.holders.remove(node);
+                self.holders.swap_remove(node);
                 self.set_state(time, *node, LaneState::Down, "is down, and its disk is lost");
             }
             TraceEvent::Pause(node) if self.down.contains(node) => {
@@ -290,8 +306,8 @@ impl Observer for SequenceDiagram<'_> {
                 let is_followed = self.values.is_empty() || self.followed_values_in(*request).is_some();
                 let relevance = if is_followed { Relevance::Essential } else { Relevance::Request };
                 let line = self.lines.len();
-                self.operations.insert(*operation, DiagramOp { relevance, access: *access, line });
-                let text = format!("{client} asks {node}: {}", brief(*request, MAX_LABEL_CHARS));
+                self.operations.insert(*operation, InvokedOperation { relevance, access: *access, line });
+                let text = format!("{client} asks {node}: {}", describe_payload(*request, MAX_LABEL_CHARS));
                 self.add(time, relevance, LineKind::Note(*node, text));
             }
             TraceEvent::RequestDropped(operation, client, node) => {
@@ -303,7 +319,7 @@ impl Observer for SequenceDiagram<'_> {
                 self.add_outcome(time, *operation, *node, text, Relevance::Request);
             }
             TraceEvent::Response(operation, client, node, answer) => {
-                let DiagramOp { access, .. } = self.operations[operation];
+                let InvokedOperation { access, .. } = self.operations[operation];
                 let (outcome, relevance) = match answer {
                     Ok(response) => {
                         let (outcome, relevance) = self.label_response(*response, access);
@@ -315,7 +331,7 @@ impl Observer for SequenceDiagram<'_> {
                 self.add_outcome(time, *operation, *node, text, relevance);
             }
             TraceEvent::TimedOut(operation, client, node) => {
-                let DiagramOp { access, .. } = self.operations[operation];
+                let InvokedOperation { access, .. } = self.operations[operation];
                 let text = format!("{client} gives up on {node}, {}: timed out", failure_type(access, false));
                 self.add_outcome(time, *operation, *node, text, Relevance::Request);
             }
@@ -332,44 +348,39 @@ impl Observer for SequenceDiagram<'_> {
             }
             TraceEvent::Drop(envelope, cause, message) => {
                 let (label, relevance) = self.label_message(envelope, *message, Relevance::Drop);
-                let (dropped, sent) = (Some(describe_drop_of(*message, *cause)), SentAt(envelope.sent));
+                let (dropped, sent) = (Some(describe_message_drop(*message, *cause)), SentAt(envelope.sent));
                 let kind = LineKind::Message { src: envelope.src, dst: envelope.dst, label, dropped, sent };
                 self.add(time, relevance, kind);
             }
             TraceEvent::Request(operation, _, node) => {
-                let op = self.operations.get(operation);
-                if op.is_some_and(|op| {
-                    (op.relevance, op.access) == (Relevance::Essential, ReadOrWrite::Changes)
-                }) {
+                if let Some(InvokedOperation {
+                    relevance: Relevance::Essential,
+                    access: ReadOrWrite::Changes,
+                    ..
+                }) = self.operations.get(operation)
+                {
                     self.holders.insert(*node);
                 }
             }
             TraceEvent::Asks(node, service, request) => {
-                let text = format!("{node} asks {service}: {}", brief(*request, MAX_LABEL_CHARS));
-                self.add(time, self.relevance_of_service_call(*request), LineKind::Note(*node, text));
+                self.add_payload_note(
+                    time,
+                    Relevance::Message,
+                    *node,
+                    &format!("{node} asks {service}"),
+                    *request,
+                );
             }
             TraceEvent::Told(node, service, answer) => {
-                let text = format!("{service} answers {node}: {}", brief(*answer, MAX_LABEL_CHARS));
-                self.add(time, self.relevance_of_service_call(*answer), LineKind::Note(*node, text));
+                let prefix = format!("{service} answers {node}");
+                self.add_payload_note(time, Relevance::Message, *node, &prefix, *answer);
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                let text = format!(
-                    "answer of {service} dropped, {node} is down: {}",
-                    brief(*answer, MAX_LABEL_CHARS)
-                );
-                self.add(time, self.relevance_of_service_call(*answer), LineKind::Note(*node, text));
+                let prefix = format!("answer of {service} dropped, {node} is down");
+                self.add_payload_note(time, Relevance::Message, *node, &prefix, *answer);
             }
             TraceEvent::Event(node, event) if !is_about_values(*event) => {
-                let relevance = if self.followed_values_in(*event).is_some() {
-                    Relevance::Essential
-                } else {
-                    Relevance::Request
-                };
-                self.add(
-                    time,
-                    relevance,
-                    LineKind::Note(*node, format!("{node}: {}", brief(*event, MAX_LABEL_CHARS))),
-                );
+                self.add_payload_note(time, Relevance::Request, *node, &node.to_string(), *event);
             }
             TraceEvent::Sync { node, .. } => {
                 self.add(time, Relevance::Sync, LineKind::Note(*node, format!("{node} begins a sync")))

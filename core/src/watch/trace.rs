@@ -184,7 +184,7 @@ impl<W: Write> Tracer<W> {
         self.payload_caches[kind as usize].write(payload, &mut self.line);
     }
 
-    /// Appends the body of a message, after the simulated size of its values, if they have one.
+    /// Appends the simulated size of a message's values, unless it is zero, and then the message's body.
     fn push_message(&mut self, message: &dyn Payload) {
         if let Some(bytes @ 1..) = self.value_sizes.as_ref().map(|sizes| value_bytes(message, sizes)) {
             self.push_u64_field("value_bytes", bytes);
@@ -211,7 +211,7 @@ impl<W: Write> Tracer<W> {
 
     /// Writes an event that has no fast path into the line buffer, without the closing brace.
     fn push_rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
-        let EventFields { kind, src, dst, operation, dropped, body } = EventFields::of(event);
+        let EventFields { kind, src, dst, operation, dropped, body } = EventFields::from_event(event);
         self.begin_line(now, kind);
         let src_key = if dst.is_some() { "src" } else { "node" };
         for (key, endpoint) in [(src_key, src), ("dst", dst)] {
@@ -308,7 +308,7 @@ impl<W: Write> Observer for Tracer<W> {
                 self.push_message(*message);
             }
             TraceEvent::Sync { node, blocks } | TraceEvent::Synced { node, blocks } => {
-                self.begin_node_line(now, EventFields::of(event).kind, *node);
+                self.begin_node_line(now, EventFields::from_event(event).kind, *node);
                 self.push_json_field("blocks", blocks);
             }
             TraceEvent::WritesLost(node) => self.begin_node_line(now, "writes_lost", *node),

@@ -125,13 +125,15 @@ pub struct TraceReader {
 impl TraceReader {
     /// Describes what the trace lacks (unrecorded faults, a truncated end), one line each. Returns `None` if it is complete.
     pub fn missing(&self) -> Option<String> {
-        let faults = format_count(self.unnamed_faults, "fault");
-        let unnamed = (self.unnamed_faults > 0)
-            .then(|| format!("{faults} not shown: traces of format 1 do not record what the faults were"));
-        let cut_off = self
-            .cut_off
-            .map(|line| format!("the trace is truncated in line {line}: later events are missing"));
-        let missing: Vec<String> = unnamed.into_iter().chain(cut_off).collect();
+        let mut missing = Vec::new();
+        if self.unnamed_faults > 0 {
+            let faults = format_count(self.unnamed_faults, "fault");
+            missing
+                .push(format!("{faults} not shown: traces of format 1 do not record what the faults were"));
+        }
+        if let Some(line) = self.cut_off {
+            missing.push(format!("the trace is truncated in line {line}: later events are missing"));
+        }
         (!missing.is_empty()).then(|| missing.join("\n"))
     }
 }
@@ -165,7 +167,7 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
         };
         if header.trace == 1 {
             line.migrate_from_1();
-            if line.what.is_none() && ["fault_begins", "fault_ends"].contains(&&*line.kind) {
+            if line.fault.is_none() && ["fault_begins", "fault_ends"].contains(&&*line.kind) {
                 unnamed_faults += u64::from(line.kind == "fault_begins");
                 continue;
             }

@@ -2,12 +2,9 @@
 //!
 //! This is an observer, so a run that does not measure bytes pays nothing.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use indexmap::IndexMap;
-
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::Time;
@@ -25,13 +22,14 @@ pub struct Traffic<'a> {
     /// Bytes that each node sent and received, indexed by node.
     nodes: Vec<(u64, u64)>,
     /// (message count, total bytes) for each message type.
-    kinds: IndexMap<String, (u64, u64), BuildWordHasher>,
+    kinds: IndexMap<String, (u64, u64)>,
     /// Bytes sent, keyed by the indices of (source region, destination region).
-    between_regions: BTreeMap<(usize, usize), u64>,
+    between_regions: IndexMap<(usize, usize), u64>,
+    /// Reusable buffer for serializing a message.
     body: Vec<u8>,
 }
 
-/// The bytes of a run.
+/// The traffic of a run in bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ByteTotals {
     /// Bytes that all nodes sent, lost messages included. Messages that were too long, or waited too long for bandwidth, were not sent.
@@ -54,7 +52,7 @@ impl<'a> Traffic<'a> {
     ) -> Traffic<'a> {
         let nodes = vec![(0, 0); nodes as usize];
         let kinds = IndexMap::default();
-        let (value_sizes, between_regions) = (ValueSizes::NONE, BTreeMap::new());
+        let (value_sizes, between_regions) = (ValueSizes::NONE, IndexMap::default());
         Traffic { next, regions, value_sizes, nodes, kinds, between_regions, body: Vec::new() }
     }
 
@@ -64,7 +62,12 @@ impl<'a> Traffic<'a> {
         Traffic { value_sizes, ..self }
     }
 
-    fn count(&mut self, Envelope { src, dst, .. }: Envelope, message: &dyn Payload, is_delivered: bool) {
+    fn count_message(
+        &mut self,
+        Envelope { src, dst, .. }: Envelope,
+        message: &dyn Payload,
+        is_delivered: bool,
+    ) {
         let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
         self.nodes[src.index()].0 += bytes;
         self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
@@ -90,7 +93,7 @@ impl<'a> Traffic<'a> {
             sent: self.nodes.iter().map(|(sent, _)| sent).sum(),
             busiest: self.nodes.iter().map(|(sent, received)| sent + received).max().unwrap_or(0),
             between_regions: self.between_regions.values().sum(),
-            busiest_regions: self.between_regions.into_iter().max_by_key(|(_, bytes)| *bytes),
+            busiest_regions: self.between_regions.into_iter().max_by_key(|&(link, bytes)| (bytes, link)),
             kinds,
         }
     }
@@ -99,9 +102,9 @@ impl<'a> Traffic<'a> {
 impl Observer for Traffic<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match event {
-            TraceEvent::Deliver(envelope, message) => self.count(*envelope, *message, true),
+            TraceEvent::Deliver(envelope, message) => self.count_message(*envelope, *message, true),
             TraceEvent::Drop(envelope, _, message) if message.was_sent() => {
-                self.count(*envelope, *message, false)
+                self.count_message(*envelope, *message, false)
             }
             _ => {}
         }

@@ -8,7 +8,7 @@ use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::descriptions::{brief, describe_drop, describe_drop_of, fault};
+use crate::watch::descriptions::{describe_drop, describe_message_drop, describe_payload, fault};
 use crate::watch::event_fields::EventFields;
 
 const MAX_BODY_CHARS: usize = 100;
@@ -70,20 +70,23 @@ impl<W: Write> Observer for Transcript<W> {
         if time < from || time > until || !matches_node {
             return;
         }
-        let fields = EventFields::of(event);
-        let endpoints: Vec<_> = fields.src.iter().chain(&fields.dst).map(ToString::to_string).collect();
-        let (endpoints, detail) = (endpoints.join(" -> "), detail(event, &fields));
-        let line = format!("{:>12}  {endpoints:<12}  {:<12}  {detail}", format_time(time), fields.kind);
         self.lines_written += 1;
         if self.error.is_none() {
-            self.error = writeln!(self.out, "{}", line.trim_end()).err();
+            self.error = writeln!(self.out, "{}", format_line(time, event).trim_end()).err();
         }
     }
 }
 
+fn format_line(time: Time, event: &TraceEvent<'_>) -> String {
+    let fields = EventFields::from_event(event);
+    let endpoints: Vec<_> = fields.src.iter().chain(&fields.dst).map(ToString::to_string).collect();
+    let (endpoints, details) = (endpoints.join(" -> "), describe_details(event, &fields));
+    format!("{:>12}  {endpoints:<12}  {:<12}  {details}", format_time(time), fields.kind)
+}
+
 /// Returns the last column of an event's line.
-fn detail(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
-    let body = fields.body.map(|body| brief(body, MAX_BODY_CHARS)).unwrap_or_default();
+fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
+    let body = fields.body.map(|body| describe_payload(body, MAX_BODY_CHARS)).unwrap_or_default();
     match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
@@ -95,7 +98,7 @@ fn detail(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String {
         }
         TraceEvent::Deliver(envelope, _) => format!("{body} (sent {})", format_time(envelope.sent)),
         TraceEvent::Drop(envelope, cause, message) => {
-            format!("{}: {body} (sent {})", describe_drop_of(message, cause), format_time(envelope.sent))
+            format!("{}: {body} (sent {})", describe_message_drop(message, cause), format_time(envelope.sent))
         }
         TraceEvent::Sync { blocks: false, .. } => "in the background".to_owned(),
         TraceEvent::Timer(_, timer) => printable(&format!("{timer:?}")),
@@ -116,7 +119,7 @@ fn format_time(time: Time) -> String {
 /// Returns whether an event concerns this node. Beginnings and ends of faults concern every node.
 fn involves_node(event: &TraceEvent<'_>, node: NodeId) -> bool {
     match event {
-        TraceEvent::Deviates(_, deviation) => deviation.nodes().any(|other| other == node),
-        _ => EventFields::of(event).involves(node),
+        TraceEvent::Deviates(_, deviation) => deviation.nodes().any(|target| target == node),
+        _ => EventFields::from_event(event).involves(node),
     }
 }

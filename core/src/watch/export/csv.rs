@@ -12,8 +12,8 @@ use crate::watch::trace::{cause_name, drop_cause_name};
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 
 /// Formats an event as a row with the columns of [`HEADER`].
-pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
-    let EventFields { kind, src, dst, dropped, body, .. } = EventFields::of(event);
+pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
+    let EventFields { kind, src, dst, dropped, body, .. } = EventFields::from_event(event);
     let [src, dst] =
         [src, dst].map(|endpoint| endpoint.map(|endpoint| endpoint.to_string()).unwrap_or_default());
     let sent_ns = match event {
@@ -22,7 +22,7 @@ pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
         }
         _ => String::new(),
     };
-    let why = match *event {
+    let drop_cause = match *event {
         TraceEvent::Drop(_, cause, message) => drop_cause_name(message, cause),
         TraceEvent::PauseEnds(_) => cause_name(Cause::Down),
         TraceEvent::RequestDropped(..) => "",
@@ -37,10 +37,6 @@ pub(super) fn row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
         _ => body.unwrap_or_default(),
     };
-    format!(
-        "{},{kind},{src},{dst},{sent_ns},{why},{},{}\n",
-        now.as_nanos(),
-        csv_field(&tag),
-        csv_field(&body)
-    )
+    let (tag, body) = (csv_field(&tag), csv_field(&body));
+    format!("{},{kind},{src},{dst},{sent_ns},{drop_cause},{tag},{body}\n", now.as_nanos())
 }

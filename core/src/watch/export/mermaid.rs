@@ -1,12 +1,13 @@
 //! A Mermaid sequence diagram: the messages between nodes and clients in order of time. The arrow of a dropped message ends in a cross.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId};
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
-use crate::watch::descriptions::{brief, describe_drop_of, fault, seconds};
+use crate::watch::descriptions::{describe_message_drop, describe_payload, fault, seconds};
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
@@ -14,8 +15,8 @@ const MAX_LABEL_CHARS: usize = 48;
 /// The lines of a diagram so far, and the nodes and clients that they name.
 #[derive(Debug, Default)]
 pub(super) struct Diagram {
-    nodes: BTreeSet<NodeId>,
-    clients: BTreeSet<ClientId>,
+    nodes: IndexSet<NodeId>,
+    clients: IndexSet<ClientId>,
     lines: Vec<String>,
     /// Number of lines added, including those discarded beyond the limit.
     line_count: usize,
@@ -52,7 +53,7 @@ impl Diagram {
 
     /// Adds the arrow or note for an event.
     pub(super) fn add(&mut self, now: Time, event: &TraceEvent<'_>) {
-        let label = |payload| escape(&brief(payload, MAX_LABEL_CHARS));
+        let label = |payload| escape(&describe_payload(payload, MAX_LABEL_CHARS));
         match event {
             TraceEvent::Deviates(index, deviation) => {
                 self.add_note_over_all(now, &format!("deviation {index}"), &deviation.to_string())
@@ -96,11 +97,14 @@ impl Diagram {
                 self.add_client_line(*client, *node, format!("{node}--x{client}: answer after the timeout"));
             }
             TraceEvent::Deliver(envelope, message) => {
-                self.add_message(envelope, "->>", &brief(*message, MAX_LABEL_CHARS))
+                self.add_message(envelope, "->>", &describe_payload(*message, MAX_LABEL_CHARS))
             }
             TraceEvent::Drop(envelope, cause, message) => {
-                let label =
-                    format!("{} ({})", brief(*message, MAX_LABEL_CHARS), describe_drop_of(*message, *cause));
+                let label = format!(
+                    "{} ({})",
+                    describe_payload(*message, MAX_LABEL_CHARS),
+                    describe_message_drop(*message, *cause)
+                );
                 self.add_message(envelope, "-x", &label);
             }
             TraceEvent::Asks(node, service, request) => {
@@ -110,11 +114,8 @@ impl Diagram {
                 self.add_note(now, *node, &format!("gets an answer from {service}: {}", label(*answer)));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                self.add_note(
-                    now,
-                    *node,
-                    &format!("is down, answer of {service} dropped: {}", label(*answer)),
-                );
+                let text = format!("is down, answer of {service} dropped: {}", label(*answer));
+                self.add_note(now, *node, &text);
             }
             // Omitted, because these frequent events would crowd out the messages.
             TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
@@ -127,9 +128,12 @@ impl Diagram {
             return Err(self.line_count);
         }
         let mut text = String::from("sequenceDiagram\n");
-        let names =
-            self.clients.iter().map(ClientId::to_string).chain(self.nodes.iter().map(NodeId::to_string));
-        let names: Vec<String> = names.collect();
+        let mut clients: Vec<_> = self.clients.iter().collect();
+        let mut nodes: Vec<_> = self.nodes.iter().collect();
+        sort::by(&mut clients, Ord::cmp);
+        sort::by(&mut nodes, Ord::cmp);
+        let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
+        nodes.iter().for_each(|node| names.push(node.to_string()));
         names.iter().for_each(|name| _ = writeln!(text, "  participant {name}"));
         let all_participants = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),

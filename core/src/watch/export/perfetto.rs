@@ -2,14 +2,18 @@
 //!
 //! The format is Chrome's "Trace Event Format" in its JSON object form, which Perfetto reads, too. Timestamps are in microseconds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::ops::Range;
 
 use serde_json::{Value as Json, json};
 
-use crate::base::id::NodeId;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{ClientId, NodeId};
+use crate::base::sort;
 use crate::base::time::Time;
+use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
-use crate::watch::descriptions::{describe_drop, describe_drop_of, fault};
+use crate::watch::descriptions::{describe_drop, describe_message_drop, fault};
 use crate::watch::recording::tag;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
@@ -19,227 +23,227 @@ const NODES: u32 = 1;
 const CLIENTS: u32 = 2;
 const FAULTS: u32 = 3;
 
+/// The process id and the name of each group, and the prefix of the names of its tracks.
+const GROUPS: [(u32, &str, &str); 3] =
+    [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
+
+/// A process id and a thread id.
+type Track = (u32, u64);
+
 /// The state of an export: slices that have not ended, and the tracks that are in use.
 #[derive(Debug, Default)]
 pub(super) struct PerfettoEncoder {
-    /// The (process id, thread id) of each track in use.
-    tracks: BTreeSet<(u32, u64)>,
+    /// JSON lines that are not yet passed to the output.
+    lines: String,
+    tracks: IndexSet<Track>,
     /// Operations without a response, by index.
-    pending: BTreeMap<usize, PendingOp>,
+    pending: IndexMap<usize, PendingOperation>,
     /// The start time and the description of each active fault, by index.
-    faults: BTreeMap<usize, (Time, String)>,
+    faults: IndexMap<usize, (Time, String)>,
     /// Start times of the open "down" and "paused" slices, by node.
-    down_since: BTreeMap<NodeId, Time>,
-    paused_since: BTreeMap<NodeId, Time>,
+    down_since: IndexMap<NodeId, Time>,
+    paused_since: IndexMap<NodeId, Time>,
     /// Number of message arrows so far. It is also the id of the latest arrow.
     arrow_count: u64,
     last_time: Time,
 }
 
 #[derive(Debug)]
-struct PendingOp {
+struct PendingOperation {
     invoked_at: Time,
-    client: u64,
+    client: u32,
     name: String,
     request: String,
 }
 
-fn micros(time: Time) -> f64 {
+fn to_micros(time: Time) -> f64 {
     time.as_nanos() as f64 / 1e3
 }
 
-fn json_line(event: &Json) -> String {
-    format!("{event},\n")
+fn sorted<'a, K: Copy + Ord + 'a>(keys: impl Iterator<Item = &'a K>) -> Vec<K> {
+    let mut keys: Vec<K> = keys.copied().collect();
+    sort::by(&mut keys, Ord::cmp);
+    keys
+}
+
+fn node_track(node: NodeId) -> Track {
+    (NODES, node.0.into())
 }
 
 impl PerfettoEncoder {
-    /// Encodes a slice, which is an event with a duration (phase "X"), as a JSON line.
-    fn slice(&mut self, group: u32, track: u64, name: &str, [from, until]: [Time; 2], args: Json) -> String {
-        self.tracks.insert((group, track));
-        let duration = micros(until) - micros(from);
-        json_line(&json!({
-            "ph": "X", "pid": group, "tid": track, "name": name, "ts": micros(from), "dur": duration.max(0.001), "args": args
-        }))
-    }
-
-    /// Encodes a slice of minimal duration on the track of a node.
-    fn instant(&mut self, now: Time, node: NodeId, name: &str, args: Json) -> String {
-        self.slice(NODES, node.0.into(), name, [now, now], args)
-    }
-
-    /// Encodes a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
-    fn encode_message(&mut self, now: Time, envelope: &Envelope, name: &str, body: &str) -> String {
-        self.arrow_count += 1;
-        let Envelope { src, dst, sent } = *envelope;
-        let (from, to) = (u64::from(src.0), u64::from(dst.0));
-        let flow_event = |phase: &str, track: u64, time: Time| {
-            json_line(&json!({
-                "ph": phase, "bp": "e", "pid": NODES, "tid": track, "name": "message", "cat": "message", "id": self.arrow_count,
-                "ts": micros(time)
-            }))
-        };
-        // The phases "s" and "f" are the start and the finish of an arrow.
-        let arrow = flow_event("s", from, sent) + &flow_event("f", to, now);
-        let send =
-            self.slice(NODES, from, &format!("sends {name}"), [sent, sent], json!({ "to": dst.to_string() }));
-        let receive =
-            self.slice(NODES, to, name, [now, now], json!({ "from": src.to_string(), "body": body }));
-        send + &receive + &arrow
-    }
-
-    /// Encodes the slice of a client operation that ends now. Returns "" if the operation has already ended.
-    fn finish_op(&mut self, now: Time, operation: usize, outcome: &str, answer: &str) -> String {
-        let Some(PendingOp { invoked_at, client, name, request }) = self.pending.remove(&operation) else {
-            return String::new();
-        };
-        let args = json!({ "request": request, "how it ended": outcome, "answer": answer });
-        self.slice(CLIENTS, client, &name, [invoked_at, now], args)
-    }
-
-    /// Encodes a slice from `since` to `now` on the node's track. Returns "" if no slice is open (`since` is `None`).
-    fn finish_slice(&mut self, now: Time, node: NodeId, since: Option<Time>, name: &str) -> String {
-        since.map_or(String::new(), |since| self.slice(NODES, node.0.into(), name, [since, now], json!({})))
-    }
-
     /// Encodes an event as JSON lines. Returns "" for an event that only opens a slice, because slices are written when they end.
     pub(super) fn encode(&mut self, now: Time, event: &TraceEvent<'_>) -> String {
         self.last_time = self.last_time.max(now);
-        match event {
+        match *event {
             TraceEvent::Deviates(index, deviation) => {
-                let name = format!("deviation {index}, {deviation}");
-                let node = deviation.nodes().next().map_or(0, |node| u64::from(node.0));
-                self.slice(NODES, node, &name, [now, now], json!({}))
+                let node = deviation.nodes().next().unwrap_or(NodeId(0));
+                self.add_marker(now, node, &format!("deviation {index}, {deviation}"));
             }
-            TraceEvent::FaultBegins(index, spec) => {
-                self.faults.insert(*index, (now, fault(*index, spec)));
-                String::new()
-            }
-            TraceEvent::FaultEnds(index, _) => match self.faults.remove(index) {
-                Some((from, name)) => self.slice(FAULTS, *index as u64, &name, [from, now], json!({})),
-                None => String::new(),
-            },
+            TraceEvent::FaultBegins(index, spec) => _ = self.faults.insert(index, (now, fault(index, spec))),
+            TraceEvent::FaultEnds(index, _) => self.end_fault(now, index),
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) => {
-                self.down_since.entry(*node).or_insert(now);
+                self.down_since.entry(node).or_insert(now);
                 // A crash ends a pause, because slices of one track must not overlap.
-                let since = self.paused_since.remove(node);
-                self.finish_slice(now, *node, since, "paused")
+                self.end_pause(now, node);
             }
             TraceEvent::Start(node, _) => {
                 // A pause that began while the node was down is split here, because slices of one track must nest.
-                let paused_since = self.paused_since.get_mut(node).map(|since| std::mem::replace(since, now));
-                let down_since = self.down_since.remove(node);
-                self.finish_slice(now, *node, paused_since, "paused")
-                    + &self.finish_slice(now, *node, down_since, "down")
+                if self.paused_since.contains_key(&node) {
+                    self.end_pause(now, node);
+                    self.paused_since.insert(node, now);
+                }
+                self.end_downtime(now, node);
             }
-            TraceEvent::Pause(node) => {
-                self.paused_since.entry(*node).or_insert(now);
-                String::new()
+            TraceEvent::Pause(node) => _ = self.paused_since.entry(node).or_insert(now),
+            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => self.end_pause(now, node),
+            TraceEvent::Invoke(index, ClientId(client), node, request, _) => {
+                let request = request.body();
+                let name = format!("{} {node}", tag(&request));
+                self.pending.insert(index, PendingOperation { invoked_at: now, client, name, request });
             }
-            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
-                let since = self.paused_since.remove(node);
-                self.finish_slice(now, *node, since, "paused")
+            TraceEvent::Response(index, .., Ok(answer)) => {
+                self.end_operation(now, index, "ok", &answer.body())
             }
-            TraceEvent::Invoke(operation, client, node, request, _) => {
-                let body = request.body();
-                let name = format!("{} {node}", tag(&body));
-                let op = PendingOp { invoked_at: now, client: client.0.into(), name, request: body };
-                self.pending.insert(*operation, op);
-                String::new()
+            TraceEvent::Response(index, .., Err(error)) => {
+                self.end_operation(now, index, "refused", &error.text)
             }
-            TraceEvent::Response(operation, _, _, Ok(answer)) => {
-                self.finish_op(now, *operation, "ok", &answer.body())
-            }
-            TraceEvent::Response(operation, _, _, Err(rejection)) => {
-                self.finish_op(now, *operation, "refused", &rejection.text)
-            }
-            TraceEvent::TimedOut(operation, ..) => self.finish_op(now, *operation, "no answer in time", ""),
-            TraceEvent::Deliver(envelope, message) => {
-                let body = message.body();
-                self.encode_message(now, envelope, &tag(&body), &body)
-            }
-            TraceEvent::Drop(envelope, cause, message) => {
-                let (src, body) = (u64::from(envelope.src.0), message.body());
-                let name =
-                    format!("{} to {}: {}", tag(&body), envelope.dst, describe_drop_of(*message, *cause));
-                self.slice(NODES, src, &name, [envelope.sent, envelope.sent], json!({ "body": body }))
+            TraceEvent::TimedOut(index, ..) => self.end_operation(now, index, "no answer in time", ""),
+            TraceEvent::Deliver(envelope, message) => self.add_message(now, envelope, &message.body()),
+            TraceEvent::Drop(Envelope { src, dst, sent }, cause, message) => {
+                let cause = describe_message_drop(message, cause);
+                self.add_payload(sent, src, message, &|tag| format!("{tag} to {dst}: {cause}"));
             }
             TraceEvent::Asks(node, service, request) => {
-                let body = request.body();
-                self.instant(now, *node, &format!("{} {service}", tag(&body)), json!({ "body": body }))
+                self.add_payload(now, node, request, &|tag| format!("{tag} {service}"));
             }
             TraceEvent::Told(node, service, answer) => {
-                let body = answer.body();
-                self.instant(now, *node, &format!("{service}: {}", tag(&body)), json!({ "body": body }))
+                self.add_payload(now, node, answer, &|tag| format!("{service}: {tag}"));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                let body = answer.body();
-                let name = format!("{service}: {}, {}", tag(&body), describe_drop(Cause::Down));
-                self.instant(now, *node, &name, json!({ "body": body }))
+                let cause = describe_drop(Cause::Down);
+                self.add_payload(now, node, answer, &|tag| format!("{service}: {tag}, {cause}"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
-                let name = format!("request of {client}: {}", describe_drop(Cause::Down));
-                self.instant(now, *node, &name, json!({}))
+                self.add_marker(now, node, &format!("request of {client}: {}", describe_drop(Cause::Down)));
             }
             TraceEvent::RequestUnread(_, client, node) => {
-                let name = format!("request of {client}: {}", describe_drop(Cause::Unread));
-                self.instant(now, *node, &name, json!({}))
+                self.add_marker(now, node, &format!("request of {client}: {}", describe_drop(Cause::Unread)));
             }
-            TraceEvent::Late(_, client, node) => {
-                self.slice(CLIENTS, client.0.into(), &format!("late answer of {node}"), [now, now], json!({}))
+            TraceEvent::Late(_, ClientId(client), node) => {
+                let name = format!("late answer of {node}");
+                self.add_slice((CLIENTS, client.into()), &name, now..now, json!({}));
             }
             TraceEvent::Sync { node, blocks } => {
-                self.instant(now, *node, "sync", json!({ "blocks": blocks }))
+                self.add_slice(node_track(node), "sync", now..now, json!({ "blocks": blocks }));
             }
-            TraceEvent::Synced { node, .. } => self.instant(now, *node, "synced", json!({})),
-            TraceEvent::WritesLost(node) => self.instant(now, *node, "loses unsynced writes", json!({})),
-            TraceEvent::Timer(node, timer) => {
-                self.instant(now, *node, &format!("timer {timer:?}"), json!({}))
-            }
-            TraceEvent::Request(..) | TraceEvent::Event(..) => String::new(),
+            TraceEvent::Synced { node, .. } => self.add_marker(now, node, "synced"),
+            TraceEvent::WritesLost(node) => self.add_marker(now, node, "loses unsynced writes"),
+            TraceEvent::Timer(node, timer) => self.add_marker(now, node, &format!("timer {timer:?}")),
+            TraceEvent::Request(..) | TraceEvent::Event(..) => {}
         }
+        std::mem::take(&mut self.lines)
     }
 
     /// Returns all slices that have not ended, the names of all tracks, and the end of the file.
     pub(super) fn finish(&mut self) -> String {
         let end = self.last_time;
-        let mut text = String::new();
-        let open: Vec<usize> = self.pending.keys().copied().collect();
-        for operation in open {
-            text += &self.finish_op(end, operation, "no answer by the end of the run", "");
+        for index in sorted(self.pending.keys()) {
+            self.end_operation(end, index, "no answer by the end of the run", "");
         }
-        for (index, (from, name)) in std::mem::take(&mut self.faults) {
-            text += &self.slice(FAULTS, index as u64, &name, [from, end], json!({}));
+        sorted(self.faults.keys()).into_iter().for_each(|index| self.end_fault(end, index));
+        sorted(self.down_since.keys()).into_iter().for_each(|node| self.end_downtime(end, node));
+        sorted(self.paused_since.keys()).into_iter().for_each(|node| self.end_pause(end, node));
+        for (group, name, _) in GROUPS {
+            self.add_metadata((group, 0), "process", name, group.into());
         }
-        for (nodes, name) in [
-            (std::mem::take(&mut self.down_since), "down"),
-            (std::mem::take(&mut self.paused_since), "paused"),
-        ] {
-            for (node, since) in nodes {
-                text += &self.finish_slice(end, node, Some(since), name);
-            }
+        for (group, track) in sorted(self.tracks.iter()) {
+            let (.., prefix) = GROUPS[group as usize - 1];
+            self.add_metadata((group, track), "thread", &format!("{prefix}{track}"), track);
         }
-        text += &self.encode_track_names();
-        text.truncate(text.trim_end_matches([',', '\n']).len());
-        text + "\n]}\n"
+        format!("{}\n]}}\n", self.lines.trim_end_matches([',', '\n']))
     }
 
-    /// Encodes the metadata events (phase "M") that name and sort the groups and their tracks.
-    fn encode_track_names(&self) -> String {
-        let metadata = |group: u32, track: u64, name: &str, args: Json| {
-            json_line(&json!({ "ph": "M", "pid": group, "tid": track, "name": name, "args": args }))
-        };
-        let groups = [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
-        let mut text = String::new();
-        for (group, name, _) in groups {
-            text += &metadata(group, 0, "process_name", json!({ "name": name }));
-            text += &metadata(group, 0, "process_sort_index", json!({ "sort_index": group }));
+    fn add_line(&mut self, event: &Json) {
+        _ = writeln!(self.lines, "{event},");
+    }
+
+    /// Adds the metadata events (phase "M") that name and sort a group or a track. `scope` is "process" for a group, and "thread" for a track.
+    fn add_metadata(&mut self, (pid, tid): Track, scope: &str, name: &str, sort_index: u64) {
+        for (key, value) in [("name", json!(name)), ("sort_index", json!(sort_index))] {
+            let (name, args) = (format!("{scope}_{key}"), json!({ key: value }));
+            self.add_line(&json!({ "ph": "M", "pid": pid, "tid": tid, "name": name, "args": args }));
         }
-        for &(group, track) in &self.tracks {
-            let (.., track_prefix) = groups[group as usize - 1];
-            text +=
-                &metadata(group, track, "thread_name", json!({ "name": format!("{track_prefix}{track}") }));
-            text += &metadata(group, track, "thread_sort_index", json!({ "sort_index": track }));
+    }
+
+    /// Adds a slice, which is an event with a duration (phase "X").
+    fn add_slice(&mut self, (pid, tid): Track, name: &str, period: Range<Time>, args: Json) {
+        self.tracks.insert((pid, tid));
+        let start = to_micros(period.start);
+        let duration = (to_micros(period.end) - start).max(0.001);
+        self.add_line(&json!({ "ph": "X", "pid": pid, "tid": tid, "name": name, "ts": start, "dur": duration, "args": args }));
+    }
+
+    /// Adds a slice of minimal duration on the track of a node.
+    fn add_marker(&mut self, time: Time, node: NodeId, name: &str) {
+        self.add_slice(node_track(node), name, time..time, json!({}));
+    }
+
+    /// Adds a slice of minimal duration that shows a payload. `name` builds the name of the slice from the payload's type.
+    fn add_payload(
+        &mut self,
+        time: Time,
+        node: NodeId,
+        payload: &dyn Payload,
+        name: &dyn Fn(&str) -> String,
+    ) {
+        let body = payload.body();
+        self.add_slice(node_track(node), &name(&tag(&body)), time..time, json!({ "body": body }));
+    }
+
+    /// Adds a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
+    fn add_message(&mut self, now: Time, Envelope { src, dst, sent }: Envelope, body: &str) {
+        let name = tag(body);
+        self.add_slice(
+            node_track(src),
+            &format!("sends {name}"),
+            sent..sent,
+            json!({ "to": dst.to_string() }),
+        );
+        self.add_slice(node_track(dst), &name, now..now, json!({ "from": src.to_string(), "body": body }));
+        self.arrow_count += 1;
+        // The phases "s" and "f" are the start and the finish of an arrow.
+        for (phase, NodeId(tid), time) in [("s", src, sent), ("f", dst, now)] {
+            self.add_line(&json!({
+                "ph": phase, "bp": "e", "pid": NODES, "tid": tid, "name": "message", "cat": "message", "id": self.arrow_count,
+                "ts": to_micros(time)
+            }));
         }
-        text
+    }
+
+    /// Adds the slice of a client operation, unless the operation has already ended.
+    fn end_operation(&mut self, now: Time, index: usize, outcome: &str, answer: &str) {
+        if let Some(PendingOperation { invoked_at, client, name, request }) = self.pending.swap_remove(&index)
+        {
+            let args = json!({ "request": request, "how it ended": outcome, "answer": answer });
+            self.add_slice((CLIENTS, client.into()), &name, invoked_at..now, args);
+        }
+    }
+
+    fn end_fault(&mut self, now: Time, index: usize) {
+        if let Some((start, name)) = self.faults.swap_remove(&index) {
+            self.add_slice((FAULTS, index as u64), &name, start..now, json!({}));
+        }
+    }
+
+    fn end_downtime(&mut self, now: Time, node: NodeId) {
+        if let Some(start) = self.down_since.swap_remove(&node) {
+            self.add_slice(node_track(node), "down", start..now, json!({}));
+        }
+    }
+
+    fn end_pause(&mut self, now: Time, node: NodeId) {
+        if let Some(start) = self.paused_since.swap_remove(&node) {
+            self.add_slice(node_track(node), "paused", start..now, json!({}));
+        }
     }
 }

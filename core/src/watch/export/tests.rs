@@ -17,8 +17,8 @@ const STORM: &str = r#"{
              { "at": "600ms", "for": "300ms", "fault": { "crash": ["n1"] } }]
 }"#;
 
-fn export(format: Format, filter: Part) -> Result<String, String> {
-    let scenario = read(of::<Gossip>(), "storm", STORM).unwrap();
+fn export(scenario: &str, format: Format, filter: Part) -> Result<String, String> {
+    let scenario = read(of::<Gossip>(), "storm", scenario).unwrap();
     let mut text = Vec::new();
     let mut exporter = Exporter::new(&mut text, format, filter);
     of::<Gossip>().run(&scenario, None, Some(&mut exporter));
@@ -30,16 +30,10 @@ const ALL: Part = Part { window: Window::ALL, value: None };
 
 #[test]
 fn a_table_has_a_field_for_each_column_in_every_row() {
-    let text = export(Format::Csv, ALL).unwrap();
+    let text = export(STORM, Format::Csv, ALL).unwrap();
     let count_fields = |line: &str| {
-        let mut is_quoted = false;
-        1 + line
-            .chars()
-            .filter(|c| {
-                is_quoted ^= *c == '"';
-                *c == ',' && !is_quoted
-            })
-            .count()
+        // Every second piece between quotes is outside a quoted field.
+        1 + line.split('"').step_by(2).map(|unquoted| unquoted.matches(',').count()).sum::<usize>()
     };
     assert!(text.lines().count() > 50 && text.lines().all(|line| count_fields(line) == 8), "{text}");
     assert!(text.contains(",drop,n"), "{text}");
@@ -48,7 +42,7 @@ fn a_table_has_a_field_for_each_column_in_every_row() {
 /// Checks the fields that the "Trace Event Format" requires for each kind of event.
 #[test]
 fn trace_events_have_the_required_fields() {
-    let text = export(Format::Perfetto, ALL).unwrap();
+    let text = export(STORM, Format::Perfetto, ALL).unwrap();
     let file: Json = serde_json::from_str(&text).unwrap();
     let events = file["traceEvents"].as_array().unwrap();
     let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
@@ -77,15 +71,12 @@ fn trace_events_have_the_required_fields() {
 #[test]
 fn a_sequence_diagram_can_follow_a_value_and_has_a_limit() {
     let filter = Part { window: Window::ALL, value: Some(Value::from(0)) };
-    let text = export(Format::Mermaid, filter).unwrap();
+    let text = export(STORM, Format::Mermaid, filter).unwrap();
     assert!(text.starts_with("sequenceDiagram\n  participant c"), "{text}");
     assert!(text.contains(": broadcast 0\n") && text.contains("->>n") && text.contains("-xn"), "{text}");
     assert!(text.contains("begins: fault 0, partition n0 | the rest"), "{text}");
     let long = STORM.replace("\"1s\" } }", "\"60s\" } }");
-    let scenario = read(of::<Gossip>(), "long", &long).unwrap();
-    let mut exporter = Exporter::new(Vec::new(), Format::Mermaid, ALL);
-    of::<Gossip>().run(&scenario, None, Some(&mut exporter));
-    assert!(exporter.finish().unwrap_err().to_string().contains("select fewer"));
+    assert!(export(&long, Format::Mermaid, ALL).unwrap_err().contains("select fewer"));
 }
 
 /// Slices of one track must be nested or disjoint. Otherwise viewers draw them incorrectly.
@@ -97,12 +88,7 @@ fn a_crash_ends_a_pause() {
                       { "at": "100ms", "for": "200ms", "fault": { "crash": ["n2"] } },
                       { "at": "200ms", "for": "500ms", "fault": { "pause": ["n2"] } },"#,
     );
-    let scenario = read(of::<Gossip>(), "storm", &storm).unwrap();
-    let mut text = Vec::new();
-    let mut exporter = Exporter::new(&mut text, Format::Perfetto, ALL);
-    of::<Gossip>().run(&scenario, None, Some(&mut exporter));
-    exporter.finish().unwrap();
-    let file: Json = serde_json::from_slice(&text).unwrap();
+    let file: Json = serde_json::from_str(&export(&storm, Format::Perfetto, ALL).unwrap()).unwrap();
     let slices = file["traceEvents"].as_array().unwrap().iter().filter(|event| event["ph"] == "X");
     let mut states: Vec<(u64, u64, u64, &str)> = Vec::new();
     for event in slices.filter(|event| event["name"] == "down" || event["name"] == "paused") {

@@ -2,49 +2,35 @@
 
 use super::{DiskAfterCrash, DroppedMessage, LostValueTraces, ValueHistory};
 use crate::base::id::{Members, NodeId};
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::sim::fault::FaultKind;
 use crate::watch::recording::{Evidence, LastRead, Lifecycle, RecordedFault, Recording, UpdateKind, label};
 
 /// What a recording shows about a value at a node.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 enum ValueSighting {
-    /// A message or a client brings the value.
-    Arrives,
-    /// A message or a client brings the value, but the next read lacks it.
-    IsIgnored,
+    Update(UpdateKind),
     /// A read returns the value.
-    IsShown,
-    /// A read lacks the value, although the node had it.
-    IsGone,
-}
-
-impl From<UpdateKind> for ValueSighting {
-    fn from(kind: UpdateKind) -> ValueSighting {
-        match kind {
-            UpdateKind::New | UpdateKind::Repair | UpdateKind::Known => ValueSighting::Arrives,
-            UpdateKind::Ignored => ValueSighting::IsIgnored,
-            UpdateKind::Gone => ValueSighting::IsGone,
-        }
-    }
+    InRead,
 }
 
 impl<'a> LostValueTraces<'a> {
-    /// Creates the histories of these values from a recorded run whose final reads began at `end`.
+    /// Creates the histories of these values from a recorded run.
     pub fn from_recording(
-        run: &Recording,
+        recording: &Recording,
         values: &'a [Value],
         members: &'a Members,
-        end: Time,
+        final_reads_from: Time,
     ) -> LostValueTraces<'a> {
-        let mut traces = LostValueTraces::new(values, members, end);
+        let mut traces = LostValueTraces::new(values, members, final_reads_from);
         traces.histories.retain_mut(|history| {
             let name = label(&history.value.text());
-            let exact_match = run.given.iter().position(|value| value == history.value);
-            let index = exact_match.or_else(|| run.values.iter().position(|value| *value == name));
+            let exact_match = recording.given.iter().position(|value| value == history.value);
+            let index = exact_match.or_else(|| recording.values.iter().position(|value| *value == name));
             let Some(index) = index else { return false };
-            history.fill_from(run, index as u32, end);
+            history.fill_from(recording, index as u32, final_reads_from);
             true
         });
         traces
@@ -52,70 +38,66 @@ impl<'a> LostValueTraces<'a> {
 }
 
 impl ValueHistory<'_> {
-    /// Fills in this history from a recording. `value` is an index into `run.values`, and the final reads begin at `end`.
-    fn fill_from(&mut self, run: &Recording, value: u32, end: Time) {
-        let first_write = run.operations.iter().find(|operation| operation.value == Some(value));
+    /// Fills in this history from a recording. `value` is an index into `recording.values`.
+    fn fill_from(&mut self, recording: &Recording, value: u32, final_reads_from: Time) {
+        let first_write = recording.operations.iter().find(|operation| operation.value == Some(value));
         self.origin = first_write.map(|operation| (operation.client, operation.node, operation.asked));
-        let updates = run.news.iter().filter(|update| update.value == value);
-        let updates = updates.map(|update| (update.at, update.node, ValueSighting::from(update.how)));
-        let shown = run.shown.iter().filter(|(.., shown)| *shown == value);
-        let mut sightings: Vec<_> =
-            updates.chain(shown.map(|(time, node, _)| (*time, *node, ValueSighting::IsShown))).collect();
-        sightings.sort_by_key(|(time, ..)| *time);
-        let mut lifecycle_changes = run.lives.iter().peekable();
+        let mut sightings = Vec::new();
+        for update in recording.news.iter().filter(|update| update.value == value) {
+            sightings.push((update.at, update.node, ValueSighting::Update(update.how)));
+        }
+        for &(time, node, _) in recording.shown.iter().filter(|(.., returned)| *returned == value) {
+            sightings.push((time, node, ValueSighting::InRead));
+        }
+        sort::by_key(&mut sightings, |(time, ..)| *time);
+        let mut lifecycle_changes = recording.lives.iter().peekable();
         for (time, node, sighting) in sightings {
             while let Some((time, node, change)) =
                 lifecycle_changes.next_if(|(changed_at, ..)| *changed_at <= time)
             {
-                self.apply_lifecycle_change(run, *time, *node, *change);
+                self.apply_lifecycle_change(recording, *time, *node, *change);
             }
             match sighting {
-                ValueSighting::Arrives => self.record_arrival(node, time, Evidence::Sent),
-                ValueSighting::IsIgnored => {
-                    self.record_arrival(node, time, Evidence::Sent);
-                    self.nodes[node.index()].holds = false;
+                ValueSighting::Update(UpdateKind::New | UpdateKind::Repair | UpdateKind::Known) => {
+                    self.record_arrival(node, time, Evidence::Sent)
                 }
-                ValueSighting::IsShown => self.record_arrival(node, time, Evidence::Shown),
-                ValueSighting::IsGone => self.nodes[node.index()].holds = false,
+                ValueSighting::Update(UpdateKind::Ignored) => {
+                    self.record_arrival(node, time, Evidence::Sent);
+                    self.nodes[node.index()].has_value = false;
+                }
+                ValueSighting::InRead => self.record_arrival(node, time, Evidence::Shown),
+                ValueSighting::Update(UpdateKind::Gone) => self.nodes[node.index()].has_value = false,
             }
         }
         lifecycle_changes
-            .for_each(|(time, node, change)| self.apply_lifecycle_change(run, *time, *node, *change));
-        for (index, _) in run.missed.iter().filter(|(_, missed)| *missed == value) {
-            let message = &run.messages[*index as usize];
+            .for_each(|(time, node, change)| self.apply_lifecycle_change(recording, *time, *node, *change));
+        for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
+            let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {
-                let failure = run.send_failure(*index);
+                let failure = recording.send_failure(*index);
                 let dropped = DroppedMessage { envelope: message.passage, cause, time: message.at, failure };
                 self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }
-        for (node, LastRead { asked: invoked_at, shown }) in
-            run.last_reads.iter().filter(|(_, read)| read.asked >= end)
-        {
-            self.nodes[node.index()].failed_read_at =
-                shown.binary_search(&value).is_err().then_some(*invoked_at);
+        for (node, LastRead { asked: invoked_at, shown: returned }) in &recording.last_reads {
+            if *invoked_at >= final_reads_from {
+                self.nodes[node.index()].failed_read_at =
+                    returned.binary_search(&value).is_err().then_some(*invoked_at);
+            }
         }
     }
 
     /// Records a crash or a wipe of `node`. Other changes do not affect the value.
-    fn apply_lifecycle_change(&mut self, run: &Recording, time: Time, node: NodeId, change: Lifecycle) {
+    fn apply_lifecycle_change(&mut self, recording: &Recording, time: Time, node: NodeId, change: Lifecycle) {
         // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted. So check for an actual wipe fault.
         let is_wipe = |period: &RecordedFault| match &period.fault.fault {
             FaultKind::Wipe(nodes) => period.from == time && nodes.contains(node),
             _ => false,
         };
-        match change {
-            Lifecycle::IsWiped if run.faults.values().any(is_wipe) => {
-                self.record_crash(node, time, DiskAfterCrash::Lost)
-            }
-            Lifecycle::Crashes | Lifecycle::IsWiped => self.record_crash(node, time, DiskAfterCrash::Kept),
-            Lifecycle::Starts
-            | Lifecycle::Pauses
-            | Lifecycle::Resumes
-            | Lifecycle::MissesAnswer
-            | Lifecycle::WaitsForSync
-            | Lifecycle::HasSynced
-            | Lifecycle::LosesWrites => {}
+        if change == Lifecycle::IsWiped && recording.faults.values().any(is_wipe) {
+            self.record_crash(node, time, DiskAfterCrash::Lost);
+        } else if matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped) {
+            self.record_crash(node, time, DiskAfterCrash::Kept);
         }
     }
 }

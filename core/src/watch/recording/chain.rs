@@ -5,36 +5,38 @@
 //! shortest chain counts, so that messages triggered by a timer are not mistaken for a long chain.
 
 use super::Recording;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 
 /// A message counts as a reply if it is sent within `mean inter-arrival time / REPLY_GAP_DIVISOR` of an incoming message.
 const REPLY_GAP_DIVISOR: u64 = 4;
 
 /// Returns whether a causal chain of messages after `since` is too long to be explained by each node forwarding once.
-pub fn has_endless_chain(run: &Recording, since: Time, nodes: u32) -> bool {
-    let max_length = 2 * nodes + 20;
+pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) -> bool {
+    let messages = &recording.messages;
+    let max_length = 2 * node_count + 20;
     let mut indices: Vec<usize> =
-        (0..run.messages.len()).filter(|index| run.messages[*index].passage.sent > since).collect();
+        (0..messages.len()).filter(|index| messages[*index].passage.sent > since).collect();
     // For each node, the indices of the messages delivered to it, in order of time.
     let mut inboxes: Vec<Vec<usize>> = Vec::new();
-    for index in indices.iter().copied().filter(|index| run.messages[*index].dropped.is_none()) {
-        let dst = run.messages[index].passage.dst.index();
+    for index in indices.iter().copied().filter(|index| messages[*index].dropped.is_none()) {
+        let dst = messages[index].passage.dst.index();
         inboxes.resize(inboxes.len().max(dst + 1), Vec::new());
         inboxes[dst].push(index);
     }
-    indices.sort_by_key(|index| run.messages[*index].passage.sent);
-    let mut lengths = vec![0; run.messages.len()];
+    sort::by_key(&mut indices, |index| messages[*index].passage.sent);
+    let mut chain_lengths = vec![0; messages.len()];
     indices.into_iter().any(|index| {
-        let envelope = run.messages[index].passage;
+        let envelope = messages[index].passage;
         let inbox = inboxes.get(envelope.src.index()).map_or(&[][..], Vec::as_slice);
-        let mean_gap = run.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
-        let end = inbox.partition_point(|cause| run.messages[*cause].at <= envelope.sent);
+        let mean_gap_nanos = recording.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
+        let end = inbox.partition_point(|cause| messages[*cause].at <= envelope.sent);
         let is_cause = |cause: &&usize| {
-            envelope.sent.since(run.messages[**cause].at) < Span::from_nanos(mean_gap / REPLY_GAP_DIVISOR)
+            envelope.sent.since(messages[**cause].at) < Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR)
         };
         let causes = inbox[..end].iter().rev().take_while(is_cause);
-        lengths[index] = 1 + causes.map(|cause| lengths[*cause]).min().unwrap_or(0);
-        lengths[index] > max_length
+        chain_lengths[index] = 1 + causes.map(|cause| chain_lengths[*cause]).min().unwrap_or(0);
+        chain_lengths[index] > max_length
     })
 }
 

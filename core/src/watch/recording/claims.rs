@@ -2,11 +2,10 @@
 //!
 //! This runs after the run, because only then is it known which JSON paths contain values.
 
-use std::collections::BTreeMap;
-
 use super::value_paths::PathHash;
 use super::values::ValueTable;
 use super::{Lifecycle, Recording, UpdateKind, ValueUpdate};
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
@@ -16,7 +15,7 @@ pub(super) const MAX_CLAIMS: usize = 1 << 20;
 /// An observation that suggests that a node received, missed, has or lacks a value.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claim {
-    pub(super) at: Time,
+    pub(super) time: Time,
     pub(super) node: NodeId,
     pub(super) value: u32,
     pub(super) message: Option<u32>,
@@ -38,26 +37,28 @@ pub(super) enum ClaimKind {
 }
 
 /// Replays the claims in order of time, and adds the resulting updates to the recording.
-pub(super) fn evaluate(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
-    let Recording { lives, news: updates, missed, shown, .. } = recording;
+pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
+    let Recording {
+        lives: lifecycle_changes, news: updates, missed: missed_values, shown: first_reads, ..
+    } = recording;
     values.clear_holders();
     // Values that were delivered to a node but not yet returned by a read, with the indices of their updates.
-    let mut unconfirmed: BTreeMap<(NodeId, u32), Vec<usize>> = BTreeMap::new();
-    let mut crashes = lives
+    let mut unconfirmed: IndexMap<(NodeId, u32), Vec<usize>> = IndexMap::default();
+    let mut crashes = lifecycle_changes
         .iter()
         .filter(|(.., change)| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped))
         .peekable();
-    for &Claim { at, node, value, message, kind, .. } in claims {
-        while let Some((_, crashed, change)) = crashes.next_if(|(time, ..)| *time <= at) {
-            unconfirmed.retain(|(node, _), _| node != crashed);
+    for &Claim { time: now, node, value, message, kind, .. } in claims {
+        while let Some((_, crashed_node, change)) = crashes.next_if(|(time, ..)| *time <= now) {
+            unconfirmed.retain(|(node, _), _| node != crashed_node);
             if *change == Lifecycle::IsWiped {
-                values.forget(*crashed);
+                values.wipe(*crashed_node);
             }
         }
-        let update = |how| ValueUpdate { at, node, value, how, message };
+        let update = |kind| ValueUpdate { at: now, node, value, how: kind, message };
         match kind {
-            ClaimKind::Dropped if values.has(node, value) => {}
-            ClaimKind::Dropped => missed.extend(message.map(|message| (message, value))),
+            ClaimKind::Dropped if values.is_holder(node, value) => {}
+            ClaimKind::Dropped => missed_values.extend(message.map(|message| (message, value))),
             ClaimKind::Delivered => {
                 let is_new = values.add_holder(node, value);
                 if is_new || unconfirmed.contains_key(&(node, value)) {
@@ -66,19 +67,19 @@ pub(super) fn evaluate(claims: &[Claim], values: &mut ValueTable, recording: &mu
                 updates.push(update(if is_new { UpdateKind::New } else { UpdateKind::Known }));
             }
             ClaimKind::InRead => {
-                unconfirmed.remove(&(node, value));
-                shown.push((at, node, value));
+                unconfirmed.swap_remove(&(node, value));
+                first_reads.push((now, node, value));
                 if values.add_holder(node, value) {
                     updates.push(update(UpdateKind::New));
                 }
             }
             ClaimKind::NotInRead => {
-                if let Some(deliveries) = unconfirmed.remove(&(node, value)) {
+                if let Some(deliveries) = unconfirmed.swap_remove(&(node, value)) {
                     deliveries.into_iter().for_each(|index| updates[index].how = UpdateKind::Ignored);
-                } else if values.has(node, value) {
+                } else if values.is_holder(node, value) {
                     updates.push(update(UpdateKind::Gone));
                 }
-                values.lose(node, value);
+                values.remove_holder(node, value);
             }
         }
     }

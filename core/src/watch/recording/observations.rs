@@ -1,7 +1,10 @@
 //! When values reached nodes, as a recording shows it. Judges use this for external programs, which cannot report deliveries.
 
+use std::ops::Range;
+
 use super::{Lifecycle, Recording};
 use crate::base::id::NodeId;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::EventCollector;
@@ -21,28 +24,26 @@ pub struct Observations {
 
 impl Observations {
     /// Creates the observations of a run. They are empty if its nodes emit events about their values.
-    pub fn of(run: &Recording) -> Observations {
-        let arrivals = run.news.iter().filter(|update| update.how.is_new() && !run.given.is_empty());
-        let recoveries =
-            run.lives.iter().filter(|(.., change)| matches!(change, Lifecycle::Starts | Lifecycle::Resumes));
+    pub fn of(recording: &Recording) -> Observations {
         // A paused process reads a message only after its pause.
-        let pauses = pauses(run);
-        let received_at = |time: Time, node: NodeId| {
+        let pauses = find_pauses(recording);
+        let mut arrivals = Vec::new();
+        for update in
+            recording.news.iter().filter(|update| update.how.is_new() && !recording.given.is_empty())
+        {
             let pause =
-                pauses.iter().find(|(paused, from, until)| *paused == node && *from <= time && time < *until);
-            pause.map_or(time, |(.., until)| *until)
-        };
-        let arrivals =
-            arrivals.map(|update| (received_at(update.at, update.node), update.node, update.value));
-        let mut arrivals: Vec<_> = arrivals.collect();
-        arrivals.sort_by_key(|(time, ..)| *time);
-        let last = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
+                pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
+            arrivals.push((pause.map_or(update.at, |(_, period)| period.end), update.node, update.value));
+        }
+        sort::by_key(&mut arrivals, |(time, ..)| *time);
+        let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
         let has_readable_messages =
-            run.news.iter().any(|update| update.how.is_new() && update.message.is_some());
-        let sent_after = || run.messages.iter().filter(|message| message.passage.sent > last).count() as u64;
+            recording.news.iter().any(|update| update.how.is_new() && update.message.is_some());
+        let sent_after =
+            || recording.messages.iter().filter(|message| message.passage.sent > last_arrival).count() as u64;
         let idle_messages = has_readable_messages.then(sent_after);
-        let recoveries = recoveries.map(|(time, node, _)| (*time, *node)).collect();
-        Observations { values: run.given.clone(), arrivals, idle_messages, recoveries }
+        let recoveries = recording.recoveries().collect();
+        Observations { values: recording.given.clone(), arrivals, idle_messages, recoveries }
     }
 
     /// Counts the messages that were sent after the last arrival of a new value at any node.
@@ -63,25 +64,21 @@ impl Observations {
     }
 }
 
-/// Returns all pauses: the node, the beginning and the end.
-fn pauses(run: &Recording) -> Vec<(NodeId, Time, Time)> {
-    let mut pauses: Vec<(NodeId, Time, Time)> = Vec::new();
-    for (time, node, change) in &run.lives {
-        let open_pause = || pauses.iter().rposition(|(other, _, until)| other == node && *until == Time::MAX);
-        match change {
-            Lifecycle::Pauses => pauses.push((*node, *time, Time::MAX)),
-            Lifecycle::Resumes | Lifecycle::Crashes | Lifecycle::IsWiped => {
-                if let Some(index) = open_pause() {
-                    pauses[index].2 = *time;
-                }
-            }
-            Lifecycle::Starts
-            | Lifecycle::MissesAnswer
-            | Lifecycle::WaitsForSync
-            | Lifecycle::HasSynced
-            | Lifecycle::LosesWrites => {}
+/// Returns the node and the period of each pause.
+fn find_pauses(recording: &Recording) -> Vec<(NodeId, Range<Time>)> {
+    let mut pauses = Vec::new();
+    for &(time, node, change) in &recording.lives {
+        if change == Lifecycle::Pauses {
+            pauses.push((node, time..Time::MAX));
+        } else if matches!(change, Lifecycle::Resumes | Lifecycle::Crashes | Lifecycle::IsWiped)
+            && let Some((_, period)) =
+                pauses.iter_mut().rfind(|(paused, period)| *paused == node && period.end == Time::MAX)
+        {
+            period.end = time;
         }
     }
-    pauses.iter_mut().filter(|(.., until)| *until == Time::MAX).for_each(|(.., until)| *until = run.ended);
+    for (_, period) in pauses.iter_mut().filter(|(_, period)| period.end == Time::MAX) {
+        period.end = recording.ended;
+    }
     pauses
 }

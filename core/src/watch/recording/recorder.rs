@@ -1,22 +1,22 @@
 //! Records a run while it happens, and derives which node learned which value and when.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::sightings::{Evidence, Sightings};
 use super::value_paths::{PathHash, ValueMatches, ValuePaths};
-use super::values::{NodeEvent, ValueTable, read_event};
+use super::values::{NodeEvent, ValueTable, decode_event};
 use super::{
     LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind, ValueUpdate,
     texts,
 };
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{brief, kind_of, seconds};
+use crate::watch::descriptions::{describe_payload, kind_of, seconds};
 use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
 use crate::workload::time_to_all::Basis;
@@ -33,8 +33,8 @@ enum CurrentInput {
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
-/// Maximum number of recorded timers. Pages use them only to compress the times of messages, and naming millions of them costs a tenth of a
-/// run.
+/// Maximum number of recorded timers. Pages use timers only to compress the times of messages. Formatting the names of millions of timers
+/// would take a tenth of the run time.
 const MAX_TIMERS: usize = 100_000;
 
 /// An observer that records a run.
@@ -42,7 +42,7 @@ const MAX_TIMERS: usize = 100_000;
 pub struct Recorder {
     recording: Recording,
     /// Maps an operation's index in the schedule to its index in `Recording::operations`.
-    operations: BTreeMap<usize, usize>,
+    operation_indices: IndexMap<usize, usize>,
     values: ValueTable,
     paths: ValuePaths,
     /// Observations that are evaluated at the end, when it is known which JSON paths contain values.
@@ -50,12 +50,13 @@ pub struct Recorder {
     /// The values of each node, for nodes that emit no events about them.
     sightings: Sightings,
     /// The last successful read of each node: when it was sent, and which values it returned.
-    last_reads: BTreeMap<NodeId, (Time, ValueMatches)>,
+    last_reads: IndexMap<NodeId, (Time, ValueMatches)>,
+    /// Whether the nodes report their values in events (`Announced`), or the values are inferred (`Observed`).
     basis: Basis,
     /// The node that received the latest input, and that input. Events that the node emits are attributed to it.
     current_input: (NodeId, CurrentInput),
     /// The times at which values were acknowledged, in ascending order.
-    acknowledged: Vec<Time>,
+    ack_times: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
     /// Cache of indices into [`Recording::kinds`], searched by string pointer, which is faster than hashing the name of each message.
@@ -70,15 +71,15 @@ impl Recorder {
     pub fn new(window: Window) -> Recorder {
         Recorder {
             recording: Recording::default(),
-            operations: BTreeMap::new(),
+            operation_indices: IndexMap::default(),
             values: ValueTable::default(),
             paths: ValuePaths::default(),
             claims: Vec::new(),
             sightings: Sightings::default(),
-            last_reads: BTreeMap::new(),
+            last_reads: IndexMap::default(),
             basis: Basis::Observed,
             current_input: (NodeId(0), CurrentInput::Other),
-            acknowledged: Vec::new(),
+            ack_times: Vec::new(),
             window,
             kind_cache: Vec::new(),
             timer_name: String::new(),
@@ -109,7 +110,7 @@ impl Recorder {
 
     /// Infers which node had which value from messages and reads, for nodes that do not report their values.
     fn infer_values(&mut self) {
-        claims::evaluate(&self.claims, &mut self.values, &mut self.recording);
+        claims::replay_claims(&self.claims, &mut self.values, &mut self.recording);
         // If clients mostly send the same few values again, these are not unique values but, for example, increments of a counter.
         if self.values.repeated_requests > self.values.count() / 2 {
             self.forget_values();
@@ -130,7 +131,7 @@ impl Recorder {
         self.recording.missed.clear();
         self.last_reads.clear();
         self.recording.operations.iter_mut().for_each(|operation| operation.value = None);
-        self.acknowledged.clear();
+        self.ack_times.clear();
     }
 
     /// Interns a message type, and returns its index in [`Recording::kinds`].
@@ -172,11 +173,11 @@ impl Recorder {
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
-            for (value, path) in self.paths.values(&body, &self.values) {
-                let claim = Claim { at: now, node: envelope.dst, value, message: Some(index), path, kind };
+            for (value, path) in self.paths.find_values(&body, &self.values) {
+                let claim = Claim { time: now, node: envelope.dst, value, message: Some(index), path, kind };
                 if self.basis == Basis::Observed {
                     self.add_claim(claim);
-                } else if dropped.is_some() && !self.values.has(envelope.dst, value) {
+                } else if dropped.is_some() && !self.values.is_holder(envelope.dst, value) {
                     self.claims.push(claim);
                 }
             }
@@ -185,9 +186,9 @@ impl Recorder {
 
     /// Stores a claim, unless it is redundant and [`MAX_CLAIMS`] is reached. Used for nodes that do not report their values.
     fn add_claim(&mut self, claim: Claim) {
-        let Claim { at: now, node, value, path, kind, .. } = claim;
+        let Claim { time: now, node, value, path, kind, .. } = claim;
         let is_new = match kind {
-            ClaimKind::Delivered => self.sightings.deliver(now, node, value, path),
+            ClaimKind::Delivered => self.sightings.record_delivery(now, node, value, path),
             ClaimKind::Dropped => self.sightings.evidence(node, value) != Some(Evidence::Shown),
             ClaimKind::InRead | ClaimKind::NotInRead => true,
         };
@@ -196,19 +197,19 @@ impl Recorder {
         }
     }
 
-    fn record_arrival(&mut self, now: Time, node: NodeId, value: u32, how: UpdateKind, message: Option<u32>) {
-        let how = if self.values.add_holder(node, value) { how } else { UpdateKind::Known };
-        self.recording.news.push(ValueUpdate { at: now, node, value, how, message });
+    /// Records that a value arrived at a node. The update becomes `Known` if the node had the value already.
+    fn record_arrival(&mut self, mut update: ValueUpdate) {
+        if !self.values.add_holder(update.node, update.value) {
+            update.how = UpdateKind::Known;
+        }
+        self.recording.news.push(update);
     }
 
     /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
-        let Some(decoded) = read_event(event) else {
-            let text = self.recording.event_texts.intern_bounded(
-                MAX_EVENT_TEXTS,
-                &brief(event, 60),
-                &kind_of(event),
-            );
+        let Some(decoded) = decode_event(event) else {
+            let (description, kind) = (describe_payload(event, 60), kind_of(event));
+            let text = self.recording.event_texts.intern_bounded(MAX_EVENT_TEXTS, &description, &kind);
             return self.recording.events.push((now, node, text));
         };
         if let NodeEvent::Membership(event) = decoded {
@@ -216,7 +217,7 @@ impl Recorder {
         }
         if self.basis == Basis::Observed {
             self.basis = Basis::Announced;
-            // From now on, events replace inference. Claims about dropped messages are kept, because no event reports those.
+            // From now on, events replace inference. Claims about dropped messages are kept, because no event reports a drop.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
         let (active_node, active_input) = self.current_input;
@@ -225,11 +226,12 @@ impl Recorder {
             CurrentInput::Message(index) => Some(index),
             CurrentInput::Operation(_) | CurrentInput::Other => None,
         };
+        let arrival = |value, kind, message| ValueUpdate { at: now, node, value, how: kind, message };
         match decoded {
             NodeEvent::Membership(_) => unreachable!("it was handled above"),
-            NodeEvent::Value(value, how) => {
+            NodeEvent::Value(value, kind) => {
                 let value = self.values.intern(&value);
-                self.record_arrival(now, node, value, how, message);
+                self.record_arrival(arrival(value, kind, message));
             }
             // An increment of 0 changes nothing.
             NodeEvent::Added { delta: 0, .. } => {}
@@ -241,11 +243,11 @@ impl Recorder {
                 if let CurrentInput::Operation(index) = input {
                     self.recording.operations[index].value = Some(value);
                 }
-                self.record_arrival(now, node, value, UpdateKind::New, None);
+                self.record_arrival(arrival(value, UpdateKind::New, None));
             }
             NodeEvent::Learned { slot, extent } => {
                 for value in self.values.learn_increments(node, slot, extent) {
-                    self.record_arrival(now, node, value, UpdateKind::New, message);
+                    self.record_arrival(arrival(value, UpdateKind::New, message));
                 }
             }
         }
@@ -253,27 +255,28 @@ impl Recorder {
 
     /// Adds claims for the values that a read confirms or lacks. Used for nodes that do not report their values.
     fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
-        let diff = self.sightings.read(invoked_at, now, node, &values);
-        let claim = |value, path, kind| Claim { at: now, node, value, message: None, path, kind };
-        self.claims.extend(
-            diff.lacking.into_iter().map(|value| claim(value, PathHash::IN_REQUEST, ClaimKind::NotInRead)),
-        );
-        self.claims
-            .extend(diff.confirmed.into_iter().map(|(value, path)| claim(value, path, ClaimKind::InRead)));
+        let diff = self.sightings.apply_read(invoked_at, now, node, &values);
+        let claim = |value, path, kind| Claim { time: now, node, value, message: None, path, kind };
+        for value in diff.lacking {
+            self.claims.push(claim(value, PathHash::IN_REQUEST, ClaimKind::NotInRead));
+        }
+        for (value, path) in diff.confirmed {
+            self.claims.push(claim(value, path, ClaimKind::InRead));
+        }
         // Responses may arrive out of order.
         if self.last_reads.get(&node).is_none_or(|(last, _)| *last <= invoked_at) {
             self.last_reads.insert(node, (invoked_at, values));
         }
     }
 
-    fn record_invoke(&mut self, now: Time, client: ClientId, node: NodeId, body: &str, effects: ReadOrWrite) {
-        let may_add_value = effects == ReadOrWrite::Changes && !self.values.has_increments();
+    fn record_invoke(&mut self, now: Time, client: ClientId, node: NodeId, body: &str, access: ReadOrWrite) {
+        let may_add_value = access == ReadOrWrite::Changes && !self.values.has_increments();
         self.recording.operations.push(Operation {
             asked: now,
             client,
             node,
             function: self.recording.functions.intern(&texts::tag(body)),
-            effects,
+            effects: access,
             value: if may_add_value { self.values.intern_request(body) } else { None },
             ended: None,
             outcome: Outcome::Open,
@@ -284,25 +287,25 @@ impl Recorder {
     }
 
     fn record_request(&mut self, now: Time, index: usize, node: NodeId) {
-        let operation = self.operations.get(&index).copied();
+        let operation = self.operation_indices.get(&index).copied();
         self.current_input = (node, operation.map_or(CurrentInput::Other, CurrentInput::Operation));
         let value = operation.and_then(|index| self.recording.operations[index].value);
         if let (Basis::Observed, Some(value)) = (self.basis, value) {
             let (path, kind) = (PathHash::IN_REQUEST, ClaimKind::Delivered);
-            self.add_claim(Claim { at: now, node, value, message: None, path, kind });
+            self.add_claim(Claim { time: now, node, value, message: None, path, kind });
         }
     }
 
     /// Stores a note in place of the response, for an operation that has none.
     fn set_response_note(&mut self, index: usize, text: &str) {
-        if let Some(index) = self.operations.get(&index) {
+        if let Some(index) = self.operation_indices.get(&index) {
             self.recording.operations[*index].answer = texts::truncate(text);
         }
     }
 
     /// Completes the operation with this schedule index. For a successful read, counts the acknowledged values that it lacks.
     fn record_outcome(&mut self, now: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
-        let Some(&index) = self.operations.get(&index) else { return };
+        let Some(&index) = self.operation_indices.get(&index) else { return };
         let operation = &mut self.recording.operations[index];
         operation.ended = Some(now);
         operation.outcome = match (outcome, operation.effects) {
@@ -317,11 +320,11 @@ impl Recorder {
         let (invoked_at, node) = (operation.asked, operation.node);
         match (operation.effects, operation.value) {
             (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, now) => {
-                self.acknowledged.push(now)
+                self.ack_times.push(now)
             }
             (ReadOrWrite::Reads, _) if !self.values.has_increments() && self.values.count() > 0 => {
-                let expected = self.acknowledged.partition_point(|acked_at| *acked_at <= invoked_at);
-                let values = self.paths.values(answer, &self.values);
+                let expected = self.ack_times.partition_point(|acked_at| *acked_at <= invoked_at);
+                let values = self.paths.find_values(answer, &self.values);
                 let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
                 operation.lacks = expected.saturating_sub(present.count()) as u32;
                 if self.basis == Basis::Observed {
@@ -360,7 +363,7 @@ impl Observer for Recorder {
             }
             TraceEvent::Wipe(node) => {
                 record_lifecycle(*node, Lifecycle::IsWiped);
-                self.values.forget(*node);
+                self.values.wipe(*node);
                 self.sightings.forget(*node);
             }
             TraceEvent::Pause(node) => record_lifecycle(*node, Lifecycle::Pauses),
@@ -368,9 +371,9 @@ impl Observer for Recorder {
                 record_lifecycle(*node, Lifecycle::Resumes)
             }
             TraceEvent::AnswerDropped(node, ..) => record_lifecycle(*node, Lifecycle::MissesAnswer),
-            TraceEvent::Invoke(index, client, node, request, effects) => {
-                self.operations.insert(*index, self.recording.operations.len());
-                self.record_invoke(now, *client, *node, &request.body(), *effects);
+            TraceEvent::Invoke(index, client, node, request, access) => {
+                self.operation_indices.insert(*index, self.recording.operations.len());
+                self.record_invoke(now, *client, *node, &request.body(), *access);
             }
             TraceEvent::Request(index, _, node) => self.record_request(now, *index, *node),
             TraceEvent::Told(node, ..) => self.current_input = (*node, CurrentInput::Other),

@@ -3,16 +3,14 @@
 //! A message shows only that a value was delivered to the node. The next read shows whether the node kept it. This module knows neither
 //! messages nor operations.
 
-use indexmap::IndexMap;
-
 use super::value_paths::{PathHash, ValueMatches};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
 /// For each node id, a map from value index to the evidence that the node has the value.
 #[derive(Debug, Default)]
-pub(super) struct Sightings(Vec<IndexMap<u32, Sighting, BuildWordHasher>>);
+pub(super) struct Sightings(Vec<IndexMap<u32, Sighting>>);
 
 /// A value that a node probably has.
 #[derive(Debug)]
@@ -43,7 +41,7 @@ pub(super) struct ReadDiff {
 }
 
 impl Sightings {
-    fn values_mut(&mut self, node: NodeId) -> &mut IndexMap<u32, Sighting, BuildWordHasher> {
+    fn values_mut(&mut self, node: NodeId) -> &mut IndexMap<u32, Sighting> {
         if self.0.len() <= node.index() {
             self.0.resize_with(node.index() + 1, IndexMap::default);
         }
@@ -51,9 +49,9 @@ impl Sightings {
     }
 
     /// Records that a value was delivered to a node. Returns whether this is new information.
-    pub(super) fn deliver(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
-        let new = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
-        let sighting = self.values_mut(node).entry(value).or_insert_with(new);
+    pub(super) fn record_delivery(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
+        let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
+        let sighting = self.values_mut(node).entry(value).or_insert_with(new_sighting);
         let is_new = sighting.evidence == Evidence::Sent && !sighting.paths.contains(&path);
         if is_new {
             sighting.paths.push(path);
@@ -65,8 +63,8 @@ impl Sightings {
         self.0.get(node.index())?.get(&value).map(|sighting| sighting.evidence)
     }
 
-    /// Updates the node's values from a read response, and returns the changes. Values delivered since `invoked_at` need not be in it.
-    pub(super) fn read(
+    /// Updates the node's values from a read response, and returns the changes. The response may lack values delivered since `invoked_at`.
+    pub(super) fn apply_read(
         &mut self,
         invoked_at: Time,
         now: Time,
@@ -82,8 +80,8 @@ impl Sightings {
             keep
         });
         for (value, path) in returned {
-            let new = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
-            let sighting = known.entry(*value).or_insert_with(new);
+            let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
+            let sighting = known.entry(*value).or_insert_with(new_sighting);
             if std::mem::replace(&mut sighting.evidence, Evidence::Shown) == Evidence::Sent {
                 sighting.paths = Vec::new();
                 diff.confirmed.push((*value, *path));
@@ -116,16 +114,16 @@ mod tests {
     #[test]
     fn a_read_confirms_or_refutes_a_delivery() {
         let mut sightings = Sightings::default();
-        assert!(sightings.deliver(at(1), NODE, 7, PathHash::IN_REQUEST));
-        assert!(!sightings.deliver(at(2), NODE, 7, PathHash::IN_REQUEST));
-        assert!(sightings.deliver(at(3), NODE, 8, PathHash::IN_REQUEST));
-        assert!(sightings.deliver(at(6), NODE, 9, PathHash::IN_REQUEST));
-        let diff = sightings.read(at(5), at(7), NODE, &response(&[8]));
+        assert!(sightings.record_delivery(at(1), NODE, 7, PathHash::IN_REQUEST));
+        assert!(!sightings.record_delivery(at(2), NODE, 7, PathHash::IN_REQUEST));
+        assert!(sightings.record_delivery(at(3), NODE, 8, PathHash::IN_REQUEST));
+        assert!(sightings.record_delivery(at(6), NODE, 9, PathHash::IN_REQUEST));
+        let diff = sightings.apply_read(at(5), at(7), NODE, &response(&[8]));
         let expected = (vec![(8, PathHash::IN_REQUEST)], vec![7]);
         assert_eq!((diff.confirmed, diff.lacking), expected, "9 was delivered after the read was sent");
-        let is_new = sightings.deliver(at(8), NODE, 7, PathHash::IN_REQUEST);
+        let is_new = sightings.record_delivery(at(8), NODE, 7, PathHash::IN_REQUEST);
         assert!(is_new, "a second delivery is new information");
         assert_eq!(sightings.evidence(NODE, 8), Some(Evidence::Shown));
-        assert_eq!(sightings.read(at(10), at(11), NODE, &response(&[7, 9])).lacking, [8]);
+        assert_eq!(sightings.apply_read(at(10), at(11), NODE, &response(&[7, 9])).lacking, [8]);
     }
 }

@@ -5,6 +5,7 @@
 use super::bits::NodeBitSet;
 use super::{Lifecycle, Outcome, Recording, UpdateKind};
 use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 pub use crate::former_names::spread::*;
 use crate::workload::time_to_all::{Arrivals, Uptimes};
@@ -55,21 +56,21 @@ const MIN_GRACE_PERIOD: Span = Span::from_millis(500);
 
 impl Spread {
     /// Computes how the values of a recording spread among these members.
-    pub fn of(run: &Recording, members: &Members) -> Spread {
-        let mut values = vec![ValueSpread::default(); run.values.len()];
-        for operation in &run.operations {
+    pub fn of(recording: &Recording, members: &Members) -> Spread {
+        let mut values = vec![ValueSpread::default(); recording.values.len()];
+        for operation in &recording.operations {
             let Some(spread) = operation.value.map(|value| &mut values[value as usize]) else { continue };
             spread.asked.get_or_insert(operation.asked);
             if operation.outcome == Outcome::Ok && spread.acknowledged.is_none() {
                 spread.acknowledged = operation.ended;
             }
         }
-        set_times_to_all(run, members, &mut values);
-        let grace = grace_period(run, members, &values);
-        let mut tracker = HolderTracker::new(run, members, values, grace);
-        tracker.replay(run);
+        set_times_to_all(recording, members, &mut values);
+        let grace = grace_period(recording, members, &values);
+        let mut tracker = HolderTracker::new(recording, members, values, grace);
+        tracker.replay(recording);
         let HolderTracker { values, missing, mut stale, .. } = tracker;
-        stale.sort_by_key(|stale| (stale.from, stale.node));
+        sort::by_key(&mut stale, |period| (period.from, period.node));
         Spread { values, patience: grace, missing, stale, regions: Vec::new() }
     }
 
@@ -80,10 +81,10 @@ impl Spread {
 }
 
 /// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_GRACE_PERIOD`].
-fn grace_period(run: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
+fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
     let threshold = members.present_count() - members.present_count() / 10;
     let (mut counts, mut times) = (vec![0; values.len()], Vec::new());
-    for update in run.news.iter().filter(|update| update.how.is_new()) {
+    for update in recording.news.iter().filter(|update| update.how.is_new()) {
         let index = update.value as usize;
         counts[index] += 1;
         if counts[index] == threshold {
@@ -96,17 +97,13 @@ fn grace_period(run: &Recording, members: &Members, values: &[ValueSpread]) -> S
 }
 
 /// Sets [`ValueSpread::to_all`] for each value, from its first arrival at each node.
-fn set_times_to_all(run: &Recording, members: &Members, values: &mut [ValueSpread]) {
-    let (mut uptimes, mut reached) =
-        (Uptimes::default(), vec![(None::<Arrivals>, NodeBitSet::default()); values.len()]);
-    let mut recoveries = run
-        .lives
-        .iter()
-        .filter(|(.., change)| matches!(change, Lifecycle::Starts | Lifecycle::Resumes))
-        .peekable();
-    for update in run.news.iter().filter(|update| update.how.is_new()) {
-        while let Some((time, node, _)) = recoveries.next_if(|(time, ..)| *time <= update.at) {
-            uptimes.record_up(*time, *node);
+fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [ValueSpread]) {
+    let mut uptimes = Uptimes::default();
+    let mut reached = vec![(None::<Arrivals>, NodeBitSet::default()); values.len()];
+    let mut recoveries = recording.recoveries().peekable();
+    for update in recording.news.iter().filter(|update| update.how.is_new()) {
+        while let Some((time, node)) = recoveries.next_if(|(time, _)| *time <= update.at) {
+            uptimes.record_up(time, node);
         }
         let (arrivals, holders) = &mut reached[update.value as usize];
         if holders.insert(update.node) {
@@ -130,7 +127,7 @@ struct HolderTracker<'a> {
     holders: Vec<NodeBitSet>,
     /// For each value: whether it was acknowledged longer ago than [`Spread::patience`].
     is_old: Vec<bool>,
-    /// For each node: the number of old values that it lacks, and since when it has lacked any.
+    /// For each node: the number of old values that it lacks, and the start of its current stale period.
     lacking: Vec<(u32, Time)>,
     /// Number of copies of old values that are missing.
     missing_copies: u64,
@@ -143,23 +140,31 @@ struct HolderTracker<'a> {
 #[derive(Clone, Copy)]
 enum PendingChange {
     Wipe(NodeId),
-    Old(usize),
+    /// The grace period of the value with this index ends.
+    BecomesOld(usize),
 }
 
 impl HolderTracker<'_> {
     fn new<'a>(
-        run: &Recording,
+        recording: &Recording,
         members: &'a Members,
         values: Vec<ValueSpread>,
         grace: Span,
     ) -> HolderTracker<'a> {
-        let wipes = run.lives.iter().filter(|(.., change)| *change == Lifecycle::IsWiped);
-        let wipes = wipes.map(|(time, node, _)| (*time, PendingChange::Wipe(*node)));
-        let acknowledged =
-            values.iter().enumerate().filter_map(|(index, value)| Some((index, value.acknowledged?)));
-        let old = acknowledged.map(|(index, time)| (time + grace, PendingChange::Old(index)));
-        let mut changes: Vec<_> = wipes.chain(old.filter(|(time, _)| *time <= run.ended)).collect();
-        changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
+        let mut changes = Vec::new();
+        for &(time, node, change) in &recording.lives {
+            if change == Lifecycle::IsWiped {
+                changes.push((time, PendingChange::Wipe(node)));
+            }
+        }
+        for (index, value) in values.iter().enumerate() {
+            if let Some(time) =
+                value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended)
+            {
+                changes.push((time, PendingChange::BecomesOld(index)));
+            }
+        }
+        sort::by_key(&mut changes, |(time, _)| std::cmp::Reverse(*time));
         HolderTracker {
             members,
             holders: vec![NodeBitSet::default(); values.len()],
@@ -174,12 +179,13 @@ impl HolderTracker<'_> {
     }
 
     /// Replays all arrivals and losses of values, to count the holders of each value over time, and to find the periods in which nodes are stale.
-    fn replay(&mut self, run: &Recording) {
-        for update in run.news.iter().filter(|update| update.how.is_new() || update.how == UpdateKind::Gone) {
+    fn replay(&mut self, recording: &Recording) {
+        let changes_holders = |kind: UpdateKind| kind.is_new() || kind == UpdateKind::Gone;
+        for update in recording.news.iter().filter(|update| changes_holders(update.how)) {
             self.apply_changes_until(update.at);
             let index = update.value as usize;
             if update.how == UpdateKind::Gone {
-                self.lose(update.at, index, update.node);
+                self.remove_holder(update.at, index, update.node);
             } else if self.holders[index].insert(update.node) {
                 self.adjust_holder_count(update.at, index, 1);
                 if self.is_old[index] {
@@ -191,7 +197,7 @@ impl HolderTracker<'_> {
         for node in self.members.iter() {
             let (count, since) = self.lacking[node.index()];
             if count > 0 {
-                self.stale.push(Stale { node, from: since, until: run.ended });
+                self.stale.push(Stale { node, from: since, until: recording.ended });
             }
         }
     }
@@ -200,17 +206,19 @@ impl HolderTracker<'_> {
     fn apply_changes_until(&mut self, now: Time) {
         while let Some((time, change)) = self.changes.pop_if(|(time, _)| *time <= now) {
             match change {
-                PendingChange::Old(index) if self.values[index].is_forgiven => {}
-                PendingChange::Old(index) => {
+                PendingChange::BecomesOld(index) if self.values[index].is_forgiven => {}
+                PendingChange::BecomesOld(index) => {
                     self.is_old[index] = true;
-                    let members = self.members;
-                    let lacking = members.iter().filter(|node| !self.holders[index].contains(*node));
-                    lacking.collect::<Vec<_>>().into_iter().for_each(|node| self.add_missing(time, node));
+                    for node in self.members.iter() {
+                        if !self.holders[index].contains(node) {
+                            self.add_missing(time, node);
+                        }
+                    }
                 }
                 PendingChange::Wipe(node) => {
                     for index in 0..self.holders.len() {
-                        if self.lose(time, index, node) {
-                            self.forgive(time, index);
+                        if self.remove_holder(time, index, node) {
+                            self.forgive_if_only_copy(time, index);
                         }
                     }
                 }
@@ -219,7 +227,7 @@ impl HolderTracker<'_> {
     }
 
     /// Records that a node lost a value. Returns whether the node had it.
-    fn lose(&mut self, time: Time, index: usize, node: NodeId) -> bool {
+    fn remove_holder(&mut self, time: Time, index: usize, node: NodeId) -> bool {
         let was_holder = self.holders[index].remove(node);
         if was_holder {
             self.adjust_holder_count(time, index, -1);
@@ -231,7 +239,7 @@ impl HolderTracker<'_> {
     }
 
     /// Excludes a value from the missing copies if only one node ever had it and this node lost its disk.
-    fn forgive(&mut self, time: Time, index: usize) {
+    fn forgive_if_only_copy(&mut self, time: Time, index: usize) {
         let holders = &self.values[index].holders;
         if holders.iter().any(|(_, count)| *count > 1)
             || self.values[index].acknowledged.is_none_or(|acked_at| acked_at > time)
@@ -277,7 +285,7 @@ impl HolderTracker<'_> {
 /// Appends a new value of a step function, or replaces the last one if it has the same time.
 fn push_step<N>(steps: &mut Vec<(Time, N)>, time: Time, value: N) {
     match steps.last_mut() {
-        Some((last, old)) if *last == time => *old = value,
+        Some((last_time, last_value)) if *last_time == time => *last_value = value,
         Some(_) | None => steps.push((time, value)),
     }
 }

@@ -88,7 +88,7 @@ fn values_are_tracked_without_node_events() {
     of::<Gossip>().run(&scenario, None, Some(&mut WithoutNodeEvents(&mut recorder)));
     let silent = recorder.finish();
     let first_arrivals = |run: &Recording| -> Vec<(Time, NodeId, String)> {
-        let updates = run.news.iter().filter(|updates| updates.how != UpdateKind::Known);
+        let updates = run.news.iter().filter(|update| update.how != UpdateKind::Known);
         updates.map(|update| (update.at, update.node, run.values[update.value as usize].clone())).collect()
     };
     assert_eq!(first_arrivals(&silent), first_arrivals(&announced));

@@ -2,15 +2,14 @@
 
 use std::borrow::Cow;
 
-use indexmap::IndexSet;
 use serde::Deserialize;
 
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexSet;
 use crate::base::text::{printable, truncate_chars};
 
 /// A string interner: maps each distinct name to a small index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Names(IndexSet<String, BuildWordHasher>);
+pub struct Names(IndexSet<String>);
 
 /// Maximum number of names. All further names are stored as "other".
 const MAX_INTERNED_NAMES: usize = 250;
@@ -83,15 +82,14 @@ pub(super) fn truncate(text: &str) -> Box<str> {
     if text.len() <= MAX_TEXT_BYTES {
         return text.into();
     }
-    let end = (0..=MAX_TEXT_BYTES).rev().find(|end| text.is_char_boundary(*end)).unwrap_or(0);
-    format!("{} ..", &text[..end]).into()
+    format!("{} ..", &text[..text.floor_char_boundary(MAX_TEXT_BYTES)]).into()
 }
 
 /// Returns the type of a message body, or "message" if it has none.
 pub fn tag(body: &str) -> Cow<'_, str> {
     // Fast path without a JSON parser: rumormill's own serializer writes `type` as the first key.
-    let first = body.strip_prefix("{\"type\": \"").and_then(|rest| rest.split_once('"'));
-    if let Some((tag, _)) = first.filter(|(tag, _)| !tag.contains('\\')) {
+    let leading_tag = body.strip_prefix("{\"type\": \"").and_then(|rest| rest.split_once('"'));
+    if let Some((tag, _)) = leading_tag.filter(|(tag, _)| !tag.contains('\\')) {
         return Cow::Borrowed(tag);
     }
     #[derive(Deserialize)]

@@ -3,11 +3,10 @@
 //! Other numbers can equal a client value by chance, so two heuristics rule out a path. Either it has held a scalar that no client sent, such
 //! as a hop count. Or it keeps matching only the earliest values while clients send new ones, as round or bucket numbers do.
 
-use indexmap::{IndexMap, IndexSet};
 use serde_json::value::RawValue;
 
 use super::values::ValueTable;
-use crate::base::hash::{BuildWordHasher, fold, hash_of};
+use crate::base::hash::{IndexMap, IndexSet, fold, hash_of};
 use crate::base::value::Value;
 use crate::watch::descriptions::Fields;
 
@@ -25,16 +24,16 @@ impl PathHash {
 }
 
 /// Maps the index of each value found in a body to the JSON path of its first occurrence.
-pub(super) type ValueMatches = IndexMap<u32, PathHash, BuildWordHasher>;
+pub(super) type ValueMatches = IndexMap<u32, PathHash>;
 
 /// Statistics that decide which JSON paths hold client values.
 #[derive(Debug, Default)]
 pub(super) struct ValuePaths {
     /// Paths that have held a non-null scalar that is not a known client value.
-    rejected: IndexSet<PathHash, BuildWordHasher>,
+    rejected: IndexSet<PathHash>,
     /// For each path, the (count, sum) of the recency scores of its matches. A score ranges from 0 for the first value of the run to 100 for
     /// the newest value at the time of the match.
-    recency: IndexMap<PathHash, (u64, u64), BuildWordHasher>,
+    recency: IndexMap<PathHash, (u64, u64)>,
 }
 
 /// Recency is scored only once clients have sent more than this many values.
@@ -56,7 +55,7 @@ impl ValuePaths {
     }
 
     /// Returns the known values that occur in a JSON body, in order and without duplicates. Updates the path statistics.
-    pub(super) fn values(&mut self, body: &str, values: &ValueTable) -> ValueMatches {
+    pub(super) fn find_values(&mut self, body: &str, values: &ValueTable) -> ValueMatches {
         let mut matches = ValueMatches::default();
         let Ok(fields) = serde_json::from_str::<Fields<'_>>(body) else { return matches };
         for (key, item) in fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str())) {
@@ -110,7 +109,7 @@ mod tests {
             values.intern_request(&format!(r#"{{"type": "put", "it": {value}}}"#))
         };
         let find = |paths: &mut ValuePaths, values: &ValueTable, body: &str| -> Vec<u32> {
-            paths.values(body, values).into_keys().collect()
+            paths.find_values(body, values).into_keys().collect()
         };
         assert_eq!(add(&mut values, 0), Some(0));
         let first = r#"{"type": "tell", "msg_id": 0, "all": [{"it": 0, "hops": 1}]}"#;

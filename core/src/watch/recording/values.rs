@@ -1,12 +1,10 @@
 //! The values that spread in a run: their labels, and which nodes have them.
 
-use indexmap::IndexMap;
-
 use super::UpdateKind;
 use super::bits::NodeBitSet;
 use super::texts::tag;
 use super::value_paths::RESERVED_KEYS;
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
@@ -19,7 +17,7 @@ use crate::workload::{deliveries, membership};
 const MAX_VALUE_LABEL_CHARS: usize = 60;
 
 /// Returns the label of a value for reports and pictures.
-pub fn label_of(value: &str) -> String {
+pub fn value_label(value: &str) -> String {
     truncate_chars(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
 }
 
@@ -36,7 +34,7 @@ pub(super) enum NodeEvent {
 }
 
 /// Decodes a delivery, membership or counter event. Tries a downcast first, and falls back to a round trip through JSON.
-pub(super) fn read_event(event: &dyn Payload) -> Option<NodeEvent> {
+pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
             return Some(event.clone().into());
@@ -77,32 +75,32 @@ impl From<counter::Event> for NodeEvent {
 
 /// Returns whether an event reports values or counter increments that a node has.
 pub(in crate::watch) fn is_about_values(event: &dyn Payload) -> bool {
-    !matches!(read_event(event), None | Some(NodeEvent::Membership(_)))
+    !matches!(decode_event(event), None | Some(NodeEvent::Membership(_)))
 }
 
 /// All values of a run, indexed in order of occurrence.
 #[derive(Debug, Default)]
 pub(super) struct ValueTable {
-    entries: Vec<ValueEntry>,
-    by_value: IndexMap<Value, u32, BuildWordHasher>,
-    /// The increments of each counter slot in order, as (running sum of absolute deltas, index into `entries`).
-    slots: IndexMap<Slot, Vec<(u64, u32)>, BuildWordHasher>,
+    values: Vec<TrackedValue>,
+    by_value: IndexMap<Value, u32>,
+    /// The increments of each counter slot in order, as (running sum of absolute deltas, index into `values`).
+    slots: IndexMap<Slot, Vec<(u64, u32)>>,
     /// Number of increments of a slot that a node knows.
-    learned: IndexMap<(NodeId, Slot), usize, BuildWordHasher>,
+    known_counts: IndexMap<(NodeId, Slot), usize>,
     /// Number of requests whose value had been sent before.
     pub(super) repeated_requests: usize,
 }
 
 #[derive(Debug)]
-struct ValueEntry {
+struct TrackedValue {
     label: String,
-    acknowledged: Option<Time>,
+    acknowledged_at: Option<Time>,
     holders: NodeBitSet,
 }
 
 impl ValueTable {
     pub(super) fn count(&self) -> usize {
-        self.entries.len()
+        self.values.len()
     }
 
     /// Returns whether the values are increments of counters.
@@ -111,25 +109,22 @@ impl ValueTable {
     }
 
     pub(super) fn into_labels(self) -> Vec<String> {
-        self.entries.into_iter().map(|entry| entry.label).collect()
+        self.values.into_iter().map(|tracked| tracked.label).collect()
     }
 
     fn add(&mut self, label: &str) -> u32 {
-        let label = label_of(label);
-        self.entries.push(ValueEntry { label, acknowledged: None, holders: NodeBitSet::default() });
-        self.entries.len() as u32 - 1
+        let label = value_label(label);
+        self.values.push(TrackedValue { label, acknowledged_at: None, holders: NodeBitSet::default() });
+        self.values.len() as u32 - 1
     }
 
     /// Interns a value and returns its index.
     pub(super) fn intern(&mut self, value: &Value) -> u32 {
-        match self.find(value) {
-            Some(index) => index,
-            None => {
-                let index = self.add(&value.text());
-                self.by_value.insert(value.clone(), index);
-                index
-            }
-        }
+        self.find(value).unwrap_or_else(|| {
+            let index = self.add(&value.text());
+            self.by_value.insert(value.clone(), index);
+            index
+        })
     }
 
     pub(super) fn find(&self, value: &Value) -> Option<u32> {
@@ -151,14 +146,14 @@ impl ValueTable {
         let value = self.add(&format!("{delta:+} at {}", slot.node));
         let increments = self.slots.entry(slot).or_default();
         increments.push((extent, value));
-        self.learned.insert((slot.node, slot), increments.len());
+        self.known_counts.insert((slot.node, slot), increments.len());
         value
     }
 
     /// Records that a node knows a slot up to `extent`, a sum of absolute values. Returns the increments that are new to the node.
     pub(super) fn learn_increments(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
         let Some(increments) = self.slots.get(&slot) else { return Vec::new() };
-        let count = self.learned.entry((node, slot)).or_default();
+        let count = self.known_counts.entry((node, slot)).or_default();
         let first = *count;
         *count = first.max(increments.partition_point(|(sum, _)| *sum <= extent));
         increments[first..*count].iter().map(|(_, value)| *value).collect()
@@ -166,27 +161,27 @@ impl ValueTable {
 
     /// Records an acknowledgement. Returns whether it is the first one of the value.
     pub(super) fn acknowledge(&mut self, value: u32, time: Time) -> bool {
-        let acknowledged = &mut self.entries[value as usize].acknowledged;
+        let acknowledged = &mut self.values[value as usize].acknowledged_at;
         let is_first = acknowledged.is_none();
         acknowledged.get_or_insert(time);
         is_first
     }
 
     pub(super) fn was_acknowledged(&self, value: u32, deadline: Time) -> bool {
-        self.entries[value as usize].acknowledged.is_some_and(|time| time <= deadline)
+        self.values[value as usize].acknowledged_at.is_some_and(|time| time <= deadline)
     }
 
-    pub(super) fn has(&self, node: NodeId, value: u32) -> bool {
-        self.entries[value as usize].holders.contains(node)
+    pub(super) fn is_holder(&self, node: NodeId, value: u32) -> bool {
+        self.values[value as usize].holders.contains(node)
     }
 
-    /// Records that a node has a value. Returns whether this is new.
+    /// Records that a node has a value. Returns `false` if the node had it already.
     pub(super) fn add_holder(&mut self, node: NodeId, value: u32) -> bool {
-        self.entries[value as usize].holders.insert(node)
+        self.values[value as usize].holders.insert(node)
     }
 
-    pub(super) fn lose(&mut self, node: NodeId, value: u32) {
-        self.entries[value as usize].holders.remove(node);
+    pub(super) fn remove_holder(&mut self, node: NodeId, value: u32) {
+        self.values[value as usize].holders.remove(node);
     }
 
     /// Returns the values that clients sent, in the order of their indices.
@@ -195,12 +190,12 @@ impl ValueTable {
     }
 
     /// Records that a node lost all values.
-    pub(super) fn forget(&mut self, node: NodeId) {
-        self.entries.iter_mut().for_each(|entry| _ = entry.holders.remove(node));
-        self.learned.retain(|(other, _), _| *other != node);
+    pub(super) fn wipe(&mut self, node: NodeId) {
+        self.values.iter_mut().for_each(|tracked| _ = tracked.holders.remove(node));
+        self.known_counts.retain(|(holder, _), _| *holder != node);
     }
 
     pub(super) fn clear_holders(&mut self) {
-        self.entries.iter_mut().for_each(|entry| entry.holders = NodeBitSet::default());
+        self.values.iter_mut().for_each(|tracked| tracked.holders = NodeBitSet::default());
     }
 }

@@ -1,6 +1,6 @@
 //! Draws a sequence diagram: a column for each node, arrows between columns, and a note at the right of each line.
 //!
-//! The column of a running node is a solid line, that of a paused node a dotted line, and that of a node that is down is empty.
+//! A column is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down.
 
 use std::fmt::Write as _;
 
@@ -37,12 +37,9 @@ struct Canvas {
 impl Canvas {
     fn draw_header(&mut self) {
         if !self.lanes.is_empty() {
-            let names: Vec<String> = self
-                .lanes
-                .iter()
-                .map(|(node, _)| format!("{:<1$}", node.to_string(), self.lane_width))
-                .collect();
-            _ = writeln!(self.text, "{:9}  {}", "", names.concat().trim_end());
+            let pad = |(node, _): &(NodeId, _)| format!("{:<1$}", node.to_string(), self.lane_width);
+            let names: String = self.lanes.iter().map(pad).collect();
+            _ = writeln!(self.text, "{:9}  {}", "", names.trim_end());
         }
     }
 
@@ -52,10 +49,10 @@ impl Canvas {
             DiagramRow::Folded(count, until) => {
                 let pronoun = if *count == 1 { "this" } else { "these" };
                 let note = format!("... {count} more like {pronoun}, until {}", seconds(*until));
-                self.write("", self.empty_cells(), &note);
+                self.write_row("", self.empty_cells(), &note);
             }
             DiagramRow::Gap(count) => {
-                self.write("", self.empty_cells(), &format!("... {count} lines left out ..."))
+                self.write_row("", self.empty_cells(), &format!("... {count} lines left out ..."))
             }
         }
     }
@@ -96,11 +93,11 @@ impl Canvas {
                 notes.join(", ")
             }
         };
-        self.write(&seconds(line.time), cells, &note);
+        self.write_row(&seconds(line.time), cells, &note);
     }
 
     fn lane_index(&self, node: NodeId) -> Option<usize> {
-        self.lanes.iter().position(|(other, _)| *other == node)
+        self.lanes.iter().position(|(lane_node, _)| *lane_node == node)
     }
 
     /// Returns the cells of a line without events.
@@ -118,7 +115,7 @@ impl Canvas {
         cells
     }
 
-    fn write(&mut self, time: &str, cells: Vec<char>, note: &str) {
+    fn write_row(&mut self, time: &str, cells: Vec<char>, note: &str) {
         let cells: String = cells.into_iter().collect();
         _ = writeln!(self.text, "{}", format!("{time:>9}  {cells}{note}").trim_end());
     }

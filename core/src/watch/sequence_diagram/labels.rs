@@ -5,7 +5,7 @@ use crate::base::text::{printable, truncate_chars};
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::sim::Envelope;
-use crate::watch::descriptions::{PacketKind, brief, kind_of, packet_kind};
+use crate::watch::descriptions::{PacketKind, describe_payload, kind_of, packet_kind};
 use crate::workload::ReadOrWrite;
 
 impl SequenceDiagram<'_> {
@@ -19,17 +19,12 @@ impl SequenceDiagram<'_> {
     fn label_payload(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
         match self.followed_values_in(message) {
             Some(values) => (format!("{} {values}", kind_of(message)), Relevance::Essential),
-            None if self.values.is_empty() => (brief(message, MAX_LABEL_CHARS), default),
+            None if self.values.is_empty() => (describe_payload(message, MAX_LABEL_CHARS), default),
             None => (kind_of(message), default),
         }
     }
 
-    /// Returns the relevance of a request or response between a node and a service.
-    pub(super) fn relevance_of_service_call(&self, payload: &dyn Payload) -> Relevance {
-        if self.followed_values_in(payload).is_some() { Relevance::Essential } else { Relevance::Message }
-    }
-
-    /// Returns a message's label and relevance. The first message back after one with a followed value counts as its `Reply`.
+    /// Returns a message's label and relevance. After a message with a followed value, the next one in the opposite direction is a `Reply`.
     pub(super) fn label_message(
         &mut self,
         envelope: &Envelope,
@@ -47,7 +42,7 @@ impl SequenceDiagram<'_> {
             *self.unanswered.entry((src, dst)).or_default() += 1;
         } else if let Some(count) = self.unanswered.get_mut(&(dst, src)).filter(|count| **count > 0) {
             *count -= 1;
-            return (brief(message, MAX_LABEL_CHARS), Relevance::Reply);
+            return (describe_payload(message, MAX_LABEL_CHARS), Relevance::Reply);
         }
         (label, relevance)
     }
@@ -79,12 +74,11 @@ impl SequenceDiagram<'_> {
     pub(super) fn label_response(&self, response: &dyn Payload, access: ReadOrWrite) -> (String, Relevance) {
         match (self.followed_values_in(response), access) {
             (Some(values), _) => (format!("{} with {values}", kind_of(response)), Relevance::Essential),
-            (None, _) if self.values.is_empty() => (brief(response, MAX_LABEL_CHARS), Relevance::Request),
-            (None, ReadOrWrite::Reads) => (
-                format!("{} without {}", kind_of(response), format_values(self.values)),
-                Relevance::Essential,
-            ),
-            (None, ReadOrWrite::Changes) => (brief(response, MAX_LABEL_CHARS), Relevance::Request),
+            (None, ReadOrWrite::Reads) if !self.values.is_empty() => {
+                let label = format!("{} without {}", kind_of(response), format_values(self.values));
+                (label, Relevance::Essential)
+            }
+            (None, _) => (describe_payload(response, MAX_LABEL_CHARS), Relevance::Request),
         }
     }
 }

@@ -42,12 +42,16 @@ pub(super) struct TraceLine<'a> {
     pub(super) down: bool,
     #[serde(alias = "sent")]
     sent_ns: Option<u64>,
-    #[serde(borrow)]
-    why: Option<Cow<'a, str>>,
-    fault: Option<usize>,
-    pub(super) what: Option<Fault>,
-    deviation: Option<usize>,
-    otherwise: Option<Deviation>,
+    #[serde(borrow, rename = "why")]
+    drop_cause: Option<Cow<'a, str>>,
+    #[serde(rename = "fault")]
+    fault_index: Option<usize>,
+    #[serde(rename = "what")]
+    pub(super) fault: Option<Fault>,
+    #[serde(rename = "deviation")]
+    deviation_index: Option<usize>,
+    #[serde(rename = "otherwise")]
+    deviation: Option<Deviation>,
     #[serde(borrow)]
     timer: Option<Cow<'a, str>>,
     code: Option<u64>,
@@ -64,7 +68,7 @@ impl TraceLine<'_> {
     ///
     /// Format 1 does not record whether a request changes anything. All requests except `read` count as changes.
     pub(super) fn migrate_from_1(&mut self) {
-        for word in [Some(&mut self.kind), self.why.as_mut()].into_iter().flatten() {
+        for word in [Some(&mut self.kind), self.drop_cause.as_mut()].into_iter().flatten() {
             *word = word.replace('-', "_").into();
         }
         if self.kind == "invoke" {
@@ -85,10 +89,10 @@ impl TraceLine<'_> {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
-        if let Some((_, text)) = self.otherwise.as_ref().and_then(|deviation| deviation.problem(members)) {
+        if let Some((_, text)) = self.deviation.as_ref().and_then(|deviation| deviation.problem(members)) {
             return Err(text);
         }
-        match &self.what {
+        match &self.fault {
             Some(Fault { fault: FaultKind::Partition(Partition::Drawn(_)), .. }) => {
                 Err("the partition does not say which nodes were separated".to_owned())
             }
@@ -110,11 +114,13 @@ impl TraceLine<'_> {
             let sent = Time::from_nanos(self.sent_ns?);
             Some(Envelope { src: parse_node(src?)?, dst: parse_node(dst?)?, sent })
         };
-        let (rejection, unsent);
+        let from_ids =
+            |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
+        let (rejection, unsent, timer);
         let event = match &*self.kind {
-            "deviation" => TraceEvent::Deviates(self.deviation?, self.otherwise.as_ref()?),
-            "fault_begins" => TraceEvent::FaultBegins(self.fault?, self.what.as_ref()?),
-            "fault_ends" => TraceEvent::FaultEnds(self.fault?, self.what.as_ref()?),
+            "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
+            "fault_begins" => TraceEvent::FaultBegins(self.fault_index?, self.fault.as_ref()?),
+            "fault_ends" => TraceEvent::FaultEnds(self.fault_index?, self.fault.as_ref()?),
             "start" => TraceEvent::Start(node()?, self.incarnation?),
             "crash" => TraceEvent::Crash(node()?),
             "wipe" => TraceEvent::Wipe(node()?),
@@ -126,20 +132,12 @@ impl TraceLine<'_> {
                 let access = if self.changes? { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
                 TraceEvent::Invoke(operation, client, node, body()?, access)
             }
-            "request" => {
-                let (operation, client, node) = request_ids()?;
-                TraceEvent::Request(operation, client, node)
+            "request" => from_ids(TraceEvent::Request, request_ids()?),
+            "drop_request" if self.drop_cause.as_deref() == Some(cause_name(Cause::Unread)) => {
+                from_ids(TraceEvent::RequestUnread, request_ids()?)
             }
-            "drop_request" => {
-                let (operation, client, node) = request_ids()?;
-                let is_unread = self.why.as_deref() == Some(cause_name(Cause::Unread));
-                let variant = if is_unread { TraceEvent::RequestUnread } else { TraceEvent::RequestDropped };
-                variant(operation, client, node)
-            }
-            "timeout" => {
-                let (operation, client, node) = request_ids()?;
-                TraceEvent::TimedOut(operation, client, node)
-            }
+            "drop_request" => from_ids(TraceEvent::RequestDropped, request_ids()?),
+            "timeout" => from_ids(TraceEvent::TimedOut, request_ids()?),
             "ok" => {
                 let (operation, client, node) = response_ids()?;
                 TraceEvent::Response(operation, client, node, Ok(body()?))
@@ -149,18 +147,19 @@ impl TraceLine<'_> {
                 rejection = Rejection::from_code(self.code?, self.text.as_deref()?.to_owned());
                 TraceEvent::Response(operation, client, node, Err(&rejection))
             }
-            "late" => {
-                let (operation, client, node) = response_ids()?;
-                TraceEvent::Late(operation, client, node)
-            }
+            "late" => from_ids(TraceEvent::Late, response_ids()?),
             "deliver" => TraceEvent::Deliver(envelope()?, body()?),
-            "drop" if matches!(self.why.as_deref(), Some(BANDWIDTH | SIZE)) => {
-                let is_too_long = self.why.as_deref() == Some(SIZE);
+            "drop" if matches!(self.drop_cause.as_deref(), Some(BANDWIDTH | SIZE)) => {
+                let is_too_long = self.drop_cause.as_deref() == Some(SIZE);
                 unsent =
                     Unsent(body()?, if is_too_long { SendFailure::TooLong } else { SendFailure::QueueFull });
                 TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
             }
-            "drop" => TraceEvent::Drop(envelope()?, parse_cause(self.why.as_deref()?, self.fault)?, body()?),
+            "drop" => TraceEvent::Drop(
+                envelope()?,
+                parse_cause(self.drop_cause.as_deref()?, self.fault_index)?,
+                body()?,
+            ),
             "ask" => TraceEvent::Asks(parse_node(src?)?, Service::named(dst?)?, body()?),
             "answer" => TraceEvent::Told(parse_node(dst?)?, Service::named(src?)?, body()?),
             DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::named(src?)?, body()?),
@@ -168,9 +167,8 @@ impl TraceLine<'_> {
             "synced" => TraceEvent::Synced { node: node()?, blocks: self.blocks? },
             "writes_lost" => TraceEvent::WritesLost(node()?),
             "timer" => {
-                let name = TimerName(self.timer.as_deref()?);
-                observer.see(time, &TraceEvent::Timer(node()?, &name));
-                return Some(());
+                timer = TimerName(self.timer.as_deref()?);
+                TraceEvent::Timer(node()?, &timer)
             }
             "event" => TraceEvent::Event(node()?, body()?),
             _ => return None,
