@@ -123,7 +123,7 @@ fn find_nondeterminism(
     let [first, again, fresh] = ["first", "again", "fresh"].map(|name| folder.file(name));
     let warnings = write_temporary_trace(loaded, &first, interrupt)?.warnings;
     write_temporary_trace(loaded, &again, interrupt)?;
-    trace_in_subprocess(args, &fresh, interrupt)?;
+    trace_in_subprocess(args, loaded, &fresh, interrupt)?;
     for (other, label) in [(&again, "a second run in the same process"), (&fresh, "a run in a fresh process")]
     {
         if let Some(difference) = first_difference([("first run", &first), ("other run", other)])? {
@@ -143,13 +143,16 @@ fn find_nondeterminism(
 }
 
 /// Traces the same run in a new process of this program.
-fn trace_in_subprocess(args: &Args, trace: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
+fn trace_in_subprocess(
+    args: &Args,
+    loaded: &Loaded<'_>,
+    trace: &Path,
+    interrupt: &Interrupt,
+) -> Result<(), Failure> {
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
-    command.arg("run").arg(to_os(&args.run.scenario)).arg("--trace").arg(trace);
-    args.run.overrides.seed.iter().for_each(|seed| _ = command.arg("--seed").arg(seed.to_string()));
-    args.run.overrides.set.iter().for_each(|assignment| _ = command.arg("--set").arg(assignment));
-    command.args(args.run.external.to_command_line());
+    command.arg("run").arg(to_os(&loaded.arguments[0])).args(&loaded.arguments[1..]);
+    command.arg("--trace").arg(trace).args(args.run.external.to_command_line());
     let to_failure = |error| Failure::io(&program.display().to_string(), &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
     while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {

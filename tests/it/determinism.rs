@@ -13,6 +13,8 @@ use rumormill::value::Value;
 use rumormill::workload::broadcast::{Event, Request};
 use rumormill::workload::{EventCollector, Operation, Phase, ReadOrWrite};
 
+use crate::program::Workspace;
+
 /// When each value was first delivered to each node.
 #[derive(Clone, Default)]
 struct Deliveries(BTreeMap<(Value, NodeId), Time>);
@@ -142,4 +144,17 @@ fn equal_digests_mean_equal_traces() {
     let mut one_less = setup();
     one_less.operations.pop();
     assert_ne!(digest(setup()), digest(one_less));
+}
+
+#[test]
+fn the_fresh_process_gets_every_option_that_changes_the_run() {
+    // The file is valid only if all three options replace their keys.
+    let scenario = include_str!("../../scenarios/quickstart.json");
+    let mut scenario: serde_json::Value = serde_json::from_str(scenario).unwrap();
+    for key in ["seed", "settle", "bytes"] {
+        scenario[key] = "invalid".into();
+    }
+    let workspace = Workspace::with("s.json", scenario.to_string());
+    let output = workspace.run("run s.json --check-determinism --seed 7 --set settle=10s --bytes".split(' '));
+    assert!(output.contains("fresh process: every event the same"), "{output:?}");
 }
