@@ -28,3 +28,7 @@ pub(super) const ALL: &[Builtin] = builtin![
     "failure-detector",
     "mesh",
 ];
+
+pub(super) fn names() -> Vec<&'static str> {
+    ALL.iter().map(|builtin| builtin.name).collect()
+}

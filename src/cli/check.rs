@@ -12,7 +12,7 @@ Examples:
   rumormill check my.json
   rumormill check --schema > scenario.schema.json";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// A scenario file, or the name of a built-in scenario.

@@ -20,7 +20,7 @@ use crate::run::sweep::table::{Cell, Table};
 
 mod protocols;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// The folder of the first sweep, written by `sweep --out`. Or a protocol, with settings if needed, such as gossip:fanout=4.
@@ -102,7 +102,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
     let read_side = |sweep: &StoredSweep<'_>, folder: &Path| {
         let mut side = ComparedRuns::default();
-        sweep.for_each_run(folder, |point, run| {
+        sweep.for_each_run(folder, &mut |point, run| {
             let point =
                 if is_single_point { String::new() } else { sweep.points[point].in_normal_form().short() };
             side.add(&point, run, &columns);
@@ -131,8 +131,8 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     if let Some(path) = &args.svg {
         write(path, "--svg", &svg())?;
     }
-    export(args.export_csv.as_deref(), "--export-csv", || report.csv())?;
-    let written = args.all.write(|| [report.csv(), svg(), page(&compared)])?;
+    export(args.export_csv.as_deref(), "--export-csv", &|| report.csv())?;
+    let written = args.all.write(&|| [report.csv(), svg(), page(&compared)])?;
     print(out, if args.json { "" } else { &written })?;
     Ok(u8::from(is_worse))
 }

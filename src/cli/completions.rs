@@ -2,14 +2,14 @@
 
 use std::io::Write;
 
-use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::builder::PossibleValuesParser;
 use clap_complete::Shell;
 
 use super::{CliResult, Failure, builtin};
 use crate::protocol::Protocols;
 use crate::workload::FaultClass;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// The shell that the script is for.
@@ -50,7 +50,7 @@ const SCENARIO_ARGS: [(&str, &str); 8] = [
 
 /// Makes zsh and fish complete file names as well as the names of built-in scenarios. Bash already offers files if no name matches.
 fn add_scenario_completions(script: String, shell: Shell) -> String {
-    let names = builtin::ALL.iter().map(|builtin| builtin.name).collect::<Vec<_>>().join(" ");
+    let names = builtin::names().join(" ");
     match shell {
         Shell::Zsh => script.replace(&format!(":({names})'"), &format!(":{{compadd -- {names}; _files}}'")),
         Shell::Fish => {
@@ -67,27 +67,25 @@ fn add_scenario_completions(script: String, shell: Shell) -> String {
 
 /// Adds the possible values of arguments to clap's definition. Only completion scripts use them, because the commands give better errors
 /// for unknown names than clap does.
-fn with_possible_values(command: clap::Command, protocols: &Protocols) -> clap::Command {
-    let workloads: Vec<&'static str> =
-        protocols.one_for_each_workload().map(|named| named.workload).collect();
-    let protocols: Vec<&'static str> = protocols.iter().map(|named| named.name).collect();
-    let scenarios: Vec<&'static str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
-    let fault_kinds: Vec<&'static str> =
-        [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
-    let choices = [
+fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> clap::Command {
+    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|named| named.workload).collect();
+    let protocols: Vec<&str> = protocols.iter().map(|named| named.name).collect();
+    let scenarios = builtin::names();
+    let fault_kinds = [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
+    let mut choices = vec![
         ("test", "workload", &workloads),
         ("test", "protocol", &protocols),
         ("test", "nemesis", &fault_kinds),
         ("serve", "protocol", &protocols),
     ];
-    let scenario_choices = SCENARIO_ARGS.map(|(name, argument)| (name, argument, &scenarios));
-    choices.into_iter().chain(scenario_choices).fold(command, |command, (name, argument, names)| {
-        let values = PossibleValuesParser::new(names.iter().map(|name| PossibleValue::new(*name)));
-        command.mut_subcommand(name, |command| {
-            let command = command.mut_arg(argument, |arg| arg.value_parser(values));
+    choices.extend(SCENARIO_ARGS.map(|(subcommand, arg_id)| (subcommand, arg_id, &scenarios)));
+    for (subcommand, arg_id, values) in choices {
+        command = command.mut_subcommand(subcommand, |command| {
+            let command = command.mut_arg(arg_id, |arg| arg.value_parser(PossibleValuesParser::new(values)));
             // `mut_arg` moves an argument to the end, but the trailing `args` must stay last. A no-op `mut_arg` moves them back.
             let has_trailing = command.get_positionals().any(|arg| arg.get_id() == "args");
             if has_trailing { command.mut_arg("args", |arg| arg) } else { command }
-        })
-    })
+        });
+    }
+    command
 }

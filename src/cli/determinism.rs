@@ -75,15 +75,13 @@ impl DiffKind {
             return DiffKind::Schedule;
         }
         let [Some(a), Some(b)] = fields("body") else { return DiffKind::Order };
-        if sort_recursively(a) == sort_recursively(b) {
+        let mut sorted_bodies = [a.clone(), b.clone()];
+        sorted_bodies.iter_mut().for_each(sort_recursively);
+        if sorted_bodies[0] == sorted_bodies[1] || !is_same("src") || !is_same("dst") {
             // The order within the message differs, or another message comes first.
             return DiffKind::Order;
         }
-        match (diff_leaves(a, b).as_slice(), is_same("src") && is_same("dst")) {
-            (_, false) => DiffKind::Order,
-            (leaves, true) if leaves.iter().all(|(a, b)| are_timestamps(a, b)) => DiffKind::Time,
-            _ => DiffKind::Random,
-        }
+        if differ_only_in_timestamps(a, b) { DiffKind::Time } else { DiffKind::Random }
     }
 
     fn hint(self) -> &'static str {
@@ -104,36 +102,36 @@ impl DiffKind {
     }
 }
 
-/// Returns the value with all lists and keys sorted.
-fn sort_recursively(value: &Value) -> Value {
+/// Sorts all lists and keys in a value.
+fn sort_recursively(value: &mut Value) {
     match value {
-        Value::Array(items) => {
-            let mut items: Vec<Value> = items.iter().map(sort_recursively).collect();
-            items.sort_by_cached_key(Value::to_string);
-            Value::Array(items)
+        Value::Array(elements) => {
+            elements.iter_mut().for_each(sort_recursively);
+            let mut by_text: Vec<_> =
+                elements.drain(..).map(|element| (element.to_string(), element)).collect();
+            sort::by(&mut by_text, |(a, _), (b, _)| a.cmp(b));
+            elements.extend(by_text.into_iter().map(|(_, element)| element));
         }
         Value::Object(fields) => {
+            fields.values_mut().for_each(sort_recursively);
             // An object may be a serialized map, whose keys have the map's order.
-            let mut fields: Vec<_> =
-                fields.iter().map(|(key, value)| (key.clone(), sort_recursively(value))).collect();
-            sort::by(&mut fields, |(a, _), (b, _)| a.cmp(b));
-            Value::Object(fields.into_iter().collect())
+            fields.sort_keys();
         }
-        _ => value.clone(),
+        _ => {}
     }
 }
 
-/// Diffs two JSON values recursively, and returns the pairs of leaves that differ. Subtrees of different shape count as leaves.
-fn diff_leaves<'a>(a: &'a Value, b: &'a Value) -> Vec<(&'a Value, &'a Value)> {
+/// Returns whether two JSON values have the same shape, and all leaves that differ look like timestamps.
+fn differ_only_in_timestamps(a: &Value, b: &Value) -> bool {
     match (a, b) {
-        _ if a == b => Vec::new(),
-        (Value::Array(left), Value::Array(right)) if left.len() == right.len() => {
-            left.iter().zip(right).flat_map(|(a, b)| diff_leaves(a, b)).collect()
+        _ if a == b => true,
+        (Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
+            a.iter().zip(b).all(|(a, b)| differ_only_in_timestamps(a, b))
         }
-        (Value::Object(left), Value::Object(right)) if left.keys().eq(right.keys()) => {
-            left.values().zip(right.values()).flat_map(|(a, b)| diff_leaves(a, b)).collect()
+        (Value::Object(a), Value::Object(b)) if a.len() == b.len() => {
+            a.iter().zip(b).all(|((key_a, a), (key_b, b))| key_a == key_b && differ_only_in_timestamps(a, b))
         }
-        _ => vec![(a, b)],
+        _ => are_timestamps(a, b),
     }
 }
 

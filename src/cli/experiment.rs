@@ -33,7 +33,7 @@ impl ExportAll {
 
     /// Writes the files of `--export-all`, if it is given. `render` returns the table, the plot and the page. Returns the lines for the
     /// report.
-    pub(super) fn write(&self, render: impl FnOnce() -> [String; 3]) -> Result<String, Failure> {
+    pub(super) fn write(&self, render: &dyn Fn() -> [String; 3]) -> Result<String, Failure> {
         let Some(folder) = &self.export_all else { return Ok(String::new()) };
         let name = folder.display();
         std::fs::create_dir_all(folder).map_err(|error| {
@@ -41,8 +41,9 @@ impl ExportAll {
         })?;
         let command = portable_command(&["--jobs"]);
         let script = format!("# rumormill {}\n{command}\n", env!("CARGO_PKG_VERSION"));
-        for (file, text) in FILES.iter().zip(render().into_iter().chain([script])) {
-            export(Some(&folder.join(file)), EXPORT_ALL, || text)?;
+        let [table, plot, page] = render();
+        for (file, text) in FILES.iter().zip([table, plot, page, script]) {
+            export(Some(&folder.join(file)), EXPORT_ALL, &|| text.clone())?;
         }
         Ok(format!("\n{:<15} {name}: {}\n{:<15} {command}\n", "written", FILES.join(", "), "repeat"))
     }

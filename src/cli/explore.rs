@@ -20,6 +20,7 @@ use super::sweep::restart_sweep;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::protocol::Protocols;
 use crate::run::explore::{Bounds, Explorer, Found, KINDS, Kind, Part, SearchOrder, base};
@@ -39,7 +40,7 @@ pub(super) use storage::{Shards, merge_shards};
 use report::LevelDurations;
 use storage::StoredPart;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     #[command(flatten)]
@@ -136,7 +137,7 @@ impl Args {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
         let mut kinds = self.kinds.clone();
-        kinds.sort_unstable();
+        sort::by_key(&mut kinds, |kind| *kind);
         kinds.dedup();
         let nodes = self.nodes.iter().flat_map(NodeSet::iter);
         Ok(Bounds {

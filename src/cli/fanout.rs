@@ -1,6 +1,5 @@
 //! `fanout`: computes the fanout that a cluster needs, with the textbook formula and exactly.
 
-use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -76,10 +75,13 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
 
 /// Writes the chart of the fanout against the cluster size.
 fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
-    let sizes: BTreeSet<u64> = CHART_CLUSTER_SIZES.into_iter().chain([args.nodes]).collect();
-    let reports =
-        sizes.into_iter().map(|nodes| FanoutReport::compute(&Args { nodes, ..args.clone() }, interrupt));
-    let reports = reports.collect::<Result<Vec<FanoutReport>, Failure>>()?;
+    let mut sizes = [&CHART_CLUSTER_SIZES[..], &[args.nodes]].concat();
+    sizes.sort_unstable();
+    sizes.dedup();
+    let mut reports = Vec::new();
+    for nodes in sizes {
+        reports.push(FanoutReport::compute(&Args { nodes, ..args.clone() }, interrupt)?);
+    }
     let series = |name, fanout_of: fn(&FanoutReport) -> Option<u64>| FanoutSeries {
         name,
         fanouts: reports.iter().map(|report| (report.nodes, fanout_of(report))).collect(),

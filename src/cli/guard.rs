@@ -7,7 +7,7 @@ use std::process::Command;
 use super::{CliResult, Failure};
 use crate::process;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 pub(super) struct Args {
     /// Do not supervise: stop this process with SIGSTOP, and replace it by the node after SIGCONT.
     #[arg(long)]

@@ -3,6 +3,7 @@
 //! A command that makes many runs checks a flag between two runs. A single long run cannot check the flag. So it gets a thread of its
 //! own, while the calling thread waits for the end of the run or for a signal.
 
+use std::any::Any;
 use std::io::{self, Write};
 use std::panic::resume_unwind;
 use std::sync::Arc;
@@ -45,6 +46,11 @@ pub(super) fn ignore_file_size_signal() {
     let _ = flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
+/// Starts a thread. The work is boxed, so that `spawn` is compiled only once.
+pub(super) fn spawn_detached(stack_bytes: usize, work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
+    std::thread::Builder::new().stack_size(stack_bytes).spawn(work).map(drop)
+}
+
 /// Returns a flag that is set [`SIGNAL_DEBOUNCE`] after the first signal. From then on another signal ends the process.
 #[cfg(unix)]
 fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
@@ -56,12 +62,13 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     }
     let is_armed = Arc::new(AtomicBool::new(false));
     let thread_flag = Arc::clone(&is_armed);
-    let thread = std::thread::Builder::new().stack_size(1 << 16).spawn(move || {
+    let arm_after_signal = move || {
         if signals.read_exact(&mut [0]).is_ok() {
             std::thread::sleep(SIGNAL_DEBOUNCE);
             thread_flag.store(true, Ordering::Relaxed);
         }
-    });
+    };
+    let thread = spawn_detached(1 << 16, Box::new(arm_after_signal));
     // If the thread cannot be started, any second signal ends the process.
     is_armed.fetch_or(thread.is_err(), Ordering::Relaxed);
     Ok(is_armed)
@@ -145,6 +152,18 @@ impl Interrupt {
         out: &mut dyn Write,
         work: impl FnOnce(LineSender) -> T + Send + 'static,
     ) -> Result<WorkerOutput<T>, Failure> {
+        let WorkerOutput { result, write_result } =
+            self.run_boxed(out, Box::new(|lines| Box::new(work(lines))))?;
+        let result = result.map(|result| *result.downcast().expect("the work returns a `T`"));
+        Ok(WorkerOutput { result, write_result })
+    }
+
+    /// Implements [`run_with_output`](Interrupt::run_with_output) without generics, so that the thread and the channel are compiled only once.
+    fn run_boxed(
+        &self,
+        out: &mut dyn Write,
+        work: Box<dyn FnOnce(LineSender) -> AnyResult + Send>,
+    ) -> Result<WorkerOutput<AnyResult>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
         // Keep the channel open until `work` returns, even if it drops its writer early. `Disconnected` then means that `work` has
         // finished.
@@ -178,6 +197,8 @@ impl Interrupt {
         }
     }
 }
+
+type AnyResult = Box<dyn Any + Send>;
 
 /// The result of work that writes lines.
 #[derive(Debug)]

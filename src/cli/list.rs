@@ -11,7 +11,7 @@ use crate::protocol::Protocols;
 use crate::protocol::glossary::{Knob, glossary, of_protocols};
 use crate::scenario::document::Document;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 pub(super) struct Args {
     /// Print an explanation of every figure, setting and fault, as Markdown.
     #[arg(long)]

@@ -1,6 +1,7 @@
 //! Loads a scenario from a file or by its built-in name, and applies `--seed` and `--set`. Also parses the values of options that
 //! several commands share.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::ops::Range;
@@ -26,7 +27,7 @@ use crate::scenario::links::parse_csv;
 use crate::watch::trace_reader::is_trace;
 
 /// Options that override parts of the scenario.
-#[derive(Default, Clone, Debug, clap::Args)]
+#[derive(Default, clap::Args)]
 pub(super) struct Overrides {
     /// Use this seed instead of the scenario's.
     #[arg(long, value_name = "N", value_parser = parse_seed, allow_hyphen_values = true, help_heading = super::CHANGES)]
@@ -146,8 +147,12 @@ pub(super) fn stored_columns(
     loaded: &Loaded<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
-    let stored_figures = folders.iter().filter_map(|folder| kept_figures(folder));
-    match stored_figures.reduce(|a, b| a.intersection(&b).cloned().collect()) {
+    let keep_common = |a: BTreeSet<String>, b: BTreeSet<String>| {
+        let mut common = BTreeSet::new();
+        common.extend(a.into_iter().filter(|name| b.contains(name)));
+        common
+    };
+    match folders.iter().filter_map(|folder| kept_figures(folder)).reduce(keep_common) {
         Some(stored_figures) if requested.is_empty() => {
             Ok(columns::default_columns_among(&loaded.scenario, loaded.named.figures, &stored_figures))
         }

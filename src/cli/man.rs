@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::{CliResult, Failure, print};
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Folder for the man pages. It is created if it does not exist.

@@ -17,7 +17,7 @@ const EXAMPLES: &str = "\
 Example:
   rumormill merge part-1 part-2 --out whole";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Folders of all shards, in any order.

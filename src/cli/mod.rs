@@ -127,7 +127,7 @@ fn welcome_text(program: &str) -> String {
     )
 }
 
-#[derive(Debug, Parser)]
+#[derive(Parser)]
 #[command(
     name = "rumormill",
     version,
@@ -153,7 +153,7 @@ enum Colour {
     Never,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 enum Command {
     /// Run a scenario and judge it.
     Run(run::Args),

@@ -19,7 +19,7 @@ Examples:
   rumormill new --crate my-node
   rumormill new --crate my-store --example consensus";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Name of the scenario. The file is NAME.json in the current folder. With --crate, the name of the crate.

@@ -80,7 +80,7 @@ impl<'a> RunPage<'a> {
     }
 
     /// Calls `draw` with the input for pages and drawings.
-    pub(super) fn render<T>(&self, draw: impl FnOnce(&RunView<'_>, &About<'_>) -> T) -> T {
+    pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &About<'_>) -> String) -> String {
         let (run, members) = (self.recording, &self.members);
         let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
         let stretch =
@@ -104,12 +104,12 @@ impl<'a> RunPage<'a> {
 
     /// Returns the page.
     pub(super) fn html(&self) -> String {
-        self.render(page)
+        self.render(&page)
     }
 
     /// Returns the drawing.
     pub(super) fn svg(&self) -> String {
-        self.render(|view, about| drawing(view, about).file(960, about.name))
+        self.render(&|view, about| drawing(view, about).file(960, about.name))
     }
 
     /// Writes the page if `--html` is given.

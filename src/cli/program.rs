@@ -21,7 +21,7 @@ use crate::base::text::file_names::{from_os, to_os};
 use crate::process::{Guard, Logs, Program, ProgramPool, UnsupportedProgram, Wire};
 use crate::protocol::Protocols;
 
-#[derive(Clone, Debug, Default, clap::Args)]
+#[derive(Default, clap::Args)]
 #[cfg(unix)]
 pub(super) struct ExternalProgramArgs {
     /// Run this program as every node instead of the scenario's protocol. This needs --virtual. Arguments for the program come
@@ -49,7 +49,7 @@ pub(super) struct SocketArgs {
 }
 
 /// No options: programs can only be run on Unix.
-#[derive(Clone, Debug, Default, clap::Args)]
+#[derive(Default, clap::Args)]
 #[cfg(not(unix))]
 pub(super) struct ExternalProgramArgs {}
 

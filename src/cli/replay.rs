@@ -28,7 +28,7 @@ Examples:
   rumormill replay quickstart --from 5s --until 6s --node n3
   rumormill replay my.json --against before.jsonl";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_args(RunArgs::help("FILE", FILE_HELP)))]
 pub(super) struct Args {
     #[command(flatten)]

@@ -27,7 +27,7 @@ Examples:
 Exit codes: 0 as the scenario expects; 1 not as expected; 2 verdict unknown;
 3 not deterministic";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     #[command(flatten)]

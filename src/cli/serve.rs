@@ -16,7 +16,7 @@ const EXAMPLES: &str = "\
 Example:
   maelstrom test -w broadcast --bin rumormill -- serve gossip";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// The protocol, with settings if needed, such as gossip:fanout=3.

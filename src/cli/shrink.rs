@@ -30,7 +30,7 @@ Examples:
   rumormill shrink lossy-without-repair --out small.json
   rumormill run small.json";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
 pub(super) struct Args {
     #[command(flatten)]
@@ -272,15 +272,19 @@ fn no_failure_error(scenario: &Scenario) -> Failure {
 
 /// Returns the smallest scenario with a description of its origin, and with only those expectations that it fails.
 fn annotate(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
-    let bounds = failing.expect.bounds.clone().into_iter();
-    let bounds = bounds.filter(|(name, _)| reason == format!("bound: {name}")).collect();
+    let mut expect = Expect::default();
+    if let Some((name, bound)) =
+        reason.strip_prefix("bound: ").and_then(|name| failing.expect.bounds.get_key_value(name))
+    {
+        expect.bounds.insert(name.clone(), bound.clone());
+    }
     let about = format!(
         "The smallest scenario found that fails like {} with seed {}: {reason}.",
         failing.name, failing.seed
     );
     Scenario {
         about: tested_program::about_with_program(&about, protocol, failing),
-        expect: Expect { bounds, ..Expect::default() },
+        expect,
         ..smallest.clone()
     }
 }

@@ -28,7 +28,7 @@ const EXAMPLES: &str = "\
 Example:
   rumormill spread -n 25 -k 2 --rounds 10 --trials 100000";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// Number of nodes, including the source of the rumour.

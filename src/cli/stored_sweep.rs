@@ -108,7 +108,7 @@ impl<'a> StoredSweep<'a> {
     pub(super) fn for_each_run(
         &self,
         folder: &Path,
-        visit: impl FnMut(usize, &RunLine),
+        visit: &mut dyn FnMut(usize, &RunLine),
     ) -> Result<(), Failure> {
         read_available(folder, &self.manifest, &self.points, visit).map_err(summary::folder_failure)
     }

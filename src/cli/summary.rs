@@ -24,7 +24,7 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 
 /// Options for the output of a summary, and for its exit code.
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 pub(super) struct Exports {
     /// Figures to show, such as time_to_all_p999,msgs_per_value. `list --glossary` explains all of them.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
@@ -236,26 +236,22 @@ pub(super) fn print_summary(
     print(out, &if exports.json { report.json() } else { report.text() })?;
     // All exports are tried before the first error is returned.
     let exported = [
-        export(exports.export_json.as_deref(), "--export-json", || report.json()),
-        export(exports.export_csv.as_deref(), "--export-csv", || report.csv()),
-        export(exports.export_markdown.as_deref(), "--export-markdown", || report.markdown()),
-        export(exports.html.html.as_deref(), "--html", || page(&report)),
-        export(exports.svg.as_deref(), "--svg", svg),
+        export(exports.export_json.as_deref(), "--export-json", &|| report.json()),
+        export(exports.export_csv.as_deref(), "--export-csv", &|| report.csv()),
+        export(exports.export_markdown.as_deref(), "--export-markdown", &|| report.markdown()),
+        export(exports.html.html.as_deref(), "--html", &|| page(&report)),
+        export(exports.svg.as_deref(), "--svg", &svg),
         exports
             .all
-            .write(|| [report.csv(), svg(), page(&report)])
+            .write(&|| [report.csv(), svg(), page(&report)])
             .and_then(|written| print(out, if exports.json { "" } else { &written })),
     ];
-    exported.into_iter().collect::<Result<(), Failure>>()?;
+    exported.into_iter().try_for_each(|result| result)?;
     Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })
 }
 
 /// Writes a file if its option is given.
-pub(super) fn export(
-    path: Option<&Path>,
-    option: &str,
-    text: impl FnOnce() -> String,
-) -> Result<(), Failure> {
+pub(super) fn export(path: Option<&Path>, option: &str, text: &dyn Fn() -> String) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
     let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
     atomic_file::write(path, text().as_bytes()).map_err(|error| Failure::io(&context, &error))

@@ -27,7 +27,7 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// A scenario file, or the name of a built-in scenario.

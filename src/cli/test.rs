@@ -44,7 +44,7 @@ Examples:
 As in Maelstrom, a time without a unit is in seconds, and --latency is in
 milliseconds. docs/maelstrom.md lists what differs from Maelstrom.";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// The workload, such as broadcast. `list` shows all of them.

@@ -12,7 +12,7 @@ use crate::scenario::tested_program::TestedProgram;
 use crate::sim::WhenBusy;
 
 /// The arguments that select a run: the scenario, changes to it, and the program of its nodes.
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 pub(super) struct RunArgs {
     /// A scenario file, or the name of a built-in scenario.
     #[arg(value_name = "SCENARIO")]

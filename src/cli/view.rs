@@ -37,7 +37,7 @@ Examples:
   rumormill view quickstart --live
   rumormill view quickstart --from 5s --until 9s --svg storm.svg";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// A scenario file, the name of a built-in scenario, a trace that `--trace` wrote, or the folder of a sweep.
@@ -199,7 +199,7 @@ fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn W
     let stored = StoredSweep::open(protocols, folder)?;
     let mut summary =
         Exports::for_charts(args.within).empty_summary(&stored.base, stored.points.len(), &[folder])?;
-    stored.for_each_run(folder, |point, run| summary.add(point, run))?;
+    stored.for_each_run(folder, &mut |point, run| summary.add(point, run))?;
     let sweep = FinishedSweep {
         base: &stored.base,
         manifest: &stored.manifest,

@@ -26,7 +26,7 @@ const EXAMPLES: &str = "\
 Example:
   rumormill why lossy-without-repair";
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
 pub(super) struct Args {
     #[command(flatten)]

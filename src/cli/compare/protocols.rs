@@ -21,7 +21,7 @@ use crate::scenario::document::{Document, Raw, ScenarioError};
 use crate::workload::has_sized_values;
 
 /// The cluster in which protocols are compared.
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 #[command(next_help_heading = "Compare protocols")]
 pub(super) struct ClusterArgs {
     /// Compare the protocols in this scenario: a file, or the name of a built-in one.

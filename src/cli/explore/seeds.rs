@@ -2,7 +2,6 @@
 //!
 //! An exploration does not vary the random numbers that nodes draw, so its result only holds for one seed.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
@@ -19,21 +18,25 @@ use crate::run::sweep::sweep;
 use crate::scenario::Scenario;
 
 /// The results of all seeds, grouped by the smallest number of deviations that breaks the protocol.
+#[derive(Default)]
 pub(super) struct SeedCounts {
     seeds: Range<u64>,
     /// Maximum number of deviations in a run.
     max_deviations: u32,
-    /// The seeds by the smallest number of deviations that breaks the protocol. `None`: no run broke it.
-    by_fewest: BTreeMap<Option<u32>, SeedGroup>,
+    /// In ascending order of `fewest_deviations`.
+    groups: Vec<SeedGroup>,
     /// Number of seeds with a result.
     decided: u64,
     /// Number of explorations that prove nothing, and the reason of the last one.
     inconclusive: Option<(u64, VacuousReason)>,
 }
 
+/// The seeds that have the same result.
 struct SeedGroup {
+    /// The smallest number of deviations that breaks the protocol; `None` if no run broke it.
+    fewest_deviations: Option<u32>,
     count: u64,
-    first: u64,
+    first_seed: u64,
 }
 
 /// The result of the exploration of one seed.
@@ -74,20 +77,20 @@ pub(super) fn explore_seeds(
         };
         Ok::<_, Failure>((seed, result))
     };
-    let (seeds, max_deviations) = (seeds.clone(), bounds.most);
-    let mut counts = SeedCounts {
-        seeds: seeds.clone(),
-        max_deviations,
-        by_fewest: BTreeMap::new(),
-        decided: 0,
-        inconclusive: None,
-    };
+    let mut counts =
+        SeedCounts { seeds: seeds.clone(), max_deviations: bounds.most, ..SeedCounts::default() };
     let mut bar = ProgressBar::new("seeds", seeds.end - seeds.start, 0);
     let on_result = |(seed, result): (u64, SeedResult)| {
         match result {
-            SeedResult::Fewest(fewest) => {
+            SeedResult::Fewest(fewest_deviations) => {
                 counts.decided += 1;
-                counts.by_fewest.entry(fewest).or_insert(SeedGroup { count: 0, first: seed }).count += 1;
+                match counts.groups.binary_search_by_key(&fewest_deviations, |group| group.fewest_deviations)
+                {
+                    Ok(index) => counts.groups[index].count += 1,
+                    Err(index) => counts
+                        .groups
+                        .insert(index, SeedGroup { fewest_deviations, count: 1, first_seed: seed }),
+                }
             }
             SeedResult::Empty(reason) => {
                 counts.inconclusive = Some((counts.inconclusive.map_or(1, |(count, _)| count + 1), reason))
@@ -97,7 +100,7 @@ pub(super) fn explore_seeds(
         bar.show(counts.decided, None);
         Ok(())
     };
-    sweep(seeds, args.jobs(), &budget.expired, explore_seed, on_result)?;
+    sweep(seeds.clone(), args.jobs(), &budget.expired, explore_seed, on_result)?;
     match budget.interrupt.is_set() && budget.expired.load(Ordering::Relaxed) {
         true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided))),
         false => Ok(counts),
@@ -111,7 +114,8 @@ impl SeedCounts {
 
     /// Returns 1 if any seed breaks the protocol, 0 if none does, and 2 if some seeds have no result.
     pub(super) fn exit_code(&self) -> u8 {
-        match (self.by_fewest.keys().any(Option::is_some), self.decided == self.total()) {
+        let is_broken = self.groups.iter().any(|group| group.fewest_deviations.is_some());
+        match (is_broken, self.decided == self.total()) {
             (true, _) => 1,
             (false, true) => 0,
             (false, false) => 2,
@@ -128,10 +132,10 @@ impl SeedCounts {
             format_seeds(&self.seeds),
             kinds.join(", ")
         );
-        for (fewest, SeedGroup { count, first }) in &self.by_fewest {
+        for SeedGroup { fewest_deviations: fewest, count, first_seed } in &self.groups {
             let label =
                 fewest.map_or(format!("none up to {}", self.max_deviations), |fewest| fewest.to_string());
-            text += &format!("{label:<15} {count} seeds (first: seed {first})\n");
+            text += &format!("{label:<15} {count} seeds (first: seed {first_seed})\n");
         }
         if let Some((count, reason)) = self.inconclusive {
             text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
@@ -144,8 +148,8 @@ impl SeedCounts {
     }
 
     pub(super) fn json(&self) -> String {
-        let to_row = |(fewest, group): (_, &SeedGroup)| json!({ "fewest": fewest, "seeds": group.count, "first": group.first });
-        let rows: Vec<_> = self.by_fewest.iter().map(to_row).collect();
+        let to_row = |group: &SeedGroup| json!({ "fewest": group.fewest_deviations, "seeds": group.count, "first": group.first_seed });
+        let rows: Vec<_> = self.groups.iter().map(to_row).collect();
         let json = json!({ "format": 1, "seeds": format_seeds(&self.seeds), "most": self.max_deviations, "known": self.decided, "by_fewest": rows });
         format!("{json:#}\n")
     }

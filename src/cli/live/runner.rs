@@ -3,15 +3,15 @@
 //! All runs use the same thread, because a traced process belongs to the thread that traces it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use super::settings::{Changes, Settings};
 use crate::base::time::Time;
 use crate::cli::Failure;
-use crate::cli::interrupt::STACK_BYTES;
+use crate::cli::interrupt::{STACK_BYTES, spawn_detached};
 use crate::cli::page::RunPage;
 use crate::cli::program::resource_failure;
 use crate::cli::progress::now;
@@ -47,7 +47,7 @@ struct Job {
     scenario: Scenario,
     render: Render,
     timeout: Duration,
-    reply: Sender<Result<String, String>>,
+    reply: Arc<OnceLock<Result<String, String>>>,
 }
 
 impl Runner {
@@ -57,12 +57,14 @@ impl Runner {
         let (jobs, queue) = channel::<Job>();
         let runner = Runner { jobs, latest_id: Arc::default(), timeout: Duration::MAX };
         let latest_id = Arc::clone(&runner.latest_id);
-        let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
+        let run_jobs = move || {
             for job in queue {
-                _ = job.reply.send(job.run(&settings, &latest_id));
+                // `Job::run` catches panics, so every job gets a reply.
+                _ = job.reply.set(job.run(&settings, &latest_id));
             }
-        });
-        thread.map_err(|error| Failure::io("a thread cannot be started", &error))?;
+        };
+        spawn_detached(STACK_BYTES, Box::new(run_jobs))
+            .map_err(|error| Failure::io("a thread cannot be started", &error))?;
         let started_at = now();
         let page = runner.submit(scenario, live::page).map_err(Failure::internal)?;
         let timeout = MIN_TIMEOUT.max((now() - started_at) * TIMEOUT_FACTOR);
@@ -75,10 +77,10 @@ impl Runner {
     }
 
     fn submit(&self, scenario: Scenario, render: Render) -> Result<String, String> {
-        let (reply, result) = channel();
+        let reply = Arc::new(OnceLock::new());
         let id = self.latest_id.fetch_add(1, Ordering::Relaxed) + 1;
-        _ = self.jobs.send(Job { id, scenario, render, timeout: self.timeout, reply });
-        result.recv().expect("the thread catches panics, so it answers every job")
+        _ = self.jobs.send(Job { id, scenario, render, timeout: self.timeout, reply: Arc::clone(&reply) });
+        reply.wait().clone()
     }
 }
 
@@ -113,7 +115,7 @@ impl Job {
             let recording = observer.recorder.finish();
             let controls = Controls::new(&settings.sliders, &scenario.faults);
             Ok(RunPage::new(scenario, &recording, &report)
-                .render(|view, about| (self.render)(view, about, &controls)))
+                .render(&|view, about| (self.render)(view, about, &controls)))
         }));
         result.unwrap_or_else(|_| check().and(Err("internal error; the terminal has the details".to_owned())))
     }

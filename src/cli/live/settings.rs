@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
+use crate::base::sort;
 use crate::base::time::Span;
 use crate::cli::load::run_command;
 use crate::cli::save::file_name;
@@ -44,7 +45,7 @@ impl Settings {
         let max_faults = scenario.faults.len() + MAX_ADDED_FAULTS;
         let mut settings =
             Settings { protocol, sliders: Vec::new(), base: to_document(scenario), max_faults };
-        settings.add("seed", "seed", number_steps(scenario.seed, 0..=100));
+        settings.add("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
         // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
         if scenario.regions.is_none() && scenario.edges.is_none() {
             let max = if scenario.program.is_some() { 25 } else { 500 };
@@ -123,16 +124,19 @@ impl Settings {
                 }
                 return;
             }
-            Json::Bool(is_on) => number_steps(is_on, [false, true]),
+            Json::Bool(is_on) => number_steps(is_on, vec![false, true]),
             Json::Number(number) => match (number.as_u64(), number.as_f64().unwrap_or_default()) {
                 (Some(count), _) => {
-                    let others = round_numbers(count / 20, count.saturating_mul(4).max(10));
-                    number_steps(count, others.chain(is_valid("0").then_some(0)))
+                    let mut steps = round_numbers(count / 20, count.saturating_mul(4).max(10));
+                    steps.extend(is_valid("0").then_some(0));
+                    number_steps(count, steps)
                 }
-                (None, value) if value <= 1.0 && !is_valid("2") => number_steps(value, PROBABILITIES),
+                (None, value) if value <= 1.0 && !is_valid("2") => {
+                    number_steps(value, PROBABILITIES.to_vec())
+                }
                 (None, value) => {
                     let tenths = round_numbers(value as u64, (value.max(1.0) * 100.0) as u64);
-                    number_steps(value, tenths.map(|tenths| tenths as f64 / 10.0))
+                    number_steps(value, tenths.iter().map(|tenths| *tenths as f64 / 10.0).collect())
                 }
             },
             Json::String(text) => match text.parse() {
@@ -167,9 +171,10 @@ fn to_document(scenario: &Scenario) -> Document {
 /// The steps of a slider in ascending order, and the initial one.
 type Steps = (Vec<String>, String);
 
-fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, others: impl IntoIterator<Item = T>) -> Steps {
-    let mut steps: Vec<T> = others.into_iter().chain([initial]).collect();
-    steps.sort_by(|a, b| a.partial_cmp(b).expect("JSON has no NaN"));
+/// Returns `steps` in ascending order, with `initial` among them.
+fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, mut steps: Vec<T>) -> Steps {
+    steps.push(initial);
+    sort::by(&mut steps, |a, b| a.partial_cmp(b).expect("JSON has no NaN"));
     steps.dedup();
     (steps.iter().map(T::to_string).collect(), initial.to_string())
 }
@@ -177,18 +182,22 @@ fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, others: impl IntoIt
 /// Returns durations from a twentieth to twenty times the initial one.
 fn duration_steps(initial: Span) -> Steps {
     let centre = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
-    let mut steps: Vec<Span> =
-        round_numbers(centre / 20, centre.saturating_mul(20)).map(Span::from_nanos).collect();
-    if let Err(index) = steps.binary_search(&initial) {
-        steps.insert(index, initial);
+    let mut steps_ns = round_numbers(centre / 20, centre.saturating_mul(20));
+    if let Err(index) = steps_ns.binary_search(&initial.as_nanos()) {
+        steps_ns.insert(index, initial.as_nanos());
     }
     // `Display` rounds, and the form in scenario files does not.
-    let exact = |span: &Span| json!(span).as_str().unwrap_or_default().to_owned();
-    (steps.iter().map(exact).collect(), exact(&initial))
+    let format_exactly =
+        |nanos: &u64| json!(Span::from_nanos(*nanos)).as_str().unwrap_or_default().to_owned();
+    (steps_ns.iter().map(format_exactly).collect(), format_exactly(&initial.as_nanos()))
 }
 
 /// Returns the numbers from `min` to `max` in the series 1, 2, ... 9, 10, 12, 15, 20, 25, 30, 40, 50, 60, 80, 100, 120, ...
-fn round_numbers(min: u64, max: u64) -> impl Iterator<Item = u64> {
-    let decade = |power| [10, 12, 15, 20, 25, 30, 40, 50, 60, 80].map(|digits| digits * 10_u64.pow(power));
-    (1..10).chain((0..14).flat_map(decade)).filter(move |number| (min..=max).contains(number))
+fn round_numbers(min: u64, max: u64) -> Vec<u64> {
+    let mut numbers: Vec<u64> = (1..10).collect();
+    for power in 0..14 {
+        numbers.extend([10, 12, 15, 20, 25, 30, 40, 50, 60, 80].map(|digits| digits * 10_u64.pow(power)));
+    }
+    numbers.retain(|number| (min..=max).contains(number));
+    numbers
 }

@@ -48,9 +48,11 @@ impl Example {
 
     /// Returns whether a word occurs in the example outside of comments.
     fn has_identifier(self, identifier: &str) -> bool {
-        let lines = self.files().iter().flat_map(|(_, text)| text.lines());
-        let code = lines.filter(|line| !line.trim_start().starts_with("//"));
-        code.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())).any(|word| word == identifier)
+        let is_used_in = |line: &str| {
+            !line.trim_start().starts_with("//")
+                && line.split(|c: char| !c.is_alphanumeric()).any(|word| word == identifier)
+        };
+        self.files().iter().any(|(_, text)| text.lines().any(is_used_in))
     }
 }
 

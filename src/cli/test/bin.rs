@@ -10,7 +10,7 @@ use crate::cli::program::{SocketArgs, check_program, replace_protocols};
 use crate::process::{Guard, Logs, Program, Wire};
 use crate::protocol::Protocols;
 
-#[derive(Clone, Debug, clap::Args)]
+#[derive(clap::Args)]
 pub(super) struct Bin {
     /// Run this program as every node, in real time or, with --virtual, in virtual time. Arguments for the program come last; those
     /// that look like options must come after --.

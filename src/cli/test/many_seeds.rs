@@ -5,6 +5,8 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::Path;
 
+use serde_json::json;
+
 use super::{Args, replay_command, shrink};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
@@ -38,7 +40,7 @@ pub(super) fn test(
         Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
     };
     let requested = seeds.end - seeds.start;
-    let counts = run_seeds(seeds.clone(), args.jobs, interrupt, run_seed)?;
+    let counts = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
     let first_failing = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
     let saved = first_failing
         .as_ref()
@@ -64,9 +66,12 @@ pub(super) fn test(
 
 /// Returns the names of all figures that the outcome of a seed depends on.
 fn required_figures<'a>(scenario: &'a Scenario, columns: &'a [Column]) -> Vec<&'a str> {
-    let bounds = scenario.expect.bounds.iter().chain(&scenario.expect.storm).map(|(name, _)| name.as_str());
-    let events = FAULT_EVENTS.iter().map(|(_, name)| *name);
-    columns.iter().map(|column| column.name.as_str()).chain(bounds).chain(events).collect()
+    let mut names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
+    for bounds in [&scenario.expect.bounds, &scenario.expect.storm] {
+        names.extend(bounds.keys().map(String::as_str));
+    }
+    names.extend(FAULT_EVENTS.iter().map(|(_, name)| *name));
+    names
 }
 
 /// Runs seeds in parallel, and counts their outcomes. A seed for which `run_seed` returns `None` was interrupted, and is not counted.
@@ -74,7 +79,7 @@ pub(super) fn run_seeds(
     seeds: Range<u64>,
     jobs: Option<usize>,
     interrupt: &Interrupt,
-    run_seed: impl Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync,
+    run_seed: &(dyn Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync),
 ) -> Result<SeedStats, Failure> {
     let (mut counts, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
     let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
@@ -191,13 +196,8 @@ fn format_summary(
 
 fn json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested: u64) -> String {
     let Rate { estimate, low, high } = counts.failure_rate();
-    let figures = columns
-        .iter()
-        .zip(&counts.values)
-        .map(|(column, values)| (column.key(), in_json(Quantiles::of(column, values))));
-    let events =
-        FAULT_EVENTS.iter().zip(counts.acted).map(|((_, name), count)| ((*name).to_owned(), count.into()));
-    let json = serde_json::json!({
+    let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
+    let mut json = json!({
         "format": crate::run::report::FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
         "protocol": scenario.protocol_or_program(),
@@ -208,11 +208,18 @@ fn json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested: 
         "unknown": counts.unknown,
         "failure_rate": { "estimate": estimate, "low": low, "high": high },
         "shared_graph": scenario.shares_random_graph(),
-        "first_failure": counts.first.as_ref().map(|(seed, reason)| serde_json::json!({ "seed": seed, "reason": reason })),
-        "first_unknown": counts.first_unknown.as_ref().map(|(seed, reason)| serde_json::json!({ "seed": seed, "reason": reason })),
-        "figures": figures.collect::<serde_json::Map<String, serde_json::Value>>(),
-        "reached": counts.reached.iter().map(|(name, count)| ((*name).to_owned(), (*count).into())).collect::<serde_json::Map<String, serde_json::Value>>(),
-        "seeds_in_which": events.collect::<serde_json::Map<String, serde_json::Value>>(),
+        "first_failure": counts.first.as_ref().map(to_json),
+        "first_unknown": counts.first_unknown.as_ref().map(to_json),
+        "figures": {}, "reached": {}, "seeds_in_which": {},
     });
+    for (column, values) in columns.iter().zip(&counts.values) {
+        json["figures"][column.key()] = in_json(Quantiles::of(column, values));
+    }
+    for (name, count) in &counts.reached {
+        json["reached"][name] = (*count).into();
+    }
+    for ((_, name), count) in FAULT_EVENTS.iter().zip(counts.acted) {
+        json["seeds_in_which"][name] = count.into();
+    }
     format!("{json:#}\n")
 }

@@ -224,7 +224,7 @@ impl RealTimeTest<'_> {
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
-        let counts = many_seeds::run_seeds(seeds, Some(jobs), interrupt, run_seed)?;
+        let counts = many_seeds::run_seeds(seeds, Some(jobs), interrupt, &run_seed)?;
         many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;
         many_seeds::check_complete(&counts, requested).map(|()| counts.exit_code())
     }
