@@ -3,9 +3,9 @@
 use std::io::Write;
 
 use super::load::{Overrides, load};
+use super::save::to_document;
 use super::{CliResult, Failure, print};
 use crate::protocol::{Protocols, schema};
-use crate::scenario::document::Document;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -27,16 +27,11 @@ pub(super) struct Args {
 
 pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let Some(name) = &args.scenario else {
-        let schema = schema(protocols);
-        let text =
-            serde_json::to_string_pretty(&schema).map_err(|error| Failure::internal(error.to_string()))?;
+        let text = serde_json::to_string_pretty(&schema(protocols)).map_err(Failure::internal)?;
         print(out, &(text + "\n"))?;
         return Ok(0);
     };
     let loaded = load(protocols, name, &args.overrides)?;
-    let json =
-        serde_json::to_string(&loaded.scenario).map_err(|error| Failure::internal(error.to_string()))?;
-    let document = Document::parse(name, &json).map_err(|error| Failure::internal(error.to_string()))?;
-    print(out, &document.root().pretty())?;
+    print(out, &to_document(&loaded.scenario)?.root().pretty())?;
     Ok(0)
 }

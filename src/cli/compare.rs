@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::experiment::{ExportAll, repeat_command};
+use super::output_paths::stored_files;
 use super::page::{Html, write};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
@@ -15,7 +16,6 @@ use crate::protocol::Protocols;
 use crate::run::sweep::columns::{Column, in_json};
 use crate::run::sweep::compare::{Change, ComparedRuns, Comparison};
 use crate::run::sweep::findings::csv_value;
-use crate::run::sweep::folder::FILES;
 use crate::run::sweep::table::{Cell, Table};
 
 mod protocols;
@@ -74,19 +74,18 @@ const MAX_CHANGE_ROWS: usize = 20;
 const FORMAT: u32 = 1;
 
 pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
-    let sides: Vec<PathBuf> = std::iter::once(&args.first).chain(&args.others).cloned().collect();
-    let reserved =
-        sides.iter().flat_map(|folder| FILES.map(|name| ("a file of the sweep", folder.join(name))));
+    let mut operands = vec![args.first.as_path()];
+    operands.extend(args.others.iter().map(PathBuf::as_path));
     let outputs = [
         ("--export-csv", args.export_csv.as_deref()),
         ("--html", args.html.html.as_deref()),
         ("--svg", args.svg.as_deref()),
     ];
-    args.all.check_conflicts(&reserved.collect::<Vec<_>>(), &outputs)?;
-    if let Some(contenders) = protocols::parse_contenders(protocols, &sides) {
+    args.all.check_conflicts(&stored_files("a file of the sweep", &operands), &outputs)?;
+    if let Some(contenders) = protocols::parse_contenders(protocols, &operands) {
         return protocols::compare(protocols, args, &contenders?, out);
     }
-    let [first, second] = sides.as_slice() else {
+    let [first, second] = operands[..] else {
         let text = "write the folders of two sweeps, or the names of protocols; `list` shows them";
         return Err(Failure::usage(text));
     };
@@ -94,23 +93,22 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
 }
 
 fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: &mut dyn Write) -> CliResult {
-    let [first, second] = folders;
     let [before, after] = folders.map(|folder| StoredSweep::open(protocols, folder));
     let (before, after) = (before?, after?);
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
     // Two sweeps without varied settings are always comparable, even if their scenarios differ, for example in the protocol.
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
-    let read_side = |sweep: &StoredSweep<'_>, folder: &Path| {
+    let read_side = |sweep: &StoredSweep<'_>| {
         let mut side = ComparedRuns::default();
-        sweep.for_each_run(folder, &mut |point, run| {
+        sweep.for_each_run(&mut |point, run| {
             let point =
                 if is_single_point { String::new() } else { sweep.points[point].in_normal_form().short() };
             side.add(&point, run, &columns);
         })?;
         Ok::<_, Failure>(side)
     };
-    let comparison = Comparison::of(&read_side(&before, first)?, &read_side(&after, second)?, &columns);
-    let names = [&*first.to_string_lossy(), &*second.to_string_lossy()];
+    let comparison = Comparison::of(&read_side(&before)?, &read_side(&after)?, &columns);
+    let names = [&*folders[0].to_string_lossy(), &*folders[1].to_string_lossy()];
     if comparison.pairs == 0 {
         let names = names.join(" and ");
         let text =
@@ -247,11 +245,9 @@ impl ComparisonReport<'_> {
         let comparison = self.comparison;
         let has_points = comparison.changes.iter().any(|change| !change.point.is_empty());
         let row = |change| self.row(change, has_points);
-        let mut head = vec!["median of", "before", "after", "change", "better", "worse", ""];
-        if has_points {
-            head.insert(0, "at");
-        }
-        let head = head.into_iter().map(str::to_owned).collect();
+        let titles =
+            ["at", "median of", "before", "after", "change", "better", "worse", ""].map(str::to_owned);
+        let head = if has_points { &titles[..] } else { &titles[1..] }.to_vec();
         // If there are many changes, only the statistically significant ones are listed.
         let is_listed = |change: &&Change| {
             comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_significant(change)

@@ -11,7 +11,7 @@ use crate::base::text::decode::utf8_reader;
 use crate::base::text::printable;
 use crate::sim::ENGINE;
 use crate::watch::trace::RESULT;
-use crate::watch::trace_reader::{header, is_newer_than, is_same_event};
+use crate::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace};
 
 /// Number of equal events that are shown before the difference.
 const CONTEXT_EVENTS: usize = 4;
@@ -77,10 +77,11 @@ impl Difference {
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = self.lines.iter().map(|(label, _)| label.len()).max().unwrap_or_default() + 1;
-        let context = self.context.iter().map(|line| ("", line));
-        for (label, line) in context.chain(self.lines.iter().map(|(label, line)| (*label, line))) {
-            let label = if label.is_empty() { String::new() } else { format!("{label}:") };
-            writeln!(f, "  {label:<width$} {}", printable(line))?;
+        for line in &self.context {
+            writeln!(f, "  {:width$} {}", "", printable(line))?;
+        }
+        for (label, line) in &self.lines {
+            writeln!(f, "  {:<width$} {}", format!("{label}:"), printable(line))?;
         }
         Ok(())
     }
@@ -94,9 +95,7 @@ struct TraceLines<'a> {
 
 impl TraceLines<'_> {
     fn open(path: &Path) -> Result<TraceLines<'_>, Failure> {
-        let file = File::open(path).and_then(utf8_reader);
-        let file = file.map_err(|error| Failure::io(&path.display().to_string(), &error))?;
-        Ok(TraceLines { path, file })
+        Ok(TraceLines { path, file: open_text(path)? })
     }
 
     /// Returns the next event; `None` at the result of the run or the end of the file.
@@ -105,28 +104,37 @@ impl TraceLines<'_> {
         Ok(self.next_line()?.filter(|line| !is_result(line)))
     }
 
+    /// Returns the next line that is not blank.
     fn next_line(&mut self) -> Result<Option<String>, Failure> {
         let mut line = String::new();
-        loop {
+        while line.trim().is_empty() {
             line.clear();
-            match self.file.read_line(&mut line) {
-                Ok(0) => return Ok(None),
-                Ok(_) if line.trim().is_empty() => {}
-                Ok(_) => return Ok(Some(line.trim_end().to_owned())),
-                Err(error) => return Err(Failure::io(&self.path.display().to_string(), &error)),
+            if self.file.read_line(&mut line).map_err(|error| Failure::file(self.path, &error))? == 0 {
+                return Ok(None);
             }
         }
+        Ok(Some(line.trim_end().to_owned()))
     }
+}
+
+/// Opens a text file, and decodes it to UTF-8.
+pub(super) fn open_text(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
+    File::open(path).and_then(utf8_reader).map_err(|error| Failure::file(path, &error))
+}
+
+pub(super) fn is_trace_file(path: &Path) -> Result<bool, Failure> {
+    Ok(path.is_file() && is_trace(&first_line(path)?))
 }
 
 /// Returns the first line of a file.
 pub(super) fn first_line(path: &Path) -> Result<String, Failure> {
     /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
     const MAX_HEADER_BYTES: u64 = 1 << 16;
-    let to_failure = |error| Failure::io(&path.display().to_string(), &error);
     let mut line = String::new();
-    let text = File::open(path).and_then(utf8_reader).map_err(to_failure)?;
-    text.take(MAX_HEADER_BYTES).read_line(&mut line).map_err(to_failure)?;
+    open_text(path)?
+        .take(MAX_HEADER_BYTES)
+        .read_line(&mut line)
+        .map_err(|error| Failure::file(path, &error))?;
     Ok(line)
 }
 
@@ -141,11 +149,8 @@ impl TempFolder {
         let path =
             (0..).map(numbered_path).find(|path| !path.exists()).expect("not every numbered folder exists");
         std::fs::create_dir(&path).map_err(|error| {
-            let context = format!(
-                "{}: cannot create a temporary folder; set TMPDIR to a folder that exists",
-                path.display()
-            );
-            Failure::io(&context, &error)
+            let advice = "cannot create a temporary folder; set TMPDIR to a folder that exists";
+            Failure::io(&format!("{}: {advice}", path.display()), &error)
         })?;
         Ok(TempFolder(path))
     }

@@ -27,8 +27,9 @@ impl ExportAll {
         outputs: &[(&str, Option<&Path>)],
     ) -> Result<(), Failure> {
         let paths = FILES.map(|name| self.export_all.as_ref().map(|folder| folder.join(name)));
-        let export_all_outputs = paths.iter().map(|path| (EXPORT_ALL, path.as_deref()));
-        check_conflicts(reserved, &outputs.iter().copied().chain(export_all_outputs).collect::<Vec<_>>())
+        let mut outputs = outputs.to_vec();
+        outputs.extend(paths.iter().map(|path| (EXPORT_ALL, path.as_deref())));
+        check_conflicts(reserved, &outputs)
     }
 
     /// Writes the files of `--export-all`, if it is given. `render` returns the table, the plot and the page. Returns the lines for the

@@ -11,11 +11,10 @@ use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
 use super::load::{self, Loaded};
-use super::output_paths::check_conflicts;
+use super::output_paths::{check_conflicts, stored_files};
 use super::page::Html;
 use super::progress::{ProgressBar, now};
 use super::stored_sweep::resume_manifest;
-use super::summary::folder_failure;
 use super::sweep::restart_sweep;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
@@ -24,7 +23,7 @@ use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::protocol::Protocols;
 use crate::run::explore::{Bounds, Explorer, Found, KINDS, Kind, Part, SearchOrder, base};
-use crate::run::sweep::folder::{FILES, Folder, FolderState};
+use crate::run::sweep::folder::{Folder, FolderState};
 use crate::run::sweep::shard::Shard;
 use crate::run::sweep::sweep as run_in_parallel;
 use crate::run::{QuietPanics, explicit};
@@ -167,12 +166,9 @@ impl Args {
 pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
-    let reserved_files =
-        args.out.iter().flat_map(|folder| FILES.map(|name| ("a file of the exploration", folder.join(name))));
-    check_conflicts(
-        &reserved_files.chain([loaded.file()]).collect::<Vec<_>>(),
-        &[("--html", args.html.html.as_deref())],
-    )?;
+    let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
+    reserved.push(loaded.file());
+    check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;
     let bounds = args.bounds()?;
     let last_node = loaded.scenario.nodes - 1;
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
@@ -193,12 +189,8 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     let results = run_remaining(protocols, args, &scope, &budget, &mut durations)?;
     drop(quiet);
     let code = report::print_report(&scope, results, &durations, args.json, &args.html, out)?;
-    match interrupt.is_set() {
-        true => Err(Failure::interrupted(
-            "interrupted; with --out DIR the same command continues where it stopped",
-        )),
-        false => Ok(code),
-    }
+    let text = "interrupted; with --out DIR the same command continues where it stopped";
+    if interrupt.is_set() { Err(Failure::interrupted(text)) } else { Ok(code) }
 }
 
 /// A wall-clock deadline that also expires on SIGINT or SIGTERM.
@@ -234,30 +226,23 @@ fn run_remaining(
     durations: &mut LevelDurations,
 ) -> Result<Found, Failure> {
     let (manifest, points) = storage::manifest(scope);
-    let manifest = match &args.out {
-        Some(folder) => resume_manifest(protocols, folder, manifest)?,
-        None => manifest,
-    };
+    let manifest = resume_manifest(protocols, args.out.as_deref(), manifest)?;
     let (mut results, mut stored_parts) = (Found::default(), 0);
-    let mut folder = match &args.out {
-        None => None,
-        Some(path) => {
-            let on_line = |deviations: usize, stored: &StoredPart| {
-                stored_parts += 1;
-                stored.add_to(&mut results, deviations as u32);
-            };
-            match Folder::open(path, &manifest, &points, on_line).map_err(folder_failure)? {
-                FolderState::Complete => return Ok(results),
-                FolderState::Open(mut folder) => {
-                    if stored_parts > 0 && !folder.manifest.has_current_engine() {
-                        restart_sweep(path, &mut folder, &manifest)?;
-                        (results, stored_parts) = (Found::default(), 0);
-                    }
-                    Some(folder)
-                }
-            }
+    let mut folder = None;
+    if let Some(path) = &args.out {
+        let on_line = |deviations: usize, stored: &StoredPart| {
+            stored_parts += 1;
+            stored.add_to(&mut results, deviations as u32);
+        };
+        let FolderState::Open(open_folder) = Folder::open(path, &manifest, &points, on_line)? else {
+            return Ok(results);
+        };
+        let folder = folder.insert(open_folder);
+        if stored_parts > 0 && !folder.manifest.has_current_engine() {
+            restart_sweep(path, folder, &manifest)?;
+            (results, stored_parts) = (Found::default(), 0);
         }
-    };
+    }
     let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
     let part_range = manifest.share();
     let parts_per_level = part_range.end - part_range.start;
@@ -282,9 +267,9 @@ fn run_remaining(
             if let Some(mut folder) = folder.take_if(|_| !stored.is_complete()) {
                 folder.sync().map_err(|error| Failure::io("--out", &error))?;
             }
-            folder.iter_mut().try_for_each(|folder| folder.append(&stored)).map_err(folder_failure)?;
+            folder.iter_mut().try_for_each(|folder| folder.append(&stored))?;
             bar.show(parts_before_level + next_part - part_range.start, None);
-            Ok(())
+            Ok::<_, Failure>(())
         };
         let started_at = now();
         run_in_parallel(first_part..part_range.end, args.jobs(), &budget.expired, run_part, on_result)?;
@@ -296,6 +281,6 @@ fn run_remaining(
             return Ok(results);
         }
     }
-    folder.map_or(Ok(()), Folder::finish).map_err(folder_failure)?;
+    folder.map_or(Ok(()), Folder::finish)?;
     Ok(results)
 }

@@ -59,16 +59,12 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     }
     let interrupt = Interrupt::install()?;
     let report = FanoutReport::compute(args, &interrupt)?;
-    match args.json {
-        true => print(out, &probability_format::json(&report))?,
-        false => print(out, &report.format_tables())?,
-    }
+    print(out, &if args.json { probability_format::json(&report) } else { report.format_tables() })?;
     if let Some(path) = &args.svg {
         write_chart(args, path, &interrupt)?;
     }
     if report.push_once.was_interrupted {
-        let text = format!("interrupted after {}: some results are missing", interrupt.elapsed_text());
-        return Err(Failure::interrupted(text));
+        return Err(interrupt.to_failure(": some results are missing"));
     }
     Ok(0)
 }
@@ -153,7 +149,10 @@ struct ExactFanouts {
 impl FanoutReport {
     fn compute(args: &Args, interrupt: &Interrupt) -> Result<FanoutReport, Failure> {
         let target = probability_format::target_chance(args.target);
-        let setting = |mode, rounds| Setting { nodes: args.nodes, fanout: 0, rounds, loss: args.loss, mode };
+        let compute_exact = |mode, rounds| {
+            let setting = Setting { nodes: args.nodes, fanout: 0, rounds, loss: args.loss, mode };
+            ExactFanouts::compute(setting, target, interrupt)
+        };
         Ok(FanoutReport {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -162,60 +161,53 @@ impl FanoutReport {
             target: args.target,
             loss: args.loss,
             formula: FormulaFanout::from_result(formula::min_fanout(args.nodes, args.rounds, target)),
-            push: ExactFanouts::compute(setting(Mode::Push, Some(args.rounds)), target, interrupt)?,
-            push_once: ExactFanouts::compute(
-                setting(Mode::PushOnce(Sender::Drawn), None),
-                target,
-                interrupt,
-            )?,
+            push: compute_exact(Mode::Push, Some(args.rounds))?,
+            push_once: compute_exact(Mode::PushOnce(Sender::Drawn), None)?,
         })
     }
 
     /// Returns two tables, with an explanation of their columns and rows.
     fn format_tables(&self) -> String {
-        let FanoutReport { nodes, rounds, target, .. } = self;
-        let loss = match self.loss {
-            Chance::NEVER => String::new(),
-            loss => format!(", {} of all messages lost", loss.as_f64()),
-        };
-        let (cluster, round_count) =
-            (format_count(*nodes, "node"), format_count(u64::from(*rounds), "round"));
-        let title = format!("To how many peers K must a node send a rumour? {cluster}, {round_count}{loss}");
+        let FanoutReport { nodes, rounds, target, loss, .. } = *self;
+        let (cluster, rounds_and_loss) = (format_count(nodes, "node"), format_rounds_and_loss(rounds, loss));
+        let title = format!("To how many peers K must a node send a rumour? {cluster}, {rounds_and_loss}");
         let row = |name: &str, [k, missed, below, messages]: [String; 4]| {
             format!("{name:<9}  {k:>5}  {missed:>13}  {below:>10}  {messages:>8}\n")
         };
         let header_row = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
-        // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
-        let format_miss_below =
-            |missed: Option<f64>| format_rounded(missed.map(|missed| missed.max(f64::MIN_POSITIVE)));
-        let messages =
-            |count: Option<f64>| count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
+        let exact_row = |name, fanout, miss, miss_below: Option<f64>, messages| {
+            // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
+            let miss_below = format_rounded(miss_below.map(|miss| miss.max(f64::MIN_POSITIVE)));
+            row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
+        };
         let mut text =
             format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
         text += &header_row("not reached");
         let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
         let [k, missed, missed_below] =
             [count_or_dash(*min_fanout), format_rounded(*miss_prob), format_rounded(*miss_prob_below)];
-        text += &row("formula", [k, missed, missed_below, messages(None)]);
+        text += &row("formula", [k, missed, missed_below, format_messages(None)]);
         let models = [("push", &self.push), ("push-once", &self.push_once)];
         for (name, model) in models {
-            let cells = [
-                count_or_dash(model.min_fanout_per_node),
-                format_rounded(model.per_node_miss),
-                format_miss_below(model.per_node_miss_below),
-                messages(model.expected_messages),
-            ];
-            text += &row(name, cells);
+            let ExactFanouts { per_node_miss, per_node_miss_below, expected_messages, .. } = *model;
+            text += &exact_row(
+                name,
+                model.min_fanout_per_node,
+                per_node_miss,
+                per_node_miss_below,
+                expected_messages,
+            );
         }
         text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", header_row("not all"));
         for (name, model) in models {
-            let cells = [
-                count_or_dash(model.min_fanout_atomic),
-                format_rounded(model.p_not_all),
-                format_miss_below(model.p_not_all_below),
-                messages(model.expected_messages_atomic),
-            ];
-            text += &row(name, cells);
+            let ExactFanouts { p_not_all, p_not_all_below, expected_messages_atomic, .. } = *model;
+            text += &exact_row(
+                name,
+                model.min_fanout_atomic,
+                p_not_all,
+                p_not_all_below,
+                expected_messages_atomic,
+            );
         }
         text += LEGEND;
         for (name, reason) in
@@ -232,6 +224,15 @@ impl FanoutReport {
         }
         text
     }
+}
+
+fn format_rounds_and_loss(rounds: u32, loss: Chance) -> String {
+    let rounds = format_count(rounds.into(), "round");
+    if loss == Chance::NEVER { rounds } else { format!("{rounds}, {} of all messages lost", loss.as_f64()) }
+}
+
+fn format_messages(mean_count: Option<f64>) -> String {
+    mean_count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"))
 }
 
 /// Explanation of the rows and columns.
@@ -264,44 +265,35 @@ impl FormulaFanout {
 impl ExactFanouts {
     fn compute(setting: Setting, target: Chance, interrupt: &Interrupt) -> Result<ExactFanouts, Failure> {
         let mut model = ExactFanouts::default();
-        // The failure probability with a fanout that is one smaller.
-        let failure_below = |result: &MinFanout, criterion: Criterion| {
-            result.below.as_ref().map(|answer| criterion.failure(answer))
-        };
-        let search = |criterion| interrupt.run_interruptible(move || min_fanout(&setting, target, criterion));
-        match search(Criterion::PerNode)? {
-            None => return Ok(model.into_interrupted()),
-            Some(Ok(result)) => {
-                model.min_fanout_per_node = Some(result.fanout);
-                model.per_node_miss = Some(result.at.per_node_miss);
-                model.per_node_miss_below = failure_below(&result, Criterion::PerNode);
-                model.expected_messages = Some(result.at.expected_messages);
-                model.record_method(&result);
+        for criterion in [Criterion::PerNode, Criterion::Atomic] {
+            match interrupt.run_interruptible(move || min_fanout(&setting, target, criterion))? {
+                Some(Ok(result)) => model.record(criterion, &result),
+                Some(Err(reason)) => model.reason = Some(reason.to_string()),
+                None => {
+                    let reason = Some("interrupted before all results were computed".to_owned());
+                    return Ok(ExactFanouts { reason, was_interrupted: true, ..model });
+                }
             }
-            Some(Err(reason)) => model.reason = Some(reason.to_string()),
-        }
-        match search(Criterion::Atomic)? {
-            None => return Ok(model.into_interrupted()),
-            Some(Ok(result)) => {
-                model.min_fanout_atomic = Some(result.fanout);
-                model.p_not_all = Some(result.at.p_not_all);
-                model.p_not_all_below = failure_below(&result, Criterion::Atomic);
-                model.expected_messages_atomic = Some(result.at.expected_messages);
-                model.record_method(&result);
-            }
-            Some(Err(reason)) => model.reason = Some(reason.to_string()),
         }
         Ok(model)
     }
 
-    fn into_interrupted(self) -> ExactFanouts {
-        let reason = Some("interrupted before all results were computed".to_owned());
-        ExactFanouts { reason, was_interrupted: true, ..self }
-    }
-
-    /// Records the method of a result. If the two results have different methods, the less exact one is kept.
-    fn record_method(&mut self, result: &MinFanout) {
-        let (method, bound) = method_and_bound(&result.at);
+    /// Records the result for one goal. If the two results have different methods, the less exact method is kept.
+    fn record(&mut self, criterion: Criterion, result: &MinFanout) {
+        let (fanout, answer) = (Some(result.fanout), &result.at);
+        let failure_below = result.below.as_ref().map(|answer| criterion.failure(answer));
+        match criterion {
+            Criterion::PerNode => {
+                (self.min_fanout_per_node, self.expected_messages) = (fanout, Some(answer.expected_messages));
+                (self.per_node_miss, self.per_node_miss_below) = (Some(answer.per_node_miss), failure_below);
+            }
+            Criterion::Atomic => {
+                (self.min_fanout_atomic, self.expected_messages_atomic) =
+                    (fanout, Some(answer.expected_messages));
+                (self.p_not_all, self.p_not_all_below) = (Some(answer.p_not_all), failure_below);
+            }
+        }
+        let (method, bound) = method_and_bound(answer);
         if self.error_bound.is_none_or(|previous| previous < bound) {
             (self.method, self.error_bound) = (Some(method), Some(bound));
         }

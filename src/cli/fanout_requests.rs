@@ -140,10 +140,13 @@ impl ModeResults {
         let error = answer.as_ref().err().or(per_node.as_ref().err()).or(atomic.as_ref().err());
         let reason = error.map(ToString::to_string);
         let answer = answer.ok().flatten();
-        let minimum_answers =
-            [per_node.as_ref().ok(), atomic.as_ref().ok()].into_iter().flatten().map(|min| &min.at);
+        let answers = [
+            answer.as_ref(),
+            per_node.as_ref().ok().map(|min| &min.at),
+            atomic.as_ref().ok().map(|min| &min.at),
+        ];
         // The method is "approximate" if any result is approximate. The minimum finds it, since "approximate" sorts before "exact".
-        let methods = answer.iter().chain(minimum_answers).map(|answer| method_and_bound(answer).0);
+        let methods = answers.into_iter().filter_map(|answer| Some(method_and_bound(answer?).0));
         ModeResults {
             per_node_miss: answer.as_ref().map(|answer| answer.per_node_miss),
             p_not_all: answer.as_ref().map(|answer| answer.p_not_all),

@@ -132,9 +132,10 @@ impl Interrupt {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Returns the time since the start, as text.
-    pub(super) fn elapsed_text(&self) -> String {
-        format!("{:.1} s", (now() - self.started_at).as_secs_f64())
+    /// Returns the error "interrupted after 1.5 s", followed directly by `suffix`.
+    pub(super) fn to_failure(&self, suffix: &str) -> Failure {
+        let seconds = (now() - self.started_at).as_secs_f64();
+        Failure::interrupted(format!("interrupted after {seconds:.1} s{suffix}"))
     }
 
     /// Runs `work` on a worker thread and waits for it. If a signal arrives first, returns `None` and detaches the thread.
@@ -219,13 +220,12 @@ pub(super) struct LineSender {
 
 impl Write for LineSender {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.interrupt.is_set() {
-            self.flush()?;
-        } else {
+        let is_interrupted = self.interrupt.is_set();
+        if !is_interrupted {
             self.chunk.extend_from_slice(bytes);
-            if self.chunk.len() >= CHUNK_BYTES {
-                self.flush()?;
-            }
+        }
+        if is_interrupted || self.chunk.len() >= CHUNK_BYTES {
+            self.flush()?;
         }
         Ok(bytes.len())
     }

@@ -23,8 +23,8 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         print(out, &glossary(protocols))?;
         return Ok(0);
     }
-    let names = protocols.iter().flat_map(|named| [named.name, named.workload]);
-    let width = names.map(str::len).max().unwrap_or_default();
+    let width =
+        protocols.iter().map(|named| named.name.len().max(named.workload.len())).max().unwrap_or_default();
     let mut text = "protocols, with their settings (--set protocol.NAME.KEY=VALUE)\n".to_owned();
     for (named, settings) in of_protocols(protocols) {
         _ = writeln!(text, "  {:<width$}  serves {}", named.name, named.workload);
@@ -47,11 +47,10 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     }
     _ = writeln!(text, "\nscenarios ({} run NAME)", program_path());
     for builtin in builtin::ALL {
-        let about = Document::parse(builtin.name, builtin.text)
-            .ok()
-            .and_then(|document| document.get::<String>("about"));
+        let document = Document::parse(builtin.name, builtin.text).ok();
+        let about = document.and_then(|document| document.get::<String>("about")?.ok());
         _ = writeln!(text, "  {}", builtin.name);
-        write_description(&mut text, 6, &about.and_then(Result::ok).unwrap_or_default());
+        write_description(&mut text, 6, &about.unwrap_or_default());
     }
     text.push_str("\n`list --glossary` explains every figure, setting and fault.\n");
     print(out, &text)?;

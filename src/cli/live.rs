@@ -25,16 +25,13 @@ pub(super) fn serve(loaded: &Loaded<'_>, port: u16, out: &mut dyn Write) -> CliR
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
     let settings = Arc::new(Settings::new(loaded.named.protocol, &loaded.scenario));
-    let shared = Arc::clone(&settings);
-    let Some(started) = interrupt.run_interruptible(move || Runner::start(shared))? else {
-        return Err(Failure::interrupted(format!("interrupted after {}", interrupt.elapsed_text())));
-    };
-    let (runner, page) = started?;
+    let runner_settings = Arc::clone(&settings);
+    let startup = interrupt.run_interruptible(move || Runner::start(runner_settings))?;
+    let (runner, page) = startup.ok_or_else(|| interrupt.to_failure(""))??;
     print(out, &format!("Open this address in a browser. Ctrl+C stops the server.\n{}\n", server.url()))?;
     out.flush().map_err(|error| Failure::stdout(&error))?;
-    interrupt.run_interruptible(move || {
-        server.serve(&|request| respond(request, &page, &settings, &runner));
-    })?;
+    interrupt
+        .run_interruptible(move || server.serve(&|request| respond(request, &page, &settings, &runner)))?;
     Ok(0)
 }
 

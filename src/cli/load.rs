@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 
 use super::output_paths::ReservedFile;
-use super::{Exit, Failure, builtin, shell_word, tested_program};
+use super::{Exit, Failure, builtin, shell_word, shell_words, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::time::Span;
@@ -30,7 +30,7 @@ use crate::watch::trace_reader::is_trace;
 #[derive(Default, clap::Args)]
 pub(super) struct Overrides {
     /// Use this seed instead of the scenario's.
-    #[arg(long, value_name = "N", value_parser = parse_seed, allow_hyphen_values = true, help_heading = super::CHANGES)]
+    #[arg(long, value_name = "N", value_parser = parse_u64, allow_hyphen_values = true, help_heading = super::CHANGES)]
     pub(super) seed: Option<u64>,
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
@@ -49,7 +49,7 @@ pub(super) fn parse_jobs(text: &str) -> Result<usize, String> {
     jobs.ok_or_else(|| format!("write a number from 1 to {MAX_JOBS}"))
 }
 
-pub(super) fn parse_seed(text: &str) -> Result<u64, String> {
+pub(super) fn parse_u64(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
 }
 
@@ -124,8 +124,7 @@ impl Loaded<'_> {
 
     /// Returns the shell command that repeats the run.
     pub(super) fn replay_command(&self) -> String {
-        let args: Vec<String> = self.arguments.iter().map(|word| shell_word(word)).collect();
-        run_command(self.named.protocol, &self.scenario, &args.join(" "))
+        run_command(self.named.protocol, &self.scenario, &shell_words(&self.arguments))
     }
 }
 
@@ -169,8 +168,8 @@ pub(super) fn table_columns(
     let mut shown = stored_columns(requested, loaded, folders)?;
     if requested.is_empty() && loaded.scenario.bytes {
         let shows_cost_per_value = shown.iter().any(|column| column.name == COST);
-        let names = shows_cost_per_value.then_some("bytes_per_value").into_iter().chain(["bytes_per_node_s"]);
-        let mut byte_columns = columns(&names.map(str::to_owned).collect::<Vec<_>>(), loaded)?;
+        let names = ["bytes_per_value", "bytes_per_node_s"].map(str::to_owned);
+        let mut byte_columns = columns(if shows_cost_per_value { &names } else { &names[1..] }, loaded)?;
         byte_columns.retain(|column| !shown.contains(column));
         shown.extend(byte_columns);
     }
@@ -223,7 +222,7 @@ pub(super) fn load_document<'a>(
         if assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty)) {
             let error =
                 document.set(assignment).expect_err("an assignment without a key or without `=` is an error");
-            return Err(Failure::usage(error.to_string()));
+            return Err(Failure::usage(error));
         }
         check_protocol_or_workload_name(&document, assignment)?;
         assign(&mut document, assignment)?;
@@ -250,7 +249,9 @@ pub(super) fn load_document<'a>(
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = if name.starts_with('-') { format!("./{name}") } else { name.to_owned() };
     let mut arguments = vec![path, "--seed".to_owned(), scenario.seed.to_string()];
-    arguments.extend(overrides.set.iter().flat_map(|assignment| ["--set".to_owned(), assignment.clone()]));
+    for assignment in &overrides.set {
+        arguments.extend(["--set".to_owned(), assignment.clone()]);
+    }
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
     Ok(Loaded { named, scenario, document, overridden, arguments })
@@ -296,16 +297,15 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
     let paths = [path_in("protocol"), path_in("workload"), Some(format!("network.{key}"))];
     let mut base = document.clone();
     base.remove_key(key);
-    let is_valid = |path: &String| {
+    let is_valid = |path: &str| {
         let mut document = base.clone();
-        let scenario =
-            document.set(&format!("{path}={value}")).ok().and_then(|()| Scenario::read(&document).ok());
-        let named = scenario.as_ref().and_then(|scenario| protocols.find(&scenario.protocol.name));
-        scenario
-            .zip(named)
-            .is_some_and(|(scenario, named)| named.protocol.in_full(&scenario, &document).is_ok())
+        document.set(&format!("{path}={value}")).is_ok()
+            && Scenario::read(&document).is_ok_and(|scenario| {
+                let entry = protocols.find(&scenario.protocol.name);
+                entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
+            })
     };
-    let path = paths.into_iter().flatten().find(is_valid)?;
+    let path = paths.iter().find_map(|path| path.as_deref().filter(|path| is_valid(path)))?;
     Some(format!("--set {assignment}: unknown key `{key}`; did you mean `{path}`?"))
 }
 
@@ -357,33 +357,25 @@ fn read_scenario(name: &str) -> Result<String, Failure> {
     if let Some(text) = builtin_text(name) {
         return Ok(text.to_owned());
     }
+    let names = builtin::names();
     if !path.exists() {
-        let json_name = format!("{name}.json");
-        if to_path(&json_name).exists() {
-            return Err(Failure::usage(format!(
-                "{name}: no such file, and no scenario of that name; did you mean `{json_name}`?"
-            )));
+        let error = format!("{name}: no such file, and no scenario of that name");
+        if to_path(&format!("{name}.json")).exists() {
+            return Err(Failure::usage(format!("{error}; did you mean `{name}.json`?")));
         }
-        let names: Vec<&str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
         // For `quickstart.json` the error suggests the built-in `quickstart`.
         let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or(name);
-        let suggestion = nearest(stem, &names)
-            .map_or(String::new(), |suggestion| format!("; did you mean `{suggestion}`?"));
-        let text = format!(
-            "{name}: no such file, and no scenario of that name{suggestion}\n  scenarios: {}",
-            names.join(", ")
-        );
-        return Err(Failure::usage(text));
+        let hint =
+            nearest(stem, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
+        return Err(Failure::usage(format!("{error}{hint}\n  scenarios: {}", names.join(", "))));
     }
     if path.is_dir() {
-        let names: Vec<&str> = builtin::ALL.iter().map(|builtin| builtin.name).collect();
         let text = format!("{name}: this is a folder; name a scenario file, or one of: {}", names.join(", "));
         return Err(Failure { exit: Exit::Io, text });
     }
     let bytes = to_utf8(read_bytes(name, path)?);
     String::from_utf8(bytes).map_err(|error| {
-        let valid_prefix =
-            String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]).into_owned();
+        let valid_prefix = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
         let line = valid_prefix.matches('\n').count() + 1;
         let column = valid_prefix.chars().rev().take_while(|c| *c != '\n').count() + 1;
         Failure::bad_scenario(format!("{name}:{line}:{column}: not UTF-8; save the file as UTF-8"))

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use super::{CliResult, Failure, print};
+use super::{CliResult, Failure, format_row, print};
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -21,6 +21,6 @@ pub(super) fn man(command: clap::Command, args: &Args, out: &mut dyn Write) -> C
     let folder = &args.folder;
     let result = std::fs::create_dir_all(folder).and_then(|()| clap_mangen::generate_to(command, folder));
     result.map_err(|error| Failure::io(&format!("{}: cannot write man pages", folder.display()), &error))?;
-    print(out, &format!("{:<15} {}\n", "written", folder.join("rumormill.1").display()))?;
+    print(out, &format_row("written", &folder.join("rumormill.1").display().to_string()))?;
     Ok(0)
 }

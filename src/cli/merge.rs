@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use super::explore::{Shards, merge_shards};
 use super::interrupt::Interrupt;
-use super::stored_sweep::load_stored;
+use super::stored_sweep::{load_stored, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
-use super::{CliResult, Exit, Failure};
+use super::{CliResult, Failure};
 use crate::protocol::Protocols;
-use crate::run::sweep::folder::{FolderError, MANIFEST};
+use crate::run::sweep::folder::FolderError;
 use crate::run::sweep::merge::{MergeError, Merged, merge as merge_parts, read_parts};
 use crate::run::sweep::run_line::RunLine;
 
@@ -33,10 +33,12 @@ pub(super) struct Args {
 pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
-    let (manifest, parts) = read_parts(&args.parts).map_err(merge_failure)?;
-    let name = args.parts[0].join(MANIFEST).display().to_string();
-    let points = manifest.points().map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;
-    let base = load_stored(protocols, &name, &manifest)??;
+    let (manifest, parts) = read_parts(&args.parts).map_err(|error| match error {
+        MergeError::Folder(error @ FolderError::Io { .. }) => error.into(),
+        error => Failure::usage(error),
+    })?;
+    let points = stored_points(&args.parts[0], &manifest)?;
+    let base = load_stored(protocols, &args.parts[0], &manifest)??;
     if manifest.explore.is_some() {
         let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
         return merge_shards(&shards, &base, args.exports.json, &args.exports.html, out);
@@ -45,7 +47,7 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let interrupt = Interrupt::install()?;
     let on_run = |point, record: &RunLine| summary.add(point, record);
     let merged = merge_parts(&manifest, &parts, &points, &args.out, interrupt.flag(), on_run);
-    if let Merged::Stopped(runs) = merged.map_err(summary::folder_failure)? {
+    if let Merged::Stopped(runs) = merged? {
         let out = args.out.display();
         let text =
             format!("interrupted: {runs} runs are merged in {out}; the same command continues after them");
@@ -55,11 +57,4 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
     summary::print_summary(protocols, &args.exports, &results, String::new(), out)
-}
-
-fn merge_failure(error: MergeError) -> Failure {
-    match error {
-        MergeError::Folder(error @ FolderError::Io { .. }) => summary::folder_failure(error),
-        other => Failure { exit: Exit::Usage, text: other.to_string() },
-    }
 }

@@ -13,6 +13,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::protocol::Protocols;
 use crate::run::report::ColourMode;
+use crate::run::sweep::folder::FolderError;
 
 mod builtin;
 mod check;
@@ -85,8 +86,8 @@ struct Failure {
 }
 
 impl Failure {
-    fn usage(text: impl Into<String>) -> Failure {
-        Failure { exit: Exit::Usage, text: text.into() }
+    fn usage(text: impl ToString) -> Failure {
+        Failure { exit: Exit::Usage, text: text.to_string() }
     }
 
     fn bad_scenario(text: impl ToString) -> Failure {
@@ -97,8 +98,8 @@ impl Failure {
         Failure { exit: Exit::Interrupted, text: text.into() }
     }
 
-    fn internal(text: impl Into<String>) -> Failure {
-        Failure { exit: Exit::Internal, text: text.into() }
+    fn internal(text: impl ToString) -> Failure {
+        Failure { exit: Exit::Internal, text: text.to_string() }
     }
 
     /// Converts an error of a write to stdout. A closed pipe becomes exit code 0 without a message.
@@ -111,6 +112,25 @@ impl Failure {
 
     fn io(context: &str, error: &io::Error) -> Failure {
         Failure { exit: Exit::Io, text: format!("{context}: {error}") }
+    }
+
+    /// Converts an error of an operation on the file at `path`.
+    fn file(path: &Path, error: &io::Error) -> Failure {
+        Failure::io(&path.display().to_string(), error)
+    }
+}
+
+impl From<FolderError> for Failure {
+    fn from(error: FolderError) -> Failure {
+        let exit = match &error {
+            FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
+            FolderError::Io { .. }
+            | FolderError::Busy(_)
+            | FolderError::Manifest(_)
+            | FolderError::Grid(..)
+            | FolderError::Damaged { .. } => Exit::Io,
+        };
+        Failure { exit, text: error.to_string() }
     }
 }
 
@@ -221,13 +241,10 @@ enum Command {
 /// ```
 pub fn main(protocols: Protocols) -> ExitCode {
     interrupt::ignore_file_size_signal();
-    let run = || run_args(&protocols, std::env::args_os(), &mut io::stdout().lock(), &mut io::stderr());
+    let run = || run_args(&protocols, &mut io::stdout().lock());
     // The panic hook has already printed the message and the location.
     let code = std::panic::catch_unwind(std::panic::AssertUnwindSafe(run)).unwrap_or_else(|_| {
-        _ = writeln!(
-            io::stderr(),
-            "error: this is a bug in the program, not in your input; please report it"
-        );
+        print_note("error: this is a bug in the program, not in your input; please report it");
         Exit::Internal as u8
     });
     ExitCode::from(code)
@@ -240,19 +257,14 @@ pub fn command() -> clap::Command {
 }
 
 /// Parses the arguments, runs the command, prints its error if any, and returns the exit code.
-fn run_args(
-    protocols: &Protocols,
-    args: impl Iterator<Item = OsString>,
-    out: &mut dyn Write,
-    stderr: &mut (impl Write + IsTerminal),
-) -> u8 {
-    let matches = command().try_get_matches_from(strip_dashes_before_file(args.collect()));
+fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
+    let matches = command().try_get_matches_from(strip_dashes_before_file(std::env::args_os().collect()));
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
-        Err(error) => return print_clap_error(&error, stderr),
+        Err(error) => return print_clap_error(&error),
     };
     let Some(command) = args.command else {
-        _ = stderr.write_all(welcome_text(&load::program_path()).as_bytes());
+        _ = io::stderr().write_all(welcome_text(&load::program_path()).as_bytes());
         return Exit::Usage as u8;
     };
     let paint = choose_paint(args.color);
@@ -290,7 +302,7 @@ fn run_args(
             let lines: Vec<String> = failure.text.lines().map(printable).collect();
             // An interrupt by the user is not an error.
             let prefix = if failure.exit == Exit::Interrupted { "" } else { "error: " };
-            _ = writeln!(stderr, "{prefix}{}", lines.join("\n"));
+            _ = writeln!(io::stderr(), "{prefix}{}", lines.join("\n"));
             failure.exit as u8
         }
     }
@@ -314,13 +326,13 @@ fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Prints clap's message. Returns the exit code: 0 for `--help` and `--version`, and 64 (instead of clap's 2) for a usage error.
-fn print_clap_error(error: &clap::Error, stderr: &mut impl Write) -> u8 {
+fn print_clap_error(error: &clap::Error) -> u8 {
     let result = ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush()));
     match result {
         _ if error.use_stderr() => Exit::Usage as u8,
         Ok(()) => 0,
         Err(error) => {
-            _ = writeln!(stderr, "error: stdout: {error}");
+            _ = writeln!(io::stderr(), "error: stdout: {error}");
             Exit::Io as u8
         }
     }
@@ -348,6 +360,22 @@ fn supports_ansi(stream: &impl IsTerminal) -> bool {
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
     ignore_closed_pipe(out.write_all(escape_invisible(text).as_bytes()))
         .map_err(|error| Failure::stdout(&error))
+}
+
+/// Prints a line to stderr.
+fn print_note(text: &str) {
+    // A failed write to stderr cannot be reported anywhere.
+    _ = writeln!(io::stderr(), "{}", printable(text));
+}
+
+/// Formats a line of a report, with the label in a column of its own.
+fn format_row(label: &str, value: &str) -> String {
+    format!("{label:<15} {value}\n")
+}
+
+/// Quotes each word for a shell, and joins the words with spaces.
+fn shell_words(words: &[String]) -> String {
+    words.iter().map(|word| shell_word(word)).collect::<Vec<_>>().join(" ")
 }
 
 /// Treats a closed pipe as success.

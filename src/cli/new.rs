@@ -54,27 +54,21 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         return Err(Failure::usage(text));
     }
     let path = PathBuf::from(format!("{name}.json"));
-    let text = match args.regions {
-        Some(regions) => template_with_regions(regions),
-        None => TEMPLATE.to_owned(),
-    };
-    let text = text.replace("NAME", name);
+    let text = args.regions.map_or(TEMPLATE.to_owned(), template_with_regions).replace("NAME", name);
     let file = OpenOptions::new().write(true).create_new(true).open(&path);
     let result = file.and_then(|mut file| {
         // A partial file, as on a full disk, is removed.
         file.write_all(text.as_bytes()).inspect_err(|_| _ = std::fs::remove_file(&path))
     });
-    match result {
-        Ok(()) => {
-            print(out, &format!("{0} is written. Run it: {1} run {0}\n", path.display(), program_path()))?;
-            Ok(0)
+    let name = path.display();
+    result.map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => {
+            Failure { exit: Exit::Io, text: format!("{name}: this file exists already; choose another name") }
         }
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            let text = format!("{}: this file exists already; choose another name", path.display());
-            Err(Failure { exit: Exit::Io, text })
-        }
-        Err(error) => Err(Failure::io(&path.display().to_string(), &error)),
-    }
+        _ => Failure::file(&path, &error),
+    })?;
+    print(out, &format!("{name} is written. Run it: {} run {name}\n", program_path()))?;
+    Ok(0)
 }
 
 const NODES_PER_REGION: u32 = 60;

@@ -3,19 +3,27 @@
 use std::path::{Path, PathBuf};
 
 use super::Failure;
+use crate::run::sweep::folder::FILES;
 
 /// A file that must not be overwritten, with a description for the error.
 pub(super) type ReservedFile<'a> = (&'a str, PathBuf);
+
+/// Returns the files of the sweeps or explorations in these folders.
+pub(super) fn stored_files<'a>(description: &'a str, folders: &[&Path]) -> Vec<ReservedFile<'a>> {
+    let mut files = Vec::new();
+    for folder in folders {
+        files.extend(FILES.map(|name| (description, folder.join(name))));
+    }
+    files
+}
 
 /// Returns an error if an output would overwrite a `reserved` file or another output. Each output is an option with its path, if given.
 pub(super) fn check_conflicts(
     reserved: &[ReservedFile<'_>],
     outputs: &[(&str, Option<&Path>)],
 ) -> Result<(), Failure> {
-    let mut reserved: Vec<(PathBuf, String)> = reserved
-        .iter()
-        .map(|(description, path)| (canonical_path(path), (*description).to_owned()))
-        .collect();
+    let mut reserved: Vec<_> =
+        reserved.iter().map(|(description, path)| (canonical_path(path), description.to_string())).collect();
     for (option, path) in outputs {
         if *option != "--trace" && path.is_some_and(|path| path == Path::new("-")) {
             return Err(Failure::usage(format!("{option} -: only a trace can go to stdout; name a file")));
@@ -36,11 +44,9 @@ pub(super) fn check_conflicts(
 fn canonical_path(path: &Path) -> PathBuf {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let existing = path.ancestors().find_map(|ancestor| Some((ancestor, ancestor.canonicalize().ok()?)));
-    match existing {
-        Some((ancestor, canonical)) => match path.strip_prefix(ancestor) {
-            Ok(rest) if !rest.as_os_str().is_empty() => canonical.join(rest),
-            Ok(_) | Err(_) => canonical,
-        },
-        None => path,
+    let Some((ancestor, canonical)) = existing else { return path };
+    match path.strip_prefix(ancestor) {
+        Ok(new_part) if !new_part.as_os_str().is_empty() => canonical.join(new_part),
+        Ok(_) | Err(_) => canonical,
     }
 }

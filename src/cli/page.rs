@@ -40,16 +40,22 @@ pub(super) struct RunPage<'a> {
     pub(super) until: Option<Time>,
     /// The value that is selected when the page opens, as JSON.
     pub(super) value: Option<&'a str>,
-    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
-    pub(super) failure_curve: &'a [(Time, f64)],
-    /// Text that the command prints, such as its result.
-    pub(super) note: &'a str,
-    /// HTML that the command adds below the drawings.
-    pub(super) extra_html: &'a str,
-    /// The time that is selected when the page opens.
-    pub(super) cursor: Option<Time>,
+    pub(super) annotations: Annotations<'a>,
     /// The regions of the cluster with their nodes.
     pub(super) regions: Vec<(String, NodeSet)>,
+}
+
+/// What a command adds to the page of a run.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Annotations<'a> {
+    /// Text that the command prints, such as its result.
+    pub(super) note: &'a str,
+    /// HTML that the command adds to the drawings.
+    pub(super) extra_html: &'a str,
+    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
+    pub(super) failure_curve: &'a [(Time, f64)],
+    /// The time that is selected when the page opens.
+    pub(super) cursor: Option<Time>,
 }
 
 impl<'a> RunPage<'a> {
@@ -71,10 +77,7 @@ impl<'a> RunPage<'a> {
             from: None,
             until: None,
             value: first_problem_value(report),
-            failure_curve: &[],
-            note: "",
-            extra_html: "",
-            cursor: None,
+            annotations: Annotations::default(),
             regions: scenario.regions.as_ref().map_or_else(Vec::new, |regions| regions.with_nodes(&|_| true)),
         }
     }
@@ -85,9 +88,8 @@ impl<'a> RunPage<'a> {
         let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
         let stretch =
             Stretch::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
-        let RunPage {
-            name, subject, topology, topology_seed, value, note, report, extra_html, cursor, ..
-        } = *self;
+        let RunPage { name, subject, topology, topology_seed, value, report, .. } = *self;
+        let Annotations { note, extra_html, failure_curve, cursor } = self.annotations;
         let about = About {
             name,
             subject,
@@ -99,7 +101,7 @@ impl<'a> RunPage<'a> {
             above: extra_html,
             at: cursor,
         };
-        draw(&RunView { run, members, spread: &spread, stretch, why: self.failure_curve }, &about)
+        draw(&RunView { run, members, spread: &spread, stretch, why: failure_curve }, &about)
     }
 
     /// Returns the page.
@@ -118,53 +120,28 @@ impl<'a> RunPage<'a> {
     }
 }
 
-/// A run that is repeated to record it for a page.
-pub(super) struct RerunPage<'a> {
-    pub(super) protocol: &'a dyn Protocol,
-    pub(super) scenario: &'a Scenario,
-    pub(super) overridden: Overridden,
-    /// The command that repeats the run.
-    pub(super) replay: &'a str,
-    /// Text that the command prints, such as its result.
-    pub(super) note: &'a str,
-    /// HTML that the command adds below the drawings.
-    pub(super) extra_html: &'a str,
-    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
-    pub(super) failure_curve: &'a [(Time, f64)],
-    /// The time that is selected when the page opens.
-    pub(super) cursor: Option<Time>,
+/// If `--html` is given, repeats a run to record it, and writes its page. `replay` is the command that repeats the run.
+pub(super) fn rerun_for_page(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    overridden: Overridden,
+    replay: &str,
+    annotations: Annotations<'_>,
+    html: &Html,
+) -> Result<(), Failure> {
+    if html.html.is_none() {
+        return Ok(());
+    }
+    let _quiet = QuietPanics::begin();
+    let mut recorder = Recorder::for_page(Window::ALL);
+    let summary = run_with_stories(protocol, scenario, Some(&mut recorder));
+    let report = Report::new(scenario, &summary, overridden, replay).to_summary();
+    RunPage { annotations, ..RunPage::new(scenario, &recorder.finish(), &report) }.write(html)
 }
 
-impl<'a> RerunPage<'a> {
-    /// Creates a page that shows only the run.
-    pub(super) fn new(protocol: &'a dyn Protocol, scenario: &'a Scenario, replay: &'a str) -> Self {
-        let overridden = Overridden::Yes;
-        Self {
-            protocol,
-            scenario,
-            overridden,
-            replay,
-            note: "",
-            extra_html: "",
-            failure_curve: &[],
-            cursor: None,
-        }
-    }
-
-    /// Writes the page if `--html` is given.
-    pub(super) fn write(&self, html: &Html) -> Result<(), Failure> {
-        if html.html.is_none() {
-            return Ok(());
-        }
-        let _quiet = QuietPanics::begin();
-        let mut recorder = Recorder::for_page(Window::ALL);
-        let summary = run_with_stories(self.protocol, self.scenario, Some(&mut recorder));
-        let report = Report::new(self.scenario, &summary, self.overridden, self.replay).to_summary();
-        let recording = recorder.finish();
-        let RerunPage { note, extra_html, failure_curve, cursor, .. } = *self;
-        let page = RunPage::new(self.scenario, &recording, &report);
-        RunPage { note, extra_html, failure_curve, cursor, ..page }.write(html)
-    }
+/// Returns the verdict in capitals, with the note on whether it was expected.
+pub(super) fn format_verdict(report: &ReportSummary) -> String {
+    format!("{}{}", report.displayed_verdict().to_string().to_uppercase(), report.expected)
 }
 
 /// Returns the value of the first problem that has one, as JSON.
@@ -174,15 +151,6 @@ pub(super) fn first_problem_value(report: &ReportSummary) -> Option<&str> {
 
 /// Writes a page or a drawing. The error advises to choose another path for `option`.
 pub(super) fn write(path: &Path, option: &str, text: &str) -> Result<(), Failure> {
-    atomic_file::write(path, text.as_bytes()).map_err(|error| {
-        Failure::io(
-            &format!("{}: cannot write the picture; choose another {option} FILE", path.display()),
-            &error,
-        )
-    })
-}
-
-/// Returns the line that names a written page.
-pub(super) fn written_page_line(path: &Path) -> String {
-    format!("{:<15} {}: open it in a browser\n", "written", path.display())
+    let context = format!("{}: cannot write the picture; choose another {option} FILE", path.display());
+    atomic_file::write(path, text.as_bytes()).map_err(|error| Failure::io(&context, &error))
 }

@@ -13,11 +13,6 @@ pub(super) fn parse_nodes(text: &str) -> Result<u64, String> {
     nodes.ok_or_else(|| format!("write a whole number from 0 to {MAX_CALCULATED_NODES}"))
 }
 
-/// Parses a fanout or a number of trials.
-pub(super) fn parse_count(text: &str) -> Result<u64, String> {
-    text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
-}
-
 pub(super) fn parse_rounds(text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u32::MAX))
 }
@@ -121,6 +116,6 @@ mod tests {
         assert!(["1.01", "nan", "-inf"].iter().all(|text| parse_target(text).is_err()));
         assert_eq!(target_chance(-3.0), Chance::NEVER);
         assert!(["nan", "-0.1", "1.1"].iter().all(|text| parse_chance(text).is_err()));
-        assert!(parse_rounds("4294967296").is_err() && parse_count("1e3").is_err());
+        assert!(parse_rounds("4294967296").is_err() && crate::cli::load::parse_u64("1e3").is_err());
     }
 }

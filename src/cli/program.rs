@@ -14,7 +14,7 @@ use rustix::io::Errno;
 
 use super::Failure;
 #[cfg(unix)]
-use super::{Exit, shell_word};
+use super::{Exit, shell_word, shell_words};
 #[cfg(unix)]
 use crate::base::text::file_names::{from_os, to_os};
 #[cfg(unix)]
@@ -68,16 +68,12 @@ impl ExternalProgramArgs {
 impl ExternalProgramArgs {
     /// Returns the registry of protocols. With `--bin`, the program replaces each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
-        match &self.bin {
-            None => Ok(Cow::Borrowed(protocols)),
-            Some(path) => {
-                check_program(path)?;
-                let (path, args) = (path.clone(), self.args.clone());
-                let (logs, guard, wire) = (Logs::Nowhere, Guard::ThisProgram, Wire::default());
-                replace_protocols(protocols, Program { path, args, logs, guard, wire }, self.sockets)
-                    .map(Cow::Owned)
-            }
-        }
+        let Some(path) = &self.bin else { return Ok(Cow::Borrowed(protocols)) };
+        check_program(path)?;
+        let (path, args) = (path.clone(), self.args.clone());
+        let program =
+            Program { path, args, logs: Logs::Nowhere, guard: Guard::ThisProgram, wire: Wire::default() };
+        replace_protocols(protocols, program, self.sockets).map(Cow::Owned)
     }
 
     /// Returns the arguments that pass these options to another process.
@@ -104,8 +100,7 @@ pub(super) fn replace_protocols(
         arguments += " --sockets";
     }
     if !program.args.is_empty() {
-        let words: Vec<String> = program.args.iter().map(|word| shell_word(word)).collect();
-        arguments += &format!(" -- {}", words.join(" "));
+        arguments += &format!(" -- {}", shell_words(&program.args));
     }
     let start = if sockets.are_simulated { ProgramPool::with_sockets } else { ProgramPool::spawn_and_probe };
     let pool = start(program, arguments).map_err(|error| match error {

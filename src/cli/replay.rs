@@ -1,24 +1,24 @@
 //! `replay`: prints the events of a run or a stored trace. With `--against` it finds the first difference to a stored trace.
 
-use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::difference::{TempFolder, first_difference, first_line};
+use super::difference::{TempFolder, first_difference, first_line, is_trace_file, open_text};
 use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::Loaded;
+use super::page::format_verdict;
 use super::run::write_temporary_trace;
 use super::tested_program::{RunArgs, note_unused};
+use super::tracing::NOT_JUDGED;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
-use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Time;
 use crate::protocol::Protocols;
 use crate::run::report::{ColourMode, Report, ReportSummary};
 use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
-use crate::watch::trace_reader::{Header, TraceReader, header, is_trace, replay_trace};
+use crate::watch::trace_reader::{Header, TraceReader, header, replay_trace};
 use crate::watch::transcript::{Transcript, Window};
 
 const FILE_HELP: &str = "A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote";
@@ -55,17 +55,17 @@ pub(super) fn replay(
     out: &mut dyn Write,
 ) -> CliResult {
     let file = &*to_path(&args.run.scenario);
-    if file.is_file() && is_trace(&first_line(file)?) {
+    if is_trace_file(file)? {
         note_unused(&args.run.external, "a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let interrupt = Interrupt::install()?;
-    let (summary, differs) = match &args.against {
+    let (summary, is_different) = match &args.against {
         Some(trace) => {
-            let (summary, differs) = compare_with_trace(&loaded, trace, &interrupt, out)?;
-            (summary, Some(differs))
+            let (summary, is_different) = compare_with_trace(&loaded, trace, &interrupt, out)?;
+            (summary, Some(is_different))
         }
         None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, None),
     };
@@ -73,49 +73,31 @@ pub(super) fn replay(
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     print(out, &format!("\n{}", report.short_text(paint)))?;
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
-    Ok(match differs {
-        None => report.exit_code(),
-        Some(TraceDiffers::No) => 0,
-        Some(TraceDiffers::Yes) => 1,
-    })
-}
-
-/// Whether the run's trace differs from the stored trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum TraceDiffers {
-    Yes,
-    No,
+    Ok(is_different.map_or_else(|| report.exit_code(), u8::from))
 }
 
 impl Args {
     /// Returns the window of events that `--from`, `--until` and `--node` select.
     fn window(&self) -> Result<Window, Failure> {
-        let window = Window {
-            from: self.from.unwrap_or(Window::ALL.from),
-            until: self.until.unwrap_or(Window::ALL.until),
-            node: self.node,
-        };
-        if window.from > window.until {
-            let text = format!("--from {} is after --until {}", window.from, window.until);
-            return Err(Failure::usage(text));
+        let (from, until) = (self.from.unwrap_or(Window::ALL.from), self.until.unwrap_or(Window::ALL.until));
+        if from > until {
+            return Err(Failure::usage(format!("--from {from} is after --until {until}")));
         }
-        Ok(window)
+        Ok(Window { from, until, node: self.node })
     }
 
     /// Like `window`, but also checks that `--node` is a member of the cluster.
     fn checked_window(&self, loaded: &Loaded<'_>) -> Result<Window, Failure> {
         let window = self.window()?;
         let scenario = &loaded.scenario;
-        match self.node.filter(|node| !scenario.members().contains(*node)) {
-            None => Ok(window),
-            Some(node) => {
-                let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
-                let last = scenario.nodes - 1;
-                Err(Failure::usage(format!(
-                    "--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}"
-                )))
-            }
-        }
+        let Some(node) = self.node.filter(|node| !scenario.members().contains(*node)) else {
+            return Ok(window);
+        };
+        let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
+        let last = scenario.nodes - 1;
+        Err(Failure::usage(format!(
+            "--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}"
+        )))
     }
 }
 
@@ -128,8 +110,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
         return Err(Failure::usage(text));
     }
     let window = args.window()?;
-    let file =
-        File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
+    let file = open_text(trace)?;
     let mut transcript = Transcript::new(BufWriter::with_capacity(1 << 16, &mut *out), window);
     let parsed = replay_trace(file, &mut transcript);
     let (printed, events) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
@@ -138,26 +119,13 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     let TraceReader { header, result, .. } = reader;
     let nodes = header.members().present_count();
     let Header { scenario, seed, protocol, version, .. } = header;
-    let verdict = result.and_then(|result| serde_json::from_str::<ReportSummary>(&result).ok());
-    let verdict = match verdict {
-        Some(report) => {
-            format!(
-                "{}{}: {}",
-                report.displayed_verdict().to_string().to_uppercase(),
-                report.expected,
-                report.verdicts
-            )
-        }
+    let verdict = match result.and_then(|result| serde_json::from_str::<ReportSummary>(&result).ok()) {
+        Some(report) => format!("{}: {}", format_verdict(&report), report.verdicts),
         None => "The trace ends before the run was judged.".to_owned(),
     };
     let count = if window == Window::ALL { format!("{events}") } else { format!("{printed} of {events}") };
-    print(
-        out,
-        &format!(
-            "\n{count} events of {scenario}: {protocol}, {nodes} nodes, seed {seed}, written by version {version}\n\
-             {missing}{verdict}\n"
-        ),
-    )?;
+    let subject = format!("{scenario}: {protocol}, {nodes} nodes, seed {seed}, written by version {version}");
+    print(out, &format!("\n{count} events of {subject}\n{missing}{verdict}\n"))?;
     Ok(0)
 }
 
@@ -177,12 +145,7 @@ fn print_events(
     };
     let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
     write_result.map_err(|error| Failure::stdout(&error))?;
-    let Some((summary, counts)) = result else {
-        return Err(Failure::interrupted(format!(
-            "interrupted after {}: the run had not ended, so nothing can be judged",
-            interrupt.elapsed_text()
-        )));
-    };
+    let (summary, counts) = result.ok_or_else(|| interrupt.to_failure(NOT_JUDGED))?;
     let (printed, events) = counts.map_err(|error| Failure::stdout(&error))?;
     if window != Window::ALL {
         print(out, &format!("\n{printed} of {events} events\n"))?;
@@ -190,30 +153,28 @@ fn print_events(
     Ok(summary)
 }
 
-/// Runs the scenario, and compares its trace with a stored one.
+/// Runs the scenario, and compares its trace with a stored one. Returns the summary of the run, and whether the traces differ.
 fn compare_with_trace(
     loaded: &Loaded<'_>,
     trace: &Path,
     interrupt: &Interrupt,
     out: &mut dyn Write,
-) -> Result<(Summary, TraceDiffers), Failure> {
+) -> Result<(Summary, bool), Failure> {
     let engine = check_header(loaded, trace)?;
     let folder = TempFolder::new()?;
     let new_trace = folder.file("ours");
     let summary = write_temporary_trace(loaded, &new_trace, interrupt)?;
     let Some(difference) = first_difference([("theirs", trace), ("ours", &new_trace)])? else {
         print(out, &format!("{}: every event the same\n", trace.display()))?;
-        return Ok((summary, TraceDiffers::No));
+        return Ok((summary, false));
     };
     let engine_note = match engine == ENGINE {
         true => String::new(),
         false => format!(" (theirs is from engine {engine}, ours from engine {ENGINE})"),
     };
-    print(
-        out,
-        &format!("{}: event {} differs{engine_note}\n{difference}", trace.display(), difference.number),
-    )?;
-    Ok((summary, TraceDiffers::Yes))
+    let (path, number) = (trace.display(), difference.number);
+    print(out, &format!("{path}: event {number} differs{engine_note}\n{difference}"))?;
+    Ok((summary, true))
 }
 
 /// Checks that the trace has the same scenario, protocol, cluster size and seed. Returns the engine that made it.

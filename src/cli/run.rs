@@ -101,17 +101,13 @@ pub(super) fn write_temporary_trace(
 ) -> Result<Summary, Failure> {
     match run_traced(loaded, RecordOptions { trace: Some(path), ..RecordOptions::default() }, interrupt) {
         Ok(TracedRun { summary, trace_result, .. }) => trace_result.map(|()| summary),
-        Err(_) if interrupt.is_set() => Err(comparison_interrupted(interrupt)),
+        Err(_) if interrupt.is_set() => Err(interrupt.to_failure(NOT_COMPARED)),
         Err(failure) => Err(failure),
     }
 }
 
-fn comparison_interrupted(interrupt: &Interrupt) -> Failure {
-    Failure::interrupted(format!(
-        "interrupted after {}: the runs were not compared",
-        interrupt.elapsed_text()
-    ))
-}
+/// The end of the error for an interrupted comparison.
+const NOT_COMPARED: &str = ": the runs were not compared";
 
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
 fn find_nondeterminism(
@@ -153,7 +149,7 @@ fn trace_in_subprocess(
     let mut command = Command::new(&program);
     command.arg("run").arg(to_os(&loaded.arguments[0])).args(&loaded.arguments[1..]);
     command.arg("--trace").arg(trace).args(args.run.external.to_command_line());
-    let to_failure = |error| Failure::io(&program.display().to_string(), &error);
+    let to_failure = |error| Failure::file(&program, &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
     while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {
         std::thread::sleep(Duration::from_millis(5));
@@ -164,15 +160,12 @@ fn trace_in_subprocess(
     }
     let output = child.wait_with_output().map_err(to_failure)?;
     match output.status.code() {
-        _ if interrupt.is_set() => Err(comparison_interrupted(interrupt)),
+        _ if interrupt.is_set() => Err(interrupt.to_failure(NOT_COMPARED)),
         // These exit codes are verdicts, so the run has completed.
         Some(0..=2) => Ok(()),
-        code => {
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            Err(Failure::internal(format!(
-                "the run in a fresh process failed with exit code {code:?}: {}",
-                stderr.trim()
-            )))
-        }
+        code => Err(Failure::internal(format!(
+            "the run in a fresh process failed with exit code {code:?}: {}",
+            String::from_utf8_lossy(&output.stderr).trim()
+        ))),
     }
 }

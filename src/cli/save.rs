@@ -45,10 +45,12 @@ pub(super) fn save_failing_scenario(
 fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
     let mut explicit = explicit(protocol, scenario);
     explicit.about = tested_program::about_with_program(&scenario.about, protocol, scenario);
-    let json = serde_json::to_string(&explicit).map_err(|error| Failure::internal(error.to_string()))?;
-    let document =
-        Document::parse("the scenario", &json).map_err(|error| Failure::internal(error.to_string()))?;
-    Ok(document.root().pretty())
+    Ok(to_document(&explicit)?.root().pretty())
+}
+
+pub(super) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
+    let json = serde_json::to_string(scenario).map_err(Failure::internal)?;
+    Document::parse("the scenario", &json).map_err(Failure::internal)
 }
 
 /// Converts a name to a part of a file name that is valid on any system: letters, digits, `-`, `_`, and dots except at the start.

@@ -26,7 +26,7 @@ pub(super) struct Args {
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
     /// Seed for all random numbers of the node, for tests (default: a random one).
-    #[arg(long, value_name = "N", value_parser = super::load::parse_seed, allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     seed: Option<u64>,
 }
 
@@ -35,14 +35,14 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let ShortForm { name, settings } = ShortForm::parse(&args.protocol).map_err(Failure::usage)?;
     let settings = settings.iter().map(|(key, value)| format!("{key}={value}"));
     for assignment in settings.chain(args.set.iter().cloned()) {
-        config.set(&assignment).map_err(|error| Failure::usage(error.to_string()))?;
+        config.set(&assignment).map_err(Failure::usage)?;
     }
     let Some(named) = protocols.find(name) else {
         let error = super::load::unknown_protocol(protocols, name).with_position("serve");
-        return Err(Failure::usage(error.to_string()));
+        return Err(Failure::usage(error));
     };
     let seed = args.seed.unwrap_or_else(system_seed);
-    let node = (named.serve)(&config, seed).map_err(|error| Failure::usage(error.to_string()))?;
+    let node = (named.serve)(&config, seed).map_err(Failure::usage)?;
     let node =
         if named.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
     match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
@@ -51,7 +51,7 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
         Err(failure @ stdio::Failure::NoThread(_)) => {
             Err(Failure { exit: Exit::Io, text: failure.to_string() })
         }
-        Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error.to_string())),
+        Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error)),
     }
 }
 

@@ -7,10 +7,10 @@ use std::time::Duration;
 use super::interrupt::Interrupt;
 use super::load::{program_path, run_command};
 use super::output_paths::check_conflicts;
-use super::page::{Html, RerunPage};
+use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::{StatusLine, now};
 use super::tested_program::RunArgs;
-use super::{CliResult, Exit, Failure, print, shell_word, tested_program};
+use super::{CliResult, Exit, Failure, format_row, print, shell_word, tested_program};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{printable, wrapped};
 use crate::base::time::Span;
@@ -55,7 +55,7 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let protocols = &*args.run.external.apply_to(built_in)?;
     let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
-    let path = args.out.clone().unwrap_or_else(|| default_output_path(&args.run.scenario));
+    let path = args.out.clone().unwrap_or_else(|| to_path(&args.run.scenario).with_extension("small.json"));
     // An unusable path is reported before the search, which can take long.
     check_conflicts(&[loaded.file()], &[("--out", Some(&path)), ("--html", args.html.html.as_deref())])?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -72,14 +72,10 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let text = shrunk.describe(&path, &write_result);
     print(out, &text)?;
     let replay = run_command(protocol, &shrunk.after.scenario, &shell_word(&from_os(path.as_os_str())));
-    let page = RerunPage::new(protocol, &shrunk.after.scenario, &replay);
-    let page = RerunPage { overridden: Overridden::No, note: &text, ..page };
-    write_result.and(shrunk.check_finished(&interrupt)).and(page.write(&args.html)).map(|()| 0)
-}
-
-/// Returns the default output path: next to the scenario file, or in the current folder for a built-in scenario.
-fn default_output_path(scenario: &str) -> PathBuf {
-    to_path(scenario).with_extension("small.json")
+    let annotations = Annotations { note: &text, ..Annotations::default() };
+    let page_result =
+        rerun_for_page(protocol, &shrunk.after.scenario, Overridden::No, &replay, annotations, &args.html);
+    write_result.and(shrunk.check_finished(&interrupt)).and(page_result).map(|()| 0)
 }
 
 /// A scenario with the summary of its run.
@@ -117,12 +113,8 @@ impl ShrinkResult {
     ) -> Result<ShrinkResult, Failure> {
         let scenario = failing.clone();
         let first_run = interrupt.run_interruptible(move || Reason::of(protocol, &scenario))?;
-        let first_run = first_run.ok_or_else(|| {
-            let elapsed = interrupt.elapsed_text();
-            Failure::interrupted(format!(
-                "interrupted after {elapsed}, before it was known why the run fails"
-            ))
-        })?;
+        let first_run =
+            first_run.ok_or_else(|| interrupt.to_failure(", before it was known why the run fails"))?;
         let (reason, before) = first_run.ok_or_else(|| no_failure_error(&failing))?;
         // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
         let is_repeatable =
@@ -169,13 +161,7 @@ impl ShrinkResult {
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
         let tried = shrinker.decided_count();
-        let values: Vec<Value> = after.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-        let mut observer = SequenceDiagram::new(&values);
-        protocol.run(&smallest, None, Some(&mut observer));
-        if after.stopped_at_failure() {
-            observer.keep_last_messages();
-        }
-        let diagram = observer.render(&smallest.members());
+        let diagram = draw_sequence_diagram(protocol, &smallest, &after);
         Ok(ShrinkResult {
             before: ScenarioRun { scenario: failing, summary: before },
             after: ScenarioRun { scenario: smallest, summary: after },
@@ -195,16 +181,12 @@ impl ShrinkResult {
 
     /// Returns an error if the search was interrupted.
     pub(super) fn check_finished(&self, interrupt: &Interrupt) -> Result<(), Failure> {
-        match self.end {
-            End::Stopped if interrupt.is_set() => {
-                let text = format!(
-                    "interrupted after {} scenarios; the smallest one that fails was kept",
-                    self.tried
-                );
-                Err(Failure::interrupted(text))
-            }
-            End::Stopped | End::FixedPoint => Ok(()),
+        if matches!(self.end, End::Stopped) && interrupt.is_set() {
+            let text =
+                format!("interrupted after {} scenarios; the smallest one that fails was kept", self.tried);
+            return Err(Failure::interrupted(text));
         }
+        Ok(())
     }
 
     /// Returns the result as text. It includes the scenario itself if the file could not be written.
@@ -220,7 +202,7 @@ impl ShrinkResult {
             ]
         };
         let mut text = format!("{}\n\n", printable(&self.reason));
-        let mut row = |label: &str, row: &str| text.push_str(&format!("{label:<15} {}\n", printable(row)));
+        let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
         for ((label, before), (_, after)) in size_rows(&self.before).iter().zip(size_rows(&self.after)) {
             row(label, &format!("{before} -> {after}"));
         }
@@ -232,33 +214,41 @@ impl ShrinkResult {
             let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
             row("deviations", &format!("{before} -> {after}{note}"));
         }
-        let tried = self.tried;
-        match self.end {
-            End::FixedPoint => {
-                row("search", &format!("{tried} scenarios tried; no smaller one fails the same way"))
-            }
-            End::Stopped => row("search", &format!("{tried} scenarios tried, {}", self.stop_reason)),
-        }
+        let outcome = match self.end {
+            End::FixedPoint => "; no smaller one fails the same way".to_owned(),
+            End::Stopped => format!(", {}", self.stop_reason),
+        };
+        row("search", &format!("{} scenarios tried{outcome}", self.tried));
         text.push('\n');
-        for problem in &self.after.summary.problems {
-            text.push_str(&wrapped(&format!("  - {}", printable(&problem.text)), 4));
-            text.push('\n');
+        let ScenarioRun { scenario, summary } = &self.after;
+        for problem in &summary.problems {
+            text += &(wrapped(&format!("  - {}", printable(&problem.text)), 4) + "\n");
         }
-        text.push_str(&format!("\n{}", self.diagram));
-        let path = from_os(path.as_os_str());
-        text.push_str(&format!("\n{:<15} {}\n", "digest", self.after.summary.digest));
+        text += &format!("\n{}\n{}", self.diagram, format_row("digest", &summary.digest.to_string()));
         if write_result.is_err() {
             // The search may have taken long, so its result is printed instead.
-            return format!(
-                "{text}the file could not be written; this is the scenario:\n\n{}\n",
-                self.after.scenario.to_concise_json()
-            );
+            let json = scenario.to_concise_json();
+            return format!("{text}the file could not be written; this is the scenario:\n\n{json}\n");
         }
-        text.push_str(&format!("{:<15} {}\n", "written", printable(&path)));
-        let replay = run_command(self.protocol, &self.after.scenario, &shell_word(&path));
-        text.push_str(&format!("{:<15} {replay}\n", "replay"));
-        text
+        let path = from_os(path.as_os_str());
+        let replay = run_command(self.protocol, scenario, &shell_word(&path));
+        text + &format_row("written", &printable(&path)) + &format_row("replay", &replay)
     }
+}
+
+/// Repeats a failing run, and returns a sequence diagram of the values that the problems in its `summary` name.
+pub(super) fn draw_sequence_diagram(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> String {
+    let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
+    let mut diagram = SequenceDiagram::new(&values);
+    protocol.run(scenario, None, Some(&mut diagram));
+    if summary.stopped_at_failure() {
+        diagram.keep_last_messages();
+    }
+    diagram.render(&scenario.members())
 }
 
 fn no_failure_error(scenario: &Scenario) -> Failure {
@@ -300,20 +290,18 @@ fn verify_and_pin(
         let scenario = read(protocol, "the smaller scenario", &text)
             .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;
         let summary = run_with_stories(protocol, &scenario, None);
-        Ok::<_, Failure>((summary.fingerprint(&scenario), summary))
+        Ok::<_, Failure>((summary.fingerprint(&scenario).as_deref() == Some(reason), summary))
     };
     let runs = [run_once()?, run_once()?];
-    let is_repeatable = runs[0].1.digest == runs[1].1.digest;
-    let digests = runs.each_ref().map(|(_, summary)| summary.digest);
-    let mut failing =
-        runs.into_iter().filter(|(cause, _)| cause.as_deref() == Some(reason)).map(|(_, summary)| summary);
-    let Some(summary) = failing.next().filter(|_| is_repeatable || smallest.program.is_some()) else {
-        let [first, second] = digests;
+    let (first, second) = (runs[0].1.digest, runs[1].1.digest);
+    let is_repeatable = first == second;
+    let failing_run = runs.into_iter().find(|(has_same_failure, _)| *has_same_failure);
+    let Some((_, summary)) = failing_run.filter(|_| is_repeatable || smallest.program.is_some()) else {
         let text = format!(
             "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
              `run --check-determinism`"
         );
-        return Err(Failure { exit: Exit::Internal, text });
+        return Err(Failure::internal(text));
     };
     let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
     // No digest is expected of a program that is not deterministic.

@@ -4,12 +4,13 @@ use std::fmt::Write as _;
 use std::io::Write;
 use std::path::PathBuf;
 
+use clap::ValueEnum;
+
 use super::interrupt::Interrupt;
 use super::page::write;
 use super::probability_format::{self, method_and_bound, percent};
 use super::progress::ProgressBar;
-use super::sweep::note;
-use super::{CliResult, Failure, print, topology};
+use super::{CliResult, Failure, print, print_note, topology};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, plus_minus};
 use crate::base::topology::Topology;
@@ -18,7 +19,6 @@ use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
 use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
 use crate::picture::rumour::rounds;
 use crate::run::report;
-use clap::ValueEnum;
 
 mod json;
 
@@ -35,7 +35,7 @@ pub(super) struct Args {
     #[arg(short, long, value_name = "N", value_parser = probability_format::parse_nodes, allow_hyphen_values = true)]
     nodes: u64,
     /// Number of different peers that a node contacts in a round, K.
-    #[arg(short = 'k', long, value_name = "K", value_parser = probability_format::parse_count, allow_hyphen_values = true)]
+    #[arg(short = 'k', long, value_name = "K", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     fanout: u64,
     /// Number of rounds. Optional in the modes push-once and limited, in which nodes stop sending by themselves.
     #[arg(short, long, value_name = "R", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
@@ -57,10 +57,10 @@ pub(super) struct Args {
     #[arg(long, value_name = "SHAPE", value_parser = super::topology::parse, default_value = "total")]
     topology: Topology,
     /// Also run this many random simulations.
-    #[arg(long, value_name = "T", value_parser = probability_format::parse_count, allow_hyphen_values = true, help_heading = "Trials")]
+    #[arg(long, value_name = "T", value_parser = super::load::parse_u64, allow_hyphen_values = true, help_heading = "Trials")]
     trials: Option<u64>,
     /// Seed of the trials.
-    #[arg(long, value_name = "N", default_value_t = 0, requires = "trials", value_parser = super::load::parse_seed, allow_hyphen_values = true, help_heading = "Trials")]
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "trials", value_parser = super::load::parse_u64, allow_hyphen_values = true, help_heading = "Trials")]
     seed: u64,
     /// Number of threads that run the trials (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", requires = "trials", value_parser = super::load::parse_jobs, help_heading = "Trials")]
@@ -96,8 +96,7 @@ enum ModeName {
 impl Args {
     fn setting(&self) -> Result<Setting, Failure> {
         if self.not_back_to_sender && self.mode != ModeName::PushOnce {
-            let text = "--not-back-to-sender: this works only with --mode push-once";
-            return Err(Failure::usage(text));
+            return Err(Failure::usage("--not-back-to-sender: this works only with --mode push-once"));
         }
         if self.retransmit_mult.is_some() && self.mode != ModeName::Limited {
             return Err(Failure::usage("--retransmit-mult: this works only with --mode limited"));
@@ -125,10 +124,7 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     let interrupt = Interrupt::install()?;
     let exact = if args.topology == Topology::Total {
         let exact = interrupt.run_interruptible(move || answer(&setting))?;
-        let exact = exact.ok_or_else(|| {
-            let elapsed = interrupt.elapsed_text();
-            Failure::interrupted(format!("interrupted after {elapsed}, before there was a result"))
-        })?;
+        let exact = exact.ok_or_else(|| interrupt.to_failure(", before there was a result"))?;
         exact.map_err(|reason| reason.to_string())
     } else {
         topology::check(args.topology, args.nodes)?;
@@ -138,15 +134,12 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     let trials =
         trial_count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
     let spread = SpreadReport { args, setting, exact, trials };
-    match args.json {
-        true => print(out, &probability_format::json(&spread.json()))?,
-        false => print(out, &spread.format_report())?,
-    }
+    print(out, &if args.json { probability_format::json(&spread.json()) } else { spread.format_report() })?;
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
         let title = spread.heading().trim().to_owned();
         write(path, "--svg", &rounds(&title, &answer.rounds, spread.trials.as_ref()).file(760, &title))?;
     } else if args.svg.is_some() {
-        note("--svg is not written: the chart needs an exact result");
+        print_note("--svg is not written: the chart needs an exact result");
     }
     let completed = spread.trials.as_ref().map_or(0, |completed| completed.trials);
     match trial_count {
@@ -168,9 +161,7 @@ fn run_trials(
     let mut bar = ProgressBar::new("trials", count, 0);
     let progress = |done| bar.show(done, None);
     let stop = interrupt.flag();
-    let result = monte_carlo::trials_on_links(args.topology, setting, count, args.seed, jobs, stop, progress);
-    drop(bar);
-    match result {
+    match monte_carlo::trials_on_links(args.topology, setting, count, args.seed, jobs, stop, progress) {
         Ok(trials) => Ok(Some(trials)),
         Err(TrialsError::Stopped) => Ok(None),
         Err(error) => Err(Failure::usage(format!("--trials: {error}"))),
@@ -210,7 +201,8 @@ impl SpreadReport<'_> {
             not_back_to_sender: args.not_back_to_sender,
             copies,
             loss: setting.loss,
-            per_round: answer.iter().flat_map(|exact| exact.rounds.iter().enumerate().map(round)).collect(),
+            per_round: answer
+                .map_or(Vec::new(), |exact| exact.rounds.iter().enumerate().map(round).collect()),
             per_node_miss: exact_figure(|exact| exact.per_node_miss),
             p_not_all: exact_figure(|exact| exact.p_not_all),
             mean_informed: exact_figure(|exact| exact.mean_informed),

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use super::Failure;
 use super::load::{Loaded, Overrides, assign, builtin_text, load_document};
-use super::{Failure, summary};
 use crate::protocol::Protocols;
 use crate::run::sweep::folder::{MANIFEST, manifest, read_available};
 use crate::run::sweep::manifest::{Manifest, id};
@@ -11,14 +11,14 @@ use crate::run::sweep::run_line::RunLine;
 use crate::run::sweep::vary::Point;
 use crate::scenario::document::Document;
 
-/// Loads the scenario in a manifest; `None` if this program cannot run it.
-fn load_if_runnable<'a>(
-    protocols: &'a Protocols,
-    folder: &Path,
-    manifest: &Manifest,
-) -> Result<Option<Loaded<'a>>, Failure> {
-    let name = folder.join(MANIFEST).display().to_string();
-    Ok(load_stored(protocols, &name, manifest)?.ok())
+/// Returns the path of a folder's manifest, for errors.
+pub(super) fn manifest_name(folder: &Path) -> String {
+    folder.join(MANIFEST).display().to_string()
+}
+
+/// Returns all combinations of the varied settings in the manifest of `folder`.
+pub(super) fn stored_points(folder: &Path, manifest: &Manifest) -> Result<Vec<Point>, Failure> {
+    manifest.points().map_err(|error| Failure::bad_scenario(format!("{}: {error}", manifest_name(folder))))
 }
 
 /// Loads the scenario in a manifest, and restores the name of its external program, if any.
@@ -26,9 +26,10 @@ fn load_if_runnable<'a>(
 /// The outer error means invalid JSON. The inner error means that this build cannot run the scenario.
 pub(super) fn load_stored<'a>(
     protocols: &'a Protocols,
-    name: &str,
+    folder: &Path,
     manifest: &Manifest,
 ) -> Result<Result<Loaded<'a>, Failure>, Failure> {
+    let name = &manifest_name(folder);
     let document = Document::parse(name, &manifest.scenario.0).map_err(Failure::bad_scenario)?;
     Ok(load_document(protocols, name, document, &Overrides::default()).map(|mut loaded| {
         let scenario = &mut loaded.scenario;
@@ -48,9 +49,9 @@ pub(super) fn original_scenario<'a>(
     current: &Loaded<'_>,
     overrides: &Overrides,
 ) -> Result<Option<Loaded<'a>>, Failure> {
-    let on_disk = manifest(folder).map_err(summary::folder_failure)?.filter(|_| builtin_text(name).is_some());
+    let on_disk = manifest(folder)?.filter(|_| builtin_text(name).is_some());
     let Some(on_disk) = on_disk else { return Ok(None) };
-    let Some(original) = load_if_runnable(protocols, folder, &on_disk)? else { return Ok(None) };
+    let Ok(original) = load_stored(protocols, folder, &on_disk)? else { return Ok(None) };
     // The stored scenario includes the values of `--set`. If they differ from those of this command, this is another sweep.
     let mut patched = original.document.clone();
     let same_overrides = overrides.set.iter().all(|assignment| assign(&mut patched, assignment).is_ok())
@@ -59,17 +60,18 @@ pub(super) fn original_scenario<'a>(
     Ok((same_overrides && has_changed && original.scenario.name == current.scenario.name).then_some(original))
 }
 
-/// Returns `current` adapted for resuming the sweep in `folder`: it lists the engines of the stored runs. If the stored scenario is the
-/// same but another version serialized it differently, the stored text and id are kept.
+/// Adapts the `current` manifest to the sweep that is stored in `folder`, if there is one: the result lists the engines of the stored runs.
+///
+/// Another version may have serialized the same scenario differently. The result then keeps the stored text and id.
 pub(super) fn resume_manifest(
     protocols: &Protocols,
-    folder: &Path,
+    folder: Option<&Path>,
     current: Manifest,
 ) -> Result<Manifest, Failure> {
-    let Some(on_disk) = manifest(folder).map_err(summary::folder_failure)? else { return Ok(current) };
+    let Some(folder) = folder else { return Ok(current) };
+    let Some(on_disk) = manifest(folder)? else { return Ok(current) };
     let is_same = on_disk.id == current.id
-        || load_if_runnable(protocols, folder, &on_disk)?
-            .is_some_and(|stored| id(&stored.scenario) == current.id);
+        || load_stored(protocols, folder, &on_disk)?.is_ok_and(|stored| id(&stored.scenario) == current.id);
     let current = Manifest { engines: on_disk.engines, ..current };
     Ok(if is_same { Manifest { id: on_disk.id, scenario: on_disk.scenario, ..current } } else { current })
 }
@@ -79,37 +81,28 @@ pub(super) struct StoredSweep<'a> {
     pub(super) base: Loaded<'a>,
     pub(super) manifest: Manifest,
     pub(super) points: Vec<Point>,
+    folder: &'a Path,
 }
 
 impl<'a> StoredSweep<'a> {
-    /// Opens the sweep in a folder.
-    pub(super) fn open(protocols: &'a Protocols, folder: &Path) -> Result<StoredSweep<'a>, Failure> {
-        let manifest = manifest(folder).map_err(summary::folder_failure)?.ok_or_else(|| {
-            let text = format!(
-                "{}: this folder contains no sweep; `sweep ... --out DIR` writes one",
-                folder.display()
-            );
-            Failure::usage(text)
-        })?;
-        if manifest.explore.is_some() {
-            let text = format!(
-                "{0}: this is an exploration, not a sweep; `merge {0} --out DIR` prints its result",
-                folder.display()
-            );
+    pub(super) fn open(protocols: &'a Protocols, folder: &'a Path) -> Result<StoredSweep<'a>, Failure> {
+        let name = folder.display();
+        let Some(manifest) = manifest(folder)? else {
+            let text = format!("{name}: this folder contains no sweep; `sweep ... --out DIR` writes one");
             return Err(Failure::usage(text));
+        };
+        if manifest.explore.is_some() {
+            return Err(Failure::usage(format!(
+                "{name}: this is an exploration, not a sweep; `merge {name} --out DIR` prints its result"
+            )));
         }
-        let name = folder.join(MANIFEST).display().to_string();
-        let points = manifest.points().map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;
-        let base = load_stored(protocols, &name, &manifest)??;
-        Ok(StoredSweep { base, manifest, points })
+        let points = stored_points(folder, &manifest)?;
+        let base = load_stored(protocols, folder, &manifest)??;
+        Ok(StoredSweep { base, manifest, points, folder })
     }
 
     /// Calls `visit` for each stored run, with the index of its combination of varied settings.
-    pub(super) fn for_each_run(
-        &self,
-        folder: &Path,
-        visit: &mut dyn FnMut(usize, &RunLine),
-    ) -> Result<(), Failure> {
-        read_available(folder, &self.manifest, &self.points, visit).map_err(summary::folder_failure)
+    pub(super) fn for_each_run(&self, visit: &mut dyn FnMut(usize, &RunLine)) -> Result<(), Failure> {
+        Ok(read_available(self.folder, &self.manifest, &self.points, visit)?)
     }
 }

@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::ExportAll;
 use super::load::{self, Loaded, Overrides, run_command};
-use super::output_paths::ReservedFile;
+use super::output_paths::{ReservedFile, stored_files};
 use super::page::Html;
-use super::sweep::note;
-use super::{CliResult, Exit, Failure, print, save, shell_word, tested_program};
+use super::{CliResult, Failure, print, print_note, save, shell_word, shell_words, tested_program};
 use crate::base::figure::Figure;
 use crate::base::time::Span;
 use crate::picture::sweep::{drawing, page};
@@ -16,15 +15,25 @@ use crate::protocol::Protocols;
 use crate::run::METRICS;
 use crate::run::atomic_file;
 use crate::run::sweep::findings::{COST, Findings, LATENCY, SaveOutcome};
-use crate::run::sweep::folder::{FILES, FolderError};
 use crate::run::sweep::manifest::Manifest;
 use crate::run::sweep::survey::{First, SweepSummary};
 use crate::run::sweep::vary::Point;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 
+/// Figures that the charts always show, if the workload has them.
+const CHART_FIGURES: [&str; 7] = [
+    LATENCY,
+    COST,
+    "time_to_all_p50",
+    "time_to_all_max",
+    "msgs_per_op",
+    "availability",
+    "stable_latency_p50",
+];
+
 /// Options for the output of a summary, and for its exit code.
-#[derive(clap::Args)]
+#[derive(Default, clap::Args)]
 pub(super) struct Exports {
     /// Figures to show, such as time_to_all_p999,msgs_per_value. `list --glossary` explains all of them.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
@@ -64,8 +73,8 @@ impl Exports {
         scenario: Option<ReservedFile<'_>>,
         folders: &[&Path],
     ) -> Result<(), Failure> {
-        let reserved =
-            folders.iter().flat_map(|folder| FILES.map(|name| ("a file of the sweep", folder.join(name))));
+        let mut reserved = Vec::from_iter(scenario);
+        reserved.extend(stored_files("a file of the sweep", folders));
         let outputs = [
             ("--export-json", self.export_json.as_deref()),
             ("--export-csv", self.export_csv.as_deref()),
@@ -73,37 +82,12 @@ impl Exports {
             ("--html", self.html.html.as_deref()),
             ("--svg", self.svg.as_deref()),
         ];
-        self.all.check_conflicts(&scenario.into_iter().chain(reserved).collect::<Vec<_>>(), &outputs)
+        self.all.check_conflicts(&reserved, &outputs)
     }
-}
 
-/// Figures that the charts always show, if the workload has them.
-const CHART_FIGURES: [&str; 7] = [
-    LATENCY,
-    COST,
-    "time_to_all_p50",
-    "time_to_all_max",
-    "msgs_per_op",
-    "availability",
-    "stable_latency_p50",
-];
-
-impl Exports {
     /// Returns options that select the figures for charts, without writing a file.
     pub(super) fn for_charts(within: Option<Span>) -> Exports {
-        let html = Html { html: Some(PathBuf::new()) };
-        Exports {
-            figures: Vec::new(),
-            json: false,
-            export_json: None,
-            export_csv: None,
-            export_markdown: None,
-            all: ExportAll::default(),
-            html,
-            svg: None,
-            within,
-            fail_exit: 1,
-        }
+        Exports { html: Html { html: Some(PathBuf::new()) }, within, fail_exit: 1, ..Exports::default() }
     }
 
     /// Returns an error if some stored runs lack a figure that `--figures` asks for. Missing default figures only leave their cells empty.
@@ -157,9 +141,8 @@ impl FinishedSweep<'_> {
         let FinishedSweep { base, manifest, points, summary, file } = self;
         let command = file.map_or(String::new(), |file| {
             // Skip `FILE --seed N`, because the seed differs from run to run.
-            let words = std::iter::once(file).chain(base.arguments.iter().skip(3).map(String::as_str));
-            let args: Vec<String> = words.map(shell_word).collect();
-            run_command(base.named.protocol, &base.scenario, &args.join(" "))
+            let words = [&[file.to_owned()], &base.arguments[3..]].concat();
+            run_command(base.named.protocol, &base.scenario, &shell_words(&words))
         });
         Findings {
             scenario: &base.scenario,
@@ -174,36 +157,20 @@ impl FinishedSweep<'_> {
     }
 }
 
-/// Loads the scenario with one combination of the varied settings. Errors name `--vary`.
+/// Loads the scenario with one combination of the varied settings. Errors name `--vary` instead of `--set`.
 pub(super) fn load_point<'a>(
     protocols: &'a Protocols,
     document: &Document,
     point: &Point,
 ) -> Result<Loaded<'a>, Failure> {
     let overrides = Overrides { set: point.assignments(), ..Overrides::default() };
-    load::load_document(protocols, "the sweep", document.clone(), &overrides)
-        .map_err(|failure| blame_vary_option(failure, point))
-}
-
-/// Replaces `--set` in an error by `--vary`, for the settings that the sweep varies.
-fn blame_vary_option(mut failure: Failure, point: &Point) -> Failure {
-    for assignment in point.assignments() {
-        failure.text = failure.text.replace(&format!("--set {assignment}"), &format!("--vary {assignment}"));
-    }
-    failure
-}
-
-/// Converts an error of a sweep's folder, with its exit code.
-pub(super) fn folder_failure(error: FolderError) -> Failure {
-    let exit = match &error {
-        FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
-        FolderError::Io { .. }
-        | FolderError::Busy(_)
-        | FolderError::Manifest(_)
-        | FolderError::Grid(..)
-        | FolderError::Damaged { .. } => Exit::Io,
-    };
-    Failure { exit, text: error.to_string() }
+    load::load_document(protocols, "the sweep", document.clone(), &overrides).map_err(|mut failure| {
+        for assignment in &overrides.set {
+            failure.text =
+                failure.text.replace(&format!("--set {assignment}"), &format!("--vary {assignment}"));
+        }
+        failure
+    })
 }
 
 /// Prints and exports the summary of a sweep, and saves its first failing scenario. `repeat` is the command line that charts quote.
@@ -227,13 +194,14 @@ pub(super) fn print_summary(
     let has_latency = Figure::find(sweep.base.named.figures, LATENCY).is_some();
     if exports.within.is_some() && !has_latency {
         let name = &sweep.base.scenario.workload.name;
-        note(&format!(
+        print_note(&format!(
             "--within is ignored: the workload {name} has no values that spread; bound one of its figures in `expect` instead"
         ));
     }
     let report = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
     let svg = || drawing(&report).file(960, &report.scenario.name);
     print(out, &if exports.json { report.json() } else { report.text() })?;
+    let print_paths = |lines: String| print(out, if exports.json { "" } else { &lines });
     // All exports are tried before the first error is returned.
     let exported = [
         export(exports.export_json.as_deref(), "--export-json", &|| report.json()),
@@ -241,10 +209,7 @@ pub(super) fn print_summary(
         export(exports.export_markdown.as_deref(), "--export-markdown", &|| report.markdown()),
         export(exports.html.html.as_deref(), "--html", &|| page(&report)),
         export(exports.svg.as_deref(), "--svg", &svg),
-        exports
-            .all
-            .write(&|| [report.csv(), svg(), page(&report)])
-            .and_then(|written| print(out, if exports.json { "" } else { &written })),
+        exports.all.write(&|| [report.csv(), svg(), page(&report)]).and_then(print_paths),
     ];
     exported.into_iter().try_for_each(|result| result)?;
     Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })

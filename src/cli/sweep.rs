@@ -12,7 +12,7 @@ use super::progress::ProgressBar;
 use super::stored_sweep::{original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{check_program_given, stored_document};
-use super::{CliResult, Exit, Failure};
+use super::{CliResult, Exit, Failure, print_note};
 use crate::protocol::Protocols;
 use crate::run::QuietPanics;
 use crate::run::sweep::columns::Column;
@@ -27,7 +27,7 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
 
-#[derive(clap::Args)]
+#[derive(Default, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
     /// A scenario file, or the name of a built-in scenario.
@@ -82,7 +82,7 @@ pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         && let Some(original) = original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
     {
         let (name, folder) = (&args.scenario, folder.display());
-        note(&format!(
+        print_note(&format!(
             "{folder}: {name} has changed since this sweep began; the sweep continues with the old scenario"
         ));
         (base, file) = (original, None);
@@ -98,18 +98,7 @@ impl Args {
         vary: Vary,
         exports: Exports,
     ) -> Args {
-        Args {
-            scenario: String::new(),
-            seeds,
-            jobs,
-            set: Vec::new(),
-            bytes: true,
-            vary: vec![vary],
-            shard: None,
-            out: None,
-            external: ExternalProgramArgs::default(),
-            exports,
-        }
+        Args { seeds, jobs, bytes: true, vary: vec![vary], exports, ..Args::default() }
     }
 }
 
@@ -124,22 +113,19 @@ pub(super) fn sweep_loaded(
     let out_folder = args.out.as_deref();
     args.exports.check_output_paths(Some(base.file()), out_folder.as_slice())?;
     let points = grid(&args.vary).map_err(|error| Failure::usage(format!("--vary: {error}")))?;
-    let key_of = |assignment: &String| assignment.split('=').next().map(str::to_owned);
-    if let Some(duplicate) =
-        args.set.iter().filter_map(key_of).find(|key| args.vary.iter().any(|vary| vary.key == *key))
-    {
-        return Err(Failure::usage(format!(
-            "--set {duplicate}: --vary changes the same key; remove one of them"
-        )));
+    let mut set_keys = args.set.iter().filter_map(|assignment| assignment.split('=').next());
+    if let Some(key) = set_keys.find(|key| args.vary.iter().any(|vary| vary.key == *key)) {
+        return Err(Failure::usage(format!("--set {key}: --vary changes the same key; remove one of them")));
     }
-    let id = manifest::id(&base.scenario);
-    let loaded = points.iter().map(|point| load_point(protocols, &base.document, point));
-    let loaded = loaded.collect::<Result<Vec<Loaded<'_>>, Failure>>()?;
+    let mut loaded = Vec::new();
+    for point in &points {
+        loaded.push(load_point(protocols, &base.document, point)?);
+    }
     let manifest = Manifest {
         format: manifest::FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         engines: vec![ENGINE],
-        id,
+        id: manifest::id(&base.scenario),
         seeds: args.seeds.clone(),
         vary: args.vary.clone(),
         shard: args.shard,
@@ -155,10 +141,7 @@ pub(super) fn sweep_loaded(
         );
         return Err(Failure::usage(text));
     }
-    let mut manifest = match &args.out {
-        Some(folder) => resume_manifest(protocols, folder, manifest)?,
-        None => manifest,
-    };
+    let mut manifest = resume_manifest(protocols, out_folder, manifest)?;
     let summary = args.exports.empty_summary(&base, points.len(), out_folder.as_slice())?;
     let quiet = QuietPanics::begin();
     let (summary, interrupted) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
@@ -187,62 +170,48 @@ fn run_remaining(
     let interrupt = Interrupt::install()?;
     let columns = summary.columns.clone();
     let empty_summary = summary.clone();
-    // `samples` collects the stored runs 1, 2, 4, 8, ... and the last one. Rerunning them detects a changed program.
-    let (mut stored_count, mut samples) = (0_u64, Vec::new());
-    let opened = match &args.out {
-        None => None,
-        Some(path) => {
-            let opened = Folder::open(path, manifest, points, |point, record| {
-                summary.add(point, record);
-                stored_count += 1;
-                if !(stored_count - 1).is_power_of_two() {
-                    samples.pop();
-                }
-                samples.push((point, record.clone()));
-            });
-            let opened = opened.map_err(summary::folder_failure)?;
-            args.exports.check_figures_stored(&summary, path)?;
-            Some((path, opened))
-        }
-    };
     let seeds = manifest.share();
     let seeds_per_point = seeds.end - seeds.start;
     let total = seeds_per_point.saturating_mul(points.len() as u64);
-    let mut folder = match opened {
-        None => None,
-        Some((path, FolderState::Complete)) => {
-            note(&format!("{}: all {total} runs are stored already", path.display()));
+    let mut folder = None;
+    if let Some(path) = &args.out {
+        // `samples` collects the stored runs 1, 2, 4, 8, ... and the last one. Rerunning them detects a changed program.
+        let (mut stored_count, mut samples) = (0_u64, Vec::new());
+        let state = Folder::open(path, manifest, points, |point, record| {
+            summary.add(point, record);
+            stored_count += 1;
+            if !(stored_count - 1).is_power_of_two() {
+                samples.pop();
+            }
+            samples.push((point, record.clone()));
+        })?;
+        args.exports.check_figures_stored(&summary, path)?;
+        let FolderState::Open(open_folder) = state else {
+            print_note(&format!("{}: all {total} runs are stored already", path.display()));
             return Ok((summary, Interrupted::No));
-        }
-        Some((path, FolderState::Open(mut folder))) => {
-            let is_of_this_engine = folder.manifest.has_current_engine();
-            let samples = samples.iter().rev().take(if is_of_this_engine { 1 } else { usize::MAX });
-            let mut outcome = RerunOutcome::Same;
-            for (point, record) in samples {
-                outcome = compare_rerun(&points[*point], &loaded[*point], record, &folder.manifest);
-                if !matches!(outcome, RerunOutcome::Same) {
-                    break;
+        };
+        let folder = folder.insert(open_folder);
+        let has_current_engine = folder.manifest.has_current_engine();
+        let mut samples = samples.iter().rev().take(if has_current_engine { 1 } else { usize::MAX });
+        let mismatch =
+            samples.find_map(|(point, record)| find_rerun_mismatch(&points[*point], &loaded[*point], record));
+        match mismatch {
+            None if folder.manifest.format == manifest.format => {
+                if !has_current_engine {
+                    folder.add_this_engine()?;
                 }
+                note_resume(path, folder, total);
             }
-            match outcome {
-                RerunOutcome::Same if folder.manifest.format == manifest.format => {
-                    if !is_of_this_engine {
-                        folder.add_this_engine().map_err(summary::folder_failure)?;
-                    }
-                    note_resume(path, &folder, total);
-                }
-                RerunOutcome::Same | RerunOutcome::OtherEngine => {
-                    restart_sweep(path, &mut folder, manifest)?;
-                    summary = empty_summary;
-                }
-                RerunOutcome::Changed(text) => {
-                    return Err(Failure { exit: Exit::Io, text: format!("{}: {text}", path.display()) });
-                }
+            Some(text) if has_current_engine => {
+                return Err(Failure { exit: Exit::Io, text: format!("{}: {text}", path.display()) });
             }
-            manifest.engines.clone_from(&folder.manifest.engines);
-            Some(folder)
+            None | Some(_) => {
+                restart_sweep(path, folder, manifest)?;
+                summary = empty_summary;
+            }
         }
-    };
+        manifest.engines.clone_from(&folder.manifest.engines);
+    }
     let (mut done, mut failures) = (summary.runs(), summary.failures());
     let mut bar = ProgressBar::new("seeds", total, done);
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
@@ -253,7 +222,7 @@ fn run_remaining(
         Ok((index, run_seed(&loaded[index], &points[index], seed, &columns)))
     };
     run_in_parallel(done..total, jobs, interrupt.flag(), run, |(index, line): (usize, RunLine)| {
-        folder.as_mut().map_or(Ok(()), |folder| folder.append(&line)).map_err(summary::folder_failure)?;
+        folder.as_mut().map_or(Ok(()), |folder| folder.append(&line))?;
         summary.add(index, &line);
         (done, failures) = (done + 1, failures + u64::from(line.fingerprint.is_some()));
         bar.show(done, Some(failures));
@@ -261,7 +230,7 @@ fn run_remaining(
     })?;
     drop(bar);
     if summary.runs() == total {
-        folder.map_or(Ok(()), Folder::finish).map_err(summary::folder_failure)?;
+        folder.map_or(Ok(()), Folder::finish)?;
         return Ok((summary, Interrupted::No));
     }
     report_interrupt(args, folder, summary.runs(), total)?;
@@ -273,14 +242,14 @@ fn note_resume(path: &Path, folder: &Folder, total: u64) {
     let path = path.display();
     if folder.behind > 0 {
         let (damaged, later) = (folder.runs + 1, folder.behind);
-        note(&format!(
+        print_note(&format!(
             "{path}: run {damaged} is damaged; it is repeated, and so are the {later} complete runs after it"
         ));
     } else if folder.cut_off > 0 {
-        note(&format!("{path}: the last run is incomplete ({} bytes); it is repeated", folder.cut_off));
+        print_note(&format!("{path}: the last run is incomplete ({} bytes); it is repeated", folder.cut_off));
     }
     if folder.runs > 0 {
-        note(&format!("{path}: {} of {total} runs are stored; continuing", folder.runs));
+        print_note(&format!("{path}: {} of {total} runs are stored; continuing", folder.runs));
     }
 }
 
@@ -290,28 +259,24 @@ fn report_interrupt(args: &Args, folder: Option<Folder>, runs: u64, total: u64) 
         (Some(mut folder), Some(path)) => {
             let path = path.display();
             folder.sync().map_err(|error| Failure::io(&path.to_string(), &error))?;
-            note(&format!(
+            print_note(&format!(
                 "interrupted: {runs} of {total} runs are stored in {path}; the same command continues after them"
             ));
         }
         (None, _) | (_, None) => {
-            note(&format!("interrupted after {runs} of {total} runs; with --out DIR they would be stored"));
+            print_note(&format!(
+                "interrupted after {runs} of {total} runs; with --out DIR they would be stored"
+            ));
         }
     }
     Ok(())
 }
 
-/// Prints a note to stderr.
-pub(super) fn note(text: &str) {
-    // A failed write to stderr cannot be reported anywhere.
-    _ = writeln!(std::io::stderr(), "{}", crate::base::text::printable(text));
-}
-
 /// Moves the stored runs of an earlier engine to a backup file, so that all runs of the sweep come from one engine.
 pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifest) -> Result<(), Failure> {
     let (runs, engine) = (folder.runs, folder.manifest.engine_names(" and "));
-    let backup = folder.restart(manifest).map_err(summary::folder_failure)?;
-    note(&format!(
+    let backup = folder.restart(manifest)?;
+    print_note(&format!(
         "{}: the {runs} stored runs are from engine {engine}, and this program has engine {ENGINE}, so they are repeated; the old runs are moved to {}",
         path.display(),
         backup.display()
@@ -319,17 +284,8 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
     Ok(())
 }
 
-/// Result of repeating a stored run.
-enum RerunOutcome {
-    Same,
-    /// The result differs, and an earlier engine made the stored run.
-    OtherEngine,
-    /// The result differs although the engine is the same. Contains the error for the user.
-    Changed(String),
-}
-
-/// Repeats a stored run, to check whether this build gives the same result as the build that began the sweep.
-fn compare_rerun(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest: &Manifest) -> RerunOutcome {
+/// Repeats a stored run. Returns the error for the user if this build gives another result than the build that began the sweep.
+fn find_rerun_mismatch(point: &Point, loaded: &Loaded<'_>, stored: &RunLine) -> Option<String> {
     let rerun = run_seed(loaded, point, stored.seed, &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
@@ -337,12 +293,9 @@ fn compare_rerun(point: &Point, loaded: &Loaded<'_>, stored: &RunLine, manifest:
     if (&rerun.digest, &rerun.fingerprint) == (&stored.digest, &stored.fingerprint)
         && stored.figures.iter().all(is_same)
     {
-        return RerunOutcome::Same;
+        return None;
     }
-    if !manifest.has_current_engine() {
-        return RerunOutcome::OtherEngine;
-    }
-    RerunOutcome::Changed(format!(
+    Some(format!(
         "seed {} has another result than the stored run (stored digest {}, new digest {}): the program has changed; \
          start again with another --out DIR",
         stored.seed, stored.digest, rerun.digest

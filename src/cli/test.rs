@@ -11,8 +11,7 @@ use super::load::{self, Loaded, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::shrink::{DEFAULT_BUDGET, ShrinkResult};
-use super::sweep::note;
-use super::{CliResult, Failure, fault_tolerance, print, save};
+use super::{CliResult, Failure, fault_tolerance, print, print_note, save};
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::protocol::Protocols;
@@ -102,7 +101,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", help_heading = TRANSACTIONS)]
     max_writes_per_key: Option<u32>,
     /// Run a single seed (default: 0).
-    #[arg(long, value_name = "N", value_parser = load::parse_seed, allow_hyphen_values = true, conflicts_with = "seeds", help_heading = SEEDS)]
+    #[arg(long, value_name = "N", value_parser = load::parse_u64, allow_hyphen_values = true, conflicts_with = "seeds", help_heading = SEEDS)]
     seed: Option<u64>,
     /// Run many seeds: A..B excludes B, A..=B includes it.
     #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, help_heading = SEEDS)]
@@ -215,10 +214,8 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: ColourMode, out: &m
     let overrides = Overrides { seed: Some(seeds.start), set: args.set.clone(), bytes: args.bytes };
     let loaded = load::load_document(protocols, "the command line", document, &overrides)?;
     let html = args.html.html.as_deref();
-    check_conflicts(
-        &[],
-        &[("--trace", args.trace.as_deref()), ("--save", args.save.as_deref()), ("--html", html)],
-    )?;
+    let outputs = [("--trace", args.trace.as_deref()), ("--save", args.save.as_deref()), ("--html", html)];
+    check_conflicts(&[], &outputs)?;
     fault_tolerance::note_unsupported(loaded.named, &options::nemesis_kinds(args));
     let _quiet = QuietPanics::begin();
     #[cfg(unix)]
@@ -229,14 +226,14 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: ColourMode, out: &m
             return Err(Failure::usage(text));
         }
         if args.seeds.is_some() && html.is_some() {
-            note("--html is not written with --seeds in real time; use --seed, or add --virtual");
+            print_note("--html is not written with --seeds in real time; use --seed, or add --virtual");
         }
         return real_time::test(args, &loaded, seeds, paint, out);
     }
     #[cfg(unix)]
     args.bin.reject_unused_options()?;
     if seeds.end - seeds.start > 1 && args.trace.is_some() {
-        note("--trace is not written for several seeds; choose one with --seed");
+        print_note("--trace is not written for several seeds; choose one with --seed");
     }
     let saved = args.save.as_deref().map(|path| save::write(loaded.named.protocol, &loaded.scenario, path));
     let interrupt = Interrupt::install()?;

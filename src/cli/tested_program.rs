@@ -2,8 +2,7 @@
 
 use super::load::{Loaded, Overrides, load};
 use super::program::ExternalProgramArgs;
-use super::sweep::note;
-use super::{Failure, shell_word};
+use super::{Failure, print_note, shell_word};
 use crate::protocol::Protocols;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
@@ -54,14 +53,10 @@ pub(super) fn check_program_given<'a>(
     loaded: &Loaded<'_>,
     mut changed_keys: impl Iterator<Item = &'a str>,
 ) -> Result<(), Failure> {
-    let has_program = loaded.scenario.program.is_some();
-    let Some(tested) = TestedProgram::find(&loaded.scenario.about).filter(|_| !has_program) else {
-        return Ok(());
-    };
-    if changed_keys.any(|key| key == "protocol") {
-        return Ok(());
-    }
-    let (file, TestedProgram { name, arguments }) = (&loaded.arguments[0], tested);
+    let is_replaced = loaded.scenario.program.is_some() || changed_keys.any(|key| key == "protocol");
+    let tested = TestedProgram::find(&loaded.scenario.about).filter(|_| !is_replaced);
+    let Some(TestedProgram { name, arguments }) = tested else { return Ok(()) };
+    let file = &loaded.arguments[0];
     let built_in = &loaded.scenario.protocol.name;
     Err(Failure::usage(format!(
         "{file}: this scenario was saved from a run of the program {name}; add {arguments}\n  \
@@ -122,6 +117,6 @@ pub(super) fn stored_document(loaded: &Loaded<'_>) -> Document {
 /// Prints a note if a program is given to a command that runs nothing.
 pub(super) fn note_unused(args: &ExternalProgramArgs, reason: &str) {
     if !args.to_command_line().is_empty() {
-        note(&format!("--bin is not used: {reason}"));
+        print_note(&format!("--bin is not used: {reason}"));
     }
 }

@@ -5,11 +5,10 @@ use crate::base::topology::Topology;
 
 /// Converts the value of `--topology` to JSON. The value is a word such as grid, or an object such as {"random-regular": 8}.
 pub(super) fn json(text: &str) -> String {
-    let is_object = text.trim_start().starts_with('{');
-    if is_object {
+    if text.trim_start().starts_with('{') {
         text.to_owned()
     } else {
-        serde_json::to_string(text).expect("a string can be written as JSON")
+        serde_json::Value::from(text).to_string()
     }
 }
 
@@ -24,11 +23,10 @@ pub(super) fn parse(text: &str) -> Result<Topology, String> {
 
 /// Checks that a cluster of this size can have the topology, and is small enough for trials on it.
 pub(super) fn check(topology: Topology, nodes: u64) -> Result<(), Failure> {
-    const MAX_TOPOLOGY_NODES: u64 = 1_000_000;
-    let count = u32::try_from(nodes).ok().filter(|nodes| u64::from(*nodes) <= MAX_TOPOLOGY_NODES);
-    let problem = match count {
-        None => Some(format!("at most {MAX_TOPOLOGY_NODES} nodes are possible with neighbours")),
-        Some(nodes) => topology.problem(nodes),
+    const MAX_TOPOLOGY_NODES: u32 = 1_000_000;
+    let problem = match u32::try_from(nodes) {
+        Ok(nodes @ ..=MAX_TOPOLOGY_NODES) => topology.problem(nodes),
+        Ok(_) | Err(_) => Some(format!("at most {MAX_TOPOLOGY_NODES} nodes are possible with neighbours")),
     };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--topology: {text}"))))
 }

@@ -65,10 +65,15 @@ pub(super) fn run(
         }
         (None, _) | (_, None) => Ok(()),
     };
-    match result {
-        Some((summary, recording)) => Ok(TracedRun { summary, trace_result, recording }),
-        None => Err(interrupted_failure(interrupt, trace, trace_result)),
-    }
+    let Some((summary, recording)) = result else {
+        let trace_note = match (trace, trace_result) {
+            (Some(path), Ok(())) => format!("; the events until then are in {}", path.display()),
+            (_, Err(failure)) => format!("\n{}", failure.text),
+            (None, Ok(())) => String::new(),
+        };
+        return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
+    };
+    Ok(TracedRun { summary, trace_result, recording })
 }
 
 /// Combines the tracer and the recorder, if they are present, to one observer.
@@ -76,9 +81,10 @@ pub(super) fn observers<'a, W: Write>(
     tracer: &'a mut Option<Tracer<W>>,
     recorder: &'a mut Option<Recorder>,
 ) -> MultiObserver<'a> {
-    let tracer = tracer.iter_mut().map(|tracer| tracer as &mut dyn Observer);
-    let recorder = recorder.iter_mut().map(|recorder| recorder as &mut dyn Observer);
-    MultiObserver(tracer.chain(recorder).collect())
+    let mut observers: Vec<&mut dyn Observer> = Vec::new();
+    observers.extend(tracer.as_mut().map(|tracer| tracer as &mut dyn Observer));
+    observers.extend(recorder.as_mut().map(|recorder| recorder as &mut dyn Observer));
+    MultiObserver(observers)
 }
 
 /// Serializes the report for the end of a trace. The replay command is omitted, because the trace may be read on another machine.
@@ -87,23 +93,8 @@ fn result_json(report: &ReportSummary) -> String {
     serde_json::to_string(&report).expect("a result can be written as JSON")
 }
 
-/// Returns the error for an interrupted run. It cannot be judged, since the final reads are missing.
-fn interrupted_failure(
-    interrupt: &Interrupt,
-    path: Option<&Path>,
-    trace_result: Result<(), Failure>,
-) -> Failure {
-    let mut text = format!(
-        "interrupted after {}: the run had not ended, so nothing can be judged",
-        interrupt.elapsed_text()
-    );
-    match (path, trace_result) {
-        (Some(path), Ok(())) => text += &format!("; the events until then are in {}", path.display()),
-        (_, Err(failure)) => text += &format!("\n{}", failure.text),
-        (None, Ok(())) => {}
-    }
-    Failure::interrupted(text)
-}
+/// The end of the error for an interrupted run. The run cannot be judged, since the final reads are missing.
+pub(super) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be judged";
 
 /// An observer that writes a trace to a file.
 pub(super) type FileTracer = Tracer<BufWriter<Draft>>;

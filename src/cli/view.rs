@@ -4,17 +4,17 @@ use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::difference::first_line;
+use super::difference::{is_trace_file, open_text};
 use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::{Loaded, Overrides};
 use super::output_paths::check_conflicts;
-use super::page::{RunPage, first_problem_value, write, written_page_line};
+use super::page::{Annotations, RunPage, first_problem_value, format_verdict, write};
 use super::program::ExternalProgramArgs;
 use super::stored_sweep::StoredSweep;
 use super::summary::{Exports, FinishedSweep};
 use super::tested_program::{load_to_run, note_unused};
 use super::tracing::{self, RecordOptions};
-use super::{CliResult, Failure, print};
+use super::{CliResult, Failure, format_row, print};
 use crate::base::id::NodeId;
 use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
@@ -28,7 +28,7 @@ use crate::run::atomic_file::Draft;
 use crate::run::report::{Report, ReportSummary};
 use crate::watch::export::{ExportError, Exporter, Format, Part};
 use crate::watch::recording::Recorder;
-use crate::watch::trace_reader::{TraceReader, is_trace, replay_trace};
+use crate::watch::trace_reader::{TraceReader, replay_trace};
 use crate::watch::transcript::Window;
 
 const EXAMPLES: &str = "\
@@ -99,7 +99,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     }
     let file = &*to_path(&args.input);
     if args.live {
-        if file.is_file() && is_trace(&first_line(file)?) {
+        if is_trace_file(file)? {
             return Err(Failure::usage(format!("{}: {TRACE_IS_SHOWN}; --live needs a scenario", args.input)));
         }
         let protocols = &*args.external.apply_to(protocols)?;
@@ -117,7 +117,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     let output =
         if args.svg.is_some() { ("--svg", args.svg.as_deref()) } else { ("--out", Some(page.as_path())) };
     check_conflicts(&[("the input", file.to_owned())], &[output])?;
-    if file.is_file() && is_trace(&first_line(file)?) {
+    if is_trace_file(file)? {
         note_unused(&args.external, TRACE_IS_SHOWN);
         return view_trace(args, file, out);
     }
@@ -153,41 +153,33 @@ impl Args {
                 format!("--from: the run ends at {}, so there is nothing to show", page.recording.ended);
             return Err(Failure::usage(text));
         }
-        let prefix = match page.report {
-            Some(report) => {
-                format!(
-                    "{}{}  {}: ",
-                    report.displayed_verdict().to_string().to_uppercase(),
-                    report.expected,
-                    report.scenario
-                )
-            }
-            None => String::new(),
-        };
+        let prefix = page
+            .report
+            .map_or(String::new(), |report| format!("{}  {}: ", format_verdict(report), report.scenario));
         print(out, &format!("{prefix}{}\n", page.subject))?;
-        if !page.note.is_empty() {
-            print(out, &format!("{}\n", page.note))?;
+        if !page.annotations.note.is_empty() {
+            print(out, &format!("{}\n", page.annotations.note))?;
         }
-        self.write_picture(out, || page.svg(), || page.html(), &self.page_path())
+        self.write_picture(out, &|| page.svg(), &|| page.html(), &self.page_path())
     }
 
     /// Writes the drawing for `--svg`, or else the page. `default_path` is the path of the page without `--out`.
     fn write_picture(
         &self,
         out: &mut dyn Write,
-        svg: impl FnOnce() -> String,
-        html: impl FnOnce() -> String,
+        svg: &dyn Fn() -> String,
+        html: &dyn Fn() -> String,
         default_path: &Path,
     ) -> CliResult {
         match &self.svg {
             Some(path) => {
                 write(path, "--svg", &svg())?;
-                print(out, &format!("{:<15} {}\n", "written", path.display()))?;
+                print(out, &format_row("written", &path.display().to_string()))?;
             }
             None => {
                 let path = self.out.as_deref().unwrap_or(default_path);
                 write(path, "--out", &html())?;
-                print(out, &written_page_line(path))?;
+                print(out, &format_row("written", &format!("{}: open it in a browser", path.display())))?;
             }
         }
         Ok(0)
@@ -197,27 +189,17 @@ impl Args {
 /// Shows the sweep stored in a folder.
 fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn Write) -> CliResult {
     let stored = StoredSweep::open(protocols, folder)?;
-    let mut summary =
-        Exports::for_charts(args.within).empty_summary(&stored.base, stored.points.len(), &[folder])?;
-    stored.for_each_run(folder, &mut |point, run| summary.add(point, run))?;
-    let sweep = FinishedSweep {
-        base: &stored.base,
-        manifest: &stored.manifest,
-        points: &stored.points,
-        summary: &summary,
-        file: None,
-    };
+    let StoredSweep { base, manifest, points, .. } = &stored;
+    let mut summary = Exports::for_charts(args.within).empty_summary(base, points.len(), &[folder])?;
+    stored.for_each_run(&mut |point, run| summary.add(point, run))?;
+    let sweep = FinishedSweep { base, manifest, points, summary: &summary, file: None };
     let findings = sweep.findings(None, args.within);
     print(out, findings.header_text().split("\n\n").next().unwrap_or_default())?;
     print(out, "\n")?;
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
     let name = folder.file_name().map_or_else(|| "sweep".into(), |name| name.to_string_lossy().into_owned());
-    args.write_picture(
-        out,
-        || drawing(&findings).file(960, &name),
-        || page(&findings),
-        &PathBuf::from(name.clone() + ".html"),
-    )
+    let default_path = PathBuf::from(format!("{name}.html"));
+    args.write_picture(out, &|| drawing(&findings).file(960, &name), &|| page(&findings), &default_path)
 }
 
 /// Exports the events of a scenario or a trace.
@@ -232,7 +214,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         FormatName::Mermaid => Format::Mermaid,
         FormatName::Perfetto => Format::Perfetto,
     };
-    let protocols = if file.is_file() && is_trace(&first_line(file)?) {
+    let protocols = if is_trace_file(file)? {
         note_unused(&args.external, TRACE_IS_SHOWN);
         None
     } else {
@@ -279,9 +261,7 @@ fn export_run(
         exporter.finish()
     })?;
     write_result.map_err(|error| export_failure(args, &ExportError::Io(error)))?;
-    let result = result
-        .ok_or_else(|| Failure::interrupted(format!("interrupted after {}", interrupt.elapsed_text())))?;
-    result.map_err(|error| export_failure(args, &error))
+    result.ok_or_else(|| interrupt.to_failure(""))?.map_err(|error| export_failure(args, &error))
 }
 
 /// The reason why options that run a scenario do not apply to a trace.
@@ -303,11 +283,10 @@ fn export_failure(args: &Args, error: &ExportError) -> Failure {
 fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     let path = trace.display();
     if args.overrides.seed.is_some() || !args.overrides.set.is_empty() {
-        let text = format!("{path}: a trace is shown as it is; --seed and --set need a scenario");
+        let text = format!("{path}: {TRACE_IS_SHOWN}; --seed and --set need a scenario");
         return Err(Failure::usage(text));
     }
-    let file =
-        File::open(trace).and_then(utf8_reader).map_err(|error| Failure::io(&path.to_string(), &error))?;
+    let file = open_text(trace)?;
     let mut recorder = Recorder::for_page(args.window());
     let reader = replay_trace(file, &mut recorder)
         .map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
@@ -332,10 +311,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         from: None,
         until: None,
         value: report.as_ref().and_then(first_problem_value),
-        failure_curve: &[],
-        extra_html: "",
-        note: &missing,
-        cursor: None,
+        annotations: Annotations { note: &missing, ..Annotations::default() },
         regions: Vec::new(),
     };
     args.show(page, out)

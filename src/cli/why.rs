@@ -8,10 +8,10 @@ use serde::Serialize;
 use super::interrupt::Interrupt;
 use super::load::{Loaded, MAX_JOBS, program_path};
 use super::output_paths::check_conflicts;
-use super::page::{Html, RerunPage};
+use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::ProgressBar;
 use super::tested_program::RunArgs;
-use super::{CliResult, Failure, print, shell_word};
+use super::{CliResult, Failure, print, probability_format, shell_words};
 use crate::base::rng::Reseed;
 use crate::base::sort;
 use crate::base::text::{format_count, printable, wrapped};
@@ -72,14 +72,12 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     drop(quiet);
     print(out, &if args.json { analysis.json(&loaded) } else { analysis.text(&loaded) })?;
     analysis.write_page(&loaded, &args.html)?;
-    match analysis.decided {
-        Some(_) => Ok(0),
-        None => Err(Failure::interrupted(format!(
-            "interrupted after {}: {} instants were examined, but the decisive one was not found",
-            interrupt.elapsed_text(),
-            analysis.points.len()
-        ))),
+    if analysis.decided.is_some() {
+        return Ok(0);
     }
+    let count = analysis.points.len();
+    Err(interrupt
+        .to_failure(&format!(": {count} instants were examined, but the decisive one was not found")))
 }
 
 /// The result of the search for the instant at which the failure was decided.
@@ -113,12 +111,8 @@ impl WhyAnalysis {
             let summary = protocol.run(&expanded, None, Some(&mut instants));
             (expanded, instants, summary)
         })?;
-        let (expanded, instants, summary) = first_run.ok_or_else(|| {
-            let elapsed = interrupt.elapsed_text();
-            Failure::interrupted(format!(
-                "interrupted after {elapsed}, before it was known whether the run fails"
-            ))
-        })?;
+        let (expanded, instants, summary) =
+            first_run.ok_or_else(|| interrupt.to_failure(", before it was known whether the run fails"))?;
         let fingerprint = summary.fingerprint(&expanded).ok_or_else(|| no_failure_error(loaded, &summary))?;
         let make_replayer = || {
             let mut runs = protocol.trials(&expanded);
@@ -194,10 +188,8 @@ fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, deci
     let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
     let mut output: Vec<String> = lines.iter().skip(first).take(MAX_TRANSCRIPT_LINES).map(mark).collect();
     if output.len() < lines.len() {
-        output.push(format!(
-            "  ... and {} before and after these",
-            format_count((lines.len() - output.len()) as u64, "more event")
-        ));
+        let omitted = format_count((lines.len() - output.len()) as u64, "more event");
+        output.push(format!("  ... and {omitted} before and after these"));
     }
     output.join("\n") + "\n"
 }
@@ -217,9 +209,8 @@ impl WhyAnalysis {
         };
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
-        let page = RerunPage::new(loaded.named.protocol, &loaded.scenario, &replay);
-        let overridden = loaded.overridden;
-        RerunPage { overridden, note: &note, failure_curve: &failure_curve, cursor, ..page }.write(html)
+        let annotations = Annotations { note: &note, extra_html: "", failure_curve: &failure_curve, cursor };
+        rerun_for_page(loaded.named.protocol, &loaded.scenario, loaded.overridden, &replay, annotations, html)
     }
 
     fn text(&self, loaded: &Loaded<'_>) -> String {
@@ -236,12 +227,11 @@ impl WhyAnalysis {
         text += &format!("{:>12}  {:>5}\n", "redrawn from", "fails");
         text += &format_curve(&self.points);
         if let Some(TranscriptExcerpt { window, transcript }) = &self.excerpt {
-            let words: Vec<String> = loaded.arguments.iter().map(|word| shell_word(word)).collect();
             text += &format!(
                 "\nwhat happened then\n{transcript}\n{:<15} {} replay {} --from {} --until {}{}\n",
                 "replay",
                 program_path(),
-                words.join(" "),
+                shell_words(&loaded.arguments),
                 window.from,
                 window.until,
                 loaded.named.protocol.arguments()
@@ -253,7 +243,7 @@ impl WhyAnalysis {
     /// Describes in one sentence when the failure was decided.
     fn describe(&self, decided: &PointOfNoReturn) -> String {
         let ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
-        let redrawn = |point: &Point| match point.from {
+        let describe_point = |point: &Point| match point.from {
             Time::MAX => format!("with the original draws, {}", ratio(point)),
             from => format!("with new random draws from {} on, {}", format_micros(from), ratio(point)),
         };
@@ -276,8 +266,8 @@ impl WhyAnalysis {
                 "decided between {} and {}: {} runs fail; {}",
                 format_micros(low.from),
                 end_label(high),
-                redrawn(low),
-                redrawn(high)
+                describe_point(low),
+                describe_point(high)
             ),
             PointOfNoReturn::Gradually(low, high) => format!(
                 "not decided at a single moment: between {} and {} the number of failing runs grows gradually, from {} to {}",
@@ -317,9 +307,7 @@ impl WhyAnalysis {
             between_ns,
             points: points.collect(),
         };
-        serde_json::to_string_pretty(&json)
-            .expect("the curve and the decisive instant can be written as JSON")
-            + "\n"
+        probability_format::json(&json)
     }
 }
 

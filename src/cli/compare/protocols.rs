@@ -1,23 +1,25 @@
 //! Compares protocols over the same seeds, as a sweep that varies the protocol.
 
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::Path;
 
 use serde_json::{Value, json};
 
 use super::Args;
 use crate::base::bit_rate::BitRate;
 use crate::base::byte_size::ByteSize;
+use crate::base::figure::Figure;
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
 use crate::cli::{CliResult, Failure, print, sweep};
 use crate::protocol::{Named, Protocols};
+use crate::run::METRICS;
 use crate::run::sweep::short_form::ShortForm;
 use crate::run::sweep::vary::{Vary, label};
 use crate::scenario::Scenario;
-use crate::scenario::document::{Document, Raw, ScenarioError};
+use crate::scenario::document::{Document, Raw};
 use crate::workload::has_sized_values;
 
 /// The cluster in which protocols are compared.
@@ -83,7 +85,7 @@ pub(super) struct Contender<'a> {
 /// Parses the arguments as protocols. Returns `None` if none of them names a protocol, or if one is an existing path.
 pub(super) fn parse_contenders<'a>(
     protocols: &'a Protocols,
-    args: &[PathBuf],
+    args: &[&Path],
 ) -> Option<Result<Vec<Contender<'a>>, Failure>> {
     let texts: Vec<String> = args.iter().map(|arg| arg.display().to_string()).collect();
     let name = |text: &str| text.split(':').next().unwrap_or_default().to_owned();
@@ -139,24 +141,19 @@ pub(super) fn compare(
             overrides.set.insert(0, format!("protocol={}", vary.values[0].0));
             load::load(protocols, name, &overrides)?
         }
-        None => load::load_document(
-            protocols,
-            "the comparison",
-            args.cluster.document(first, &vary.values[0])?,
-            &overrides,
-        )?,
+        None => {
+            let document = args.cluster.document(first, &vary.values[0])?;
+            load::load_document(protocols, "the comparison", document, &overrides)?
+        }
     };
-    let has_figure = |name: &&&str| {
-        let all = first.figures.iter().chain(crate::run::METRICS);
-        crate::base::figure::Figure::find(all, name).is_some()
-    };
+    let has_figure = |name: &str| Figure::find(first.figures.iter().chain(METRICS), name).is_some();
     let figures = match args.figures.as_slice() {
         // A workload without values has its own standard figures, as in a sweep.
-        [] if !has_figure(&&"time_to_all_p99") && !has_figure(&&"time_to_answer_p99") => Vec::new(),
+        [] if !has_figure("time_to_all_p99") && !has_figure("time_to_answer_p99") => Vec::new(),
         [] => {
             let bounded = base.scenario.expect.bounds.keys().map(String::as_str);
             let all = FIGURES.into_iter().chain(bounded.filter(|name| !FIGURES.contains(name)));
-            all.filter(|name| has_figure(&name)).map(str::to_owned).collect()
+            all.filter(|name| has_figure(name)).map(str::to_owned).collect()
         }
         requested => requested.to_vec(),
     };
@@ -205,8 +202,7 @@ impl ClusterArgs {
         if let Some(rate) = self.bandwidth {
             json["network"]["bandwidth"]["node"] = json!(rate);
         }
-        let mut document = Document::parse("the comparison", &json.to_string())
-            .map_err(|error: ScenarioError| Failure::usage(error.to_string()))?;
+        let mut document = Document::parse("the comparison", &json.to_string()).map_err(Failure::usage)?;
         document.set_option_origins(&[
             ("nodes", "--nodes"),
             ("network.latency", "--latency"),

@@ -54,9 +54,7 @@ impl RemainingRuns {
     pub(super) fn describe(self, results: &Found, durations: &LevelDurations) -> String {
         let RemainingRuns { deviations, runs, is_started } = self;
         let subject = match deviations {
-            0 => {
-                return "even the run without deviations was not made; give a longer --budget".to_owned();
-            }
+            0 => return "even the run without deviations was not made; give a longer --budget".to_owned(),
             1 => format!("{runs} with 1 deviation"),
             _ => format!("{runs} with {deviations} deviations"),
         };
@@ -73,11 +71,8 @@ impl RemainingRuns {
     }
 
     pub(super) fn json(self) -> Value {
-        let (runs, is_exact) = match self.runs {
-            Size::Exactly(runs) => (runs, true),
-            Size::About(runs) => (runs, false),
-        };
-        json!({ "deviations": self.deviations, "runs": runs, "exact": is_exact })
+        let (Size::Exactly(runs) | Size::About(runs)) = self.runs;
+        json!({ "deviations": self.deviations, "runs": runs, "exact": matches!(self.runs, Size::Exactly(_)) })
     }
 }
 

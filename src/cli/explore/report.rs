@@ -9,15 +9,15 @@ use serde_json::json;
 use super::ExploreScope;
 use super::remaining::RemainingRuns;
 use crate::base::text::{format_count, printable};
-use crate::base::value::Value;
 use crate::cli::load::run_command;
-use crate::cli::page::{Html, RerunPage};
-use crate::cli::{CliResult, Failure, print, save, shell_word, tested_program};
+use crate::cli::page::{Annotations, Html, rerun_for_page};
+use crate::cli::shrink::draw_sequence_diagram;
+use crate::cli::{CliResult, Failure, format_row, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::run::QuietPanics;
 use crate::run::explore::{Class, Found, Kind, OfShard, VacuousReason};
+use crate::run::report::Overridden;
 use crate::scenario::Scenario;
-use crate::watch::sequence_diagram::SequenceDiagram;
 
 /// How long the runs with each number of deviations took. Runs that were read from a folder are not included.
 pub(super) type LevelDurations = BTreeMap<u32, Duration>;
@@ -63,8 +63,9 @@ pub(super) fn print_report(
         Some(Err(_)) | None => scope.loaded.replay_command(),
     };
     let scenario = breaking_run.as_ref().map_or(&scope.base, |breaking_run| &breaking_run.scenario);
-    let page = RerunPage::new(protocol, scenario, &replay);
-    RerunPage { note: &text, extra_html: &section(&results, durations), ..page }.write(html)?;
+    let annotations =
+        Annotations { note: &text, extra_html: &section(&results, durations), ..Annotations::default() };
+    rerun_for_page(protocol, scenario, Overridden::Yes, &replay, annotations, html)?;
     Ok(exit_code(scope, &results))
 }
 
@@ -97,21 +98,13 @@ fn missing_program_error(scope: &ExploreScope<'_>) -> String {
 fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
     let protocol = scope.loaded.named.protocol;
     if tested_program::unavailable_program(protocol, &scenario).is_some() {
-        return BreakingRun {
-            scenario,
-            explanation: String::new(),
-            saved: Err(Failure::usage(missing_program_error(scope))),
-        };
+        let saved = Err(Failure::usage(missing_program_error(scope)));
+        return BreakingRun { scenario, explanation: String::new(), saved };
     }
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
     scenario.expect.pin(summary.digest.to_string());
-    let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-    let mut diagram = SequenceDiagram::new(&values);
-    protocol.run(&scenario, None, Some(&mut diagram));
-    if summary.stopped_at_failure() {
-        diagram.keep_last_messages();
-    }
+    let diagram = draw_sequence_diagram(protocol, &scenario, &summary);
     let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));
@@ -119,7 +112,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     });
     let problems: Vec<String> =
         summary.problems.iter().map(|problem| format!("  - {}\n", printable(&problem.text))).collect();
-    let explanation = format!("{}\n{}", problems.concat(), diagram.render(&scenario.members()));
+    let explanation = format!("{}\n{diagram}", problems.concat());
     BreakingRun { scenario, explanation, saved }
 }
 
@@ -145,7 +138,7 @@ fn format_text(
         printable(&workload.name),
         conclusion(scope, results)
     );
-    let mut row = |label: &str, value: &str| text.push_str(&format!("{label:<15} {}\n", printable(value)));
+    let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
     missing.iter().for_each(|missing| row("missing", missing));
     write_bounds(scope, &mut row);
     match breaking_run.map(|breaking_run| &breaking_run.saved) {
@@ -175,16 +168,14 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
     }
     match results.minimal_failure(Class::Broken) {
         Some((0, _)) => "the protocol already breaks without deviations".to_owned(),
-        Some((fewest, _)) => match results.survived_depth() {
-            Some(last_complete_level) if last_complete_level + 1 == fewest && fewest == 1 => {
-                "a single deviation breaks the protocol".to_owned()
-            }
-            Some(last_complete_level) if last_complete_level + 1 == fewest => {
-                let nodes = scope.base.members().present_count();
-                format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
-            }
-            Some(_) | None => format!("{fewest} deviations break the protocol; fewer may be enough"),
-        },
+        Some((fewest, _)) if results.survived_depth() != Some(fewest - 1) => {
+            format!("{fewest} deviations break the protocol; fewer may be enough")
+        }
+        Some((1, _)) => "a single deviation breaks the protocol".to_owned(),
+        Some((fewest, _)) => {
+            let nodes = scope.base.members().present_count();
+            format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
+        }
         None if results.is_complete() && results.is_finished() => {
             "no combination of these deviations breaks the protocol".to_owned()
         }
@@ -206,10 +197,8 @@ fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let node_filter = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
     row("deviations", &format!("{}; from {} until {until}{node_filter}", kinds.join(", "), bounds.from));
     if bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind)) {
-        row(
-            "outages",
-            &format!("last {}; the cluster settles for {} after the storm", bounds.lasting, base.settle),
-        );
+        let (lasting, settle) = (bounds.lasting, base.settle);
+        row("outages", &format!("last {lasting}; the cluster settles for {settle} after the storm"));
     } else {
         row("settle", &format!("{} after the storm", base.settle));
     }

@@ -14,10 +14,11 @@ use super::{ExploreScope, report};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::Loaded;
 use crate::cli::page::Html;
-use crate::cli::{CliResult, Failure, summary, tested_program};
+use crate::cli::stored_sweep::{manifest_name, stored_points};
+use crate::cli::{CliResult, Failure, tested_program};
 use crate::run::explore::{Bounds, Found, PARTS, Part};
 use crate::run::sweep::checksum::{verify_checksum, with_checksum};
-use crate::run::sweep::folder::{Line, MANIFEST};
+use crate::run::sweep::folder::Line;
 use crate::run::sweep::manifest::{self, Manifest};
 use crate::run::sweep::merge::{self, Merged};
 use crate::run::sweep::vary::{Point, Vary};
@@ -26,7 +27,7 @@ use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
 
 /// The settings of an exploration that its manifest stores beside the scenario.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ExploreSettings {
     seed: u64,
@@ -60,7 +61,6 @@ pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
 }
 
 /// The stored result of one part of the runs.
-#[derive(Clone, Debug)]
 pub(super) struct StoredPart {
     part: u64,
     line: String,
@@ -128,29 +128,26 @@ pub(in crate::cli) struct Shards<'a> {
 /// Merges the shards of an exploration, and prints the result.
 pub(in crate::cli) fn merge_shards(
     shards: &Shards<'_>,
-    base: &Loaded<'_>,
+    loaded: &Loaded<'_>,
     as_json: bool,
     html: &Html,
     out: &mut dyn Write,
 ) -> CliResult {
     let Shards { manifest, parts, target } = shards;
-    let name = target.join(MANIFEST).display().to_string();
     let settings =
         manifest.explore.as_ref().map(|settings| serde_json::from_str::<ExploreSettings>(&settings.0));
     let Some(Ok(ExploreSettings { bounds, .. })) = settings else {
-        return Err(Failure::bad_scenario(format!("{name}: its bounds cannot be read")));
+        return Err(Failure::bad_scenario(format!("{}: its bounds cannot be read", manifest_name(target))));
     };
-    let points = manifest.points().map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;
+    let points = stored_points(target, manifest)?;
     let interrupt = Interrupt::install()?;
     let mut results = Found::default();
     let on_line = |point: usize, line: &StoredPart| line.add_to(&mut results, point as u32);
-    let merged = merge::merge(manifest, parts, &points, target, interrupt.flag(), on_line)
-        .map_err(summary::folder_failure)?;
+    let merged = merge::merge(manifest, parts, &points, target, interrupt.flag(), on_line)?;
     if let Merged::Stopped(_) = merged {
         return Err(Failure::interrupted("interrupted; the same command continues where it stopped"));
     }
-    let base_scenario = base.scenario.clone();
     let scope =
-        ExploreScope { loaded: base, base: base_scenario, bounds, shard: None, interrupt: &interrupt };
+        ExploreScope { loaded, base: loaded.scenario.clone(), bounds, shard: None, interrupt: &interrupt };
     report::print_report(&scope, results.without_excess_levels(), &BTreeMap::new(), as_json, html, out)
 }

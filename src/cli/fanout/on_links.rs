@@ -1,10 +1,8 @@
 //! The fanout in a cluster whose nodes contact only their neighbours. It is found by trials, because there is no exact calculation.
 
-use std::fmt::Write as _;
-
 use serde::Serialize;
 
-use super::Args;
+use super::{Args, format_messages, format_rounds_and_loss};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, wrapped};
 use crate::cli::interrupt::Interrupt;
@@ -80,7 +78,7 @@ fn search_fanouts(
         let stats = trials_on_links(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
         let stats = stats.map_err(|error| match error {
             TrialsError::Stopped => Failure::interrupted("interrupted before there was a result"),
-            other => Failure::usage(other.to_string()),
+            other => Failure::usage(other),
         })?;
         if fanouts.min_fanout_per_node.is_none() && stats.delivery_rate.mean >= args.target {
             fanouts.min_fanout_per_node = Some(fanout);
@@ -104,32 +102,19 @@ fn search_fanouts(
 impl TopologyFanoutReport {
     fn text(&self) -> String {
         let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
-        let (cluster, round_count) =
-            (format_count(*nodes, "node"), format_count(u64::from(*rounds), "round"));
-        let loss = match self.loss {
-            Chance::NEVER => String::new(),
-            loss => format!(", {} of all messages lost", loss.as_f64()),
-        };
+        let (cluster, rounds_and_loss) =
+            (format_count(*nodes, "node"), format_rounds_and_loss(*rounds, self.loss));
         let title = format!(
-            "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {round_count}{loss}"
+            "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {rounds_and_loss}"
         );
-        let mut text = format!(
-            "{}\n\n{:<9}  {:>12}  {:>12}  {:>8}\n",
-            wrapped(&title, 0),
-            "",
-            "a given node",
-            "all nodes",
-            "messages"
-        );
+        let row = |[name, per_node, atomic, messages]: [&str; 4]| {
+            format!("{name:<9}  {per_node:>12}  {atomic:>12}  {messages:>8}\n")
+        };
+        let mut text = wrapped(&title, 0) + "\n\n" + &row(["", "a given node", "all nodes", "messages"]);
         for (name, fanouts) in [("push", &self.push), ("push-once", &self.push_once)] {
-            let cell = probability_format::count_or_dash;
-            let messages = fanouts.messages.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"));
-            _ = writeln!(
-                text,
-                "{name:<9}  {:>12}  {:>12}  {messages:>8}",
-                cell(fanouts.min_fanout_per_node),
-                cell(fanouts.min_fanout_atomic)
-            );
+            let [per_node, atomic] = [fanouts.min_fanout_per_node, fanouts.min_fanout_atomic]
+                .map(probability_format::count_or_dash);
+            text += &row([name, &per_node, &atomic, &format_messages(fanouts.messages)]);
         }
         let legend = format!(
             "The smallest K at which the rumour reached a given node, or all nodes, in {} % of {trials} random simulations. -: no K is enough. There is no \

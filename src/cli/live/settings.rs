@@ -9,7 +9,7 @@ use crate::base::hash::hash_of;
 use crate::base::sort;
 use crate::base::time::Span;
 use crate::cli::load::run_command;
-use crate::cli::save::file_name;
+use crate::cli::save::{self, file_name};
 use crate::cli::{shell_word, tested_program};
 use crate::picture::live::Slider;
 use crate::run::Protocol;
@@ -161,8 +161,7 @@ impl Settings {
 
 /// Returns a scenario as a document, without its expectations: they describe the unchanged run.
 fn to_document(scenario: &Scenario) -> Document {
-    let json = serde_json::to_string(scenario).expect("a scenario can be written as JSON");
-    let mut document = Document::parse("the scenario", &json).expect("a written scenario is valid JSON");
+    let mut document = save::to_document(scenario).expect("a scenario can be written as JSON");
     document.remove_key("expect");
     document.remove_key("$schema");
     document

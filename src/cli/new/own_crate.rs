@@ -102,7 +102,7 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         result.map_err(|error| {
             // The folder is new, so an incomplete crate can be removed.
             _ = std::fs::remove_dir_all(folder);
-            Failure::io(&path.display().to_string(), &error)
+            Failure::file(&path, &error)
         })?;
     }
     Ok(())

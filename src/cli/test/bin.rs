@@ -127,12 +127,10 @@ impl Bin {
         if self.bin.is_some() {
             return Ok(());
         }
-        let argument = self.args.first().map(String::as_str);
-        first_given(&for_programs).or(argument).map_or(Ok(()), |name| {
-            Err(Failure::usage(format!(
-                "{name}: this works only with a program of your own; add --bin PROGRAM"
-            )))
-        })
+        let Some(name) = first_given(&for_programs).or(self.args.first().map(String::as_str)) else {
+            return Ok(());
+        };
+        Err(Failure::usage(format!("{name}: this works only with a program of your own; add --bin PROGRAM")))
     }
 
     pub(super) fn grace(&self) -> Span {

@@ -11,9 +11,9 @@ use super::{Args, replay_command, shrink};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, Loaded};
-use crate::cli::page::RerunPage;
+use crate::cli::page::{Annotations, rerun_for_page};
 use crate::cli::progress::ProgressBar;
-use crate::cli::{CliResult, Failure, determinism, print, save};
+use crate::cli::{CliResult, Failure, determinism, format_row, print, save};
 use crate::protocol::Protocols;
 use crate::run::report::{Overridden, Report};
 use crate::run::sweep::answer::{SHARED_GRAPH, describe_no_failure};
@@ -42,10 +42,8 @@ pub(super) fn test(
     let requested = seeds.end - seeds.start;
     let counts = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
     let first_failing = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
-    let saved = first_failing
-        .as_ref()
-        .map(|failing| save::save_failing_scenario(named.protocol, failing))
-        .transpose();
+    let saved = first_failing.as_ref().map(|failing| save::save_failing_scenario(named.protocol, failing));
+    let saved = saved.transpose();
     let path = saved.as_ref().ok().and_then(Option::as_deref);
     print_summary(args.json, base, &counts, columns, requested, path, out)?;
     if let Err(interrupted) = check_complete(&counts, requested) {
@@ -60,7 +58,8 @@ pub(super) fn test(
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
     let unknown = counts.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
     let scenario = first_failing.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
-    RerunPage::new(named.protocol, &scenario, &replay_command(scenario.seed)).write(&args.html)?;
+    let replay = replay_command(scenario.seed);
+    rerun_for_page(named.protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     saved.map(|_| counts.exit_code())
 }
 
@@ -173,21 +172,17 @@ fn format_summary(
     let reached = counts.reached.iter().map(|(name, count)| format!("{name}: {count}"));
     row("seeds in which", events.chain(reached).collect::<Vec<_>>().join("; "));
     for (name, _) in counts.reached.iter().filter(|(_, count)| *count == 0) {
-        row(
-            "WARN",
-            format!(
-                "\"{name}\" held in no seed, so the test never reaches the state that this condition describes"
-            ),
-        );
+        let warning = "held in no seed, so the test never reaches the state that this condition describes";
+        row("WARN", format!("\"{name}\" {warning}"));
     }
     if let Some((seed, reason)) = &counts.first {
         row("first failure", format!("seed {seed}: {}", printable(reason)));
         // Paths and commands are not wrapped, so that users can copy them.
-        saved.into_iter().for_each(|path| _ = writeln!(text, "{:<15} {}", "saved", path.display()));
-        _ = writeln!(text, "{:<15} {}", "replay", replay_command(*seed));
+        saved.into_iter().for_each(|path| text += &format_row("saved", &path.display().to_string()));
+        text += &format_row("replay", &replay_command(*seed));
     } else if let Some((seed, reason)) = &counts.first_unknown {
         row("first unknown", format!("seed {seed}: {}", printable(reason)));
-        _ = writeln!(text, "{:<15} {}", "replay", replay_command(*seed));
+        text += &format_row("replay", &replay_command(*seed));
     }
     let table =
         distributions(columns, &counts.values, &format!("over {}", format_count(counts.runs, "seed")));

@@ -43,15 +43,10 @@ pub(super) enum Workers {
 /// Returns the scenario document for the options of `test`. Errors in it name the option instead of the key.
 pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, Failure> {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|named| named.workload).collect();
-    let default_protocol =
-        protocols.iter().find(|named| named.workload == args.workload).map(|named| named.name);
-    let default_protocol = default_protocol.ok_or_else(|| {
-        Failure::usage(
-            ScenarioError::unknown_name("workload", &args.workload, &workloads)
-                .with_position("--workload")
-                .to_string(),
-        )
-    })?;
+    let Some(default_protocol) = protocols.iter().find(|named| named.workload == args.workload) else {
+        let error = ScenarioError::unknown_name("workload", &args.workload, &workloads);
+        return Err(Failure::usage(error.with_position("--workload")));
+    };
     let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
     let seconds = |seconds: f64| quote(&format!("{}ns", (seconds * 1e9).round()));
     let millis = |millis: f64| quote(&format!("{}ns", (millis * 1e6).round()));
@@ -64,23 +59,19 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
             format!("{{ \"exponential\": {{ \"mean\": {} }} }}", millis(args.latency))
         }
     };
-    let chosen_profile = effective_profile(args);
-    let profile = match chosen_profile {
-        ProfileName::Ideal => "ideal",
-        ProfileName::Maelstrom => "maelstrom",
+    let (profile, default_workers) = match effective_profile(args) {
+        ProfileName::Ideal => ("ideal", Workers::InTurn),
+        ProfileName::Maelstrom => ("maelstrom", Workers::Rotating),
     };
-    let workers = match args.workers {
-        None if chosen_profile == ProfileName::Ideal => "in_turn",
-        Some(Workers::InTurn) => "in_turn",
-        None | Some(Workers::Rotating) => "rotating",
-        Some(Workers::Random) => "random",
+    let workers = match args.workers.unwrap_or(default_workers) {
+        Workers::InTurn => "in_turn",
+        Workers::Rotating => "rotating",
+        Workers::Random => "random",
     };
     let concurrency = parse_concurrency(&args.concurrency, args.cluster_size())?;
-    let protocol = ShortForm::parse(args.protocol.as_deref().unwrap_or(default_protocol))
+    let protocol = ShortForm::parse(args.protocol.as_deref().unwrap_or(default_protocol.name))
         .map_err(|error| Failure::usage(format!("--protocol {error}")))?;
-    let mut json = String::new();
-    _ = write!(
-        json,
+    let mut json = format!(
         "{{ \"format\": 1, \"name\": {}, \"nodes\": {}, \"protocol\": {}, \"topology\": {}, \"network\": {{ \
          \"latency\": {latency}, \"loss\": {:?}, \"duplicate\": {:?} }}, \"profile\": \"{profile}\", \
          \"workload\": {{ {}: {{ \"rate\": {:?}, \"time_limit\": {}, \"workers\": \"{workers}\"{} }} }}, \"concurrency\": {concurrency}, \"timeout\": {}, \"settle\": {}",
@@ -107,8 +98,7 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         _ = write!(json, ", \"expect\": {{ \"availability\": {} }}", quote(&bound));
     }
     json.push('}');
-    let mut document =
-        Document::parse("the command line", &json).map_err(|error| Failure::usage(error.to_string()))?;
+    let mut document = Document::parse("the command line", &json).map_err(Failure::usage)?;
     let workload_key = |key: &str| format!("workload.{}.{key}", args.workload);
     document.set_option_origins(&[
         ("protocol", if args.protocol.is_some() { "--protocol" } else { "--workload" }),
@@ -147,7 +137,7 @@ fn default_timeout(args: &Args) -> String {
     format!("\"{}ns\"", maelstrom_timeout(&args.workload, latency).as_nanos())
 }
 
-/// Returns the transaction options that were given, as JSON members that each begin with a comma.
+/// Returns the optional settings of the workload that were given, as JSON members that each begin with a comma.
 fn optional_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());

@@ -2,7 +2,6 @@
 
 use std::io::Write;
 use std::ops::Range;
-use std::sync::atomic::AtomicBool;
 
 use super::{Args, many_seeds, replay_command};
 use crate::base::id::NodeId;
@@ -24,7 +23,7 @@ use crate::run::sweep::SeedOutcome;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::Observer;
 use crate::sim::fault::{FaultKind, NemesisKind};
-use crate::sim::network::Profile;
+use crate::sim::network::{NetworkConfig, Profile};
 use crate::watch::recording::chain::has_endless_chain;
 use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
@@ -39,7 +38,7 @@ struct RealTimeTest<'a> {
     args: &'a Args,
     loaded: &'a Loaded<'a>,
     nodes: Vec<NodeId>,
-    interrupt: &'a AtomicBool,
+    interrupt: Interrupt,
 }
 
 struct RecordedRun {
@@ -61,44 +60,39 @@ pub(super) fn test(
     let has_skew =
         scenario.nemesis.as_ref().is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
             || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
-    if has_skew {
-        return Err(Failure::usage("the clocks of real processes cannot be skewed; remove the fault `skew`"));
-    }
-    if scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. })) {
-        return Err(Failure::usage("messages can be held only in virtual time; add --virtual"));
-    }
-    if scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some()) {
-        return Err(Failure::usage("groups: bandwidth is not limited in real time; add --virtual"));
-    }
-    if scenario.network.bandwidth.is_some() {
-        return Err(Failure::usage(
-            "network.bandwidth: bandwidth is not limited in real time; add --virtual",
-        ));
-    }
-    if scenario.network.longest.is_some() {
-        return Err(Failure::usage("network.longest: messages are not limited in real time; add --virtual"));
+    let has_hold = scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. }));
+    let has_group_bandwidth = scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some());
+    let NetworkConfig { bandwidth, longest: max_message_size, .. } = &scenario.network;
+    let virtual_only = [
+        (has_skew, "the clocks of real processes cannot be skewed; remove the fault `skew`"),
+        (has_hold, "messages can be held only in virtual time; add --virtual"),
+        (has_group_bandwidth, "groups: bandwidth is not limited in real time; add --virtual"),
+        (bandwidth.is_some(), "network.bandwidth: bandwidth is not limited in real time; add --virtual"),
+        (max_message_size.is_some(), "network.longest: messages are not limited in real time; add --virtual"),
+    ];
+    if let Some((_, error)) = virtual_only.iter().find(|(is_used, _)| *is_used) {
+        return Err(Failure::usage(error));
     }
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     document.get::<()>(&format!("protocol.{}", named.name)).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
     let nodes = args.bin.nodes(args.node_count);
-    let test = RealTimeTest { args, loaded, nodes, interrupt: interrupt.flag() };
+    let test = RealTimeTest { args, loaded, nodes, interrupt };
     if args.seeds.is_some() {
-        return test.test_many_seeds(seeds, &interrupt, out);
+        return test.test_many_seeds(seeds, out);
     }
     // For the seed `u64::MAX` the range is empty, because its exclusive end saturates.
     if seeds.end - seeds.start <= 1 {
         return test.test_one_seed(seeds.start, None, paint, out);
     }
-    let mut code = 0;
     for seed in seeds {
-        code = test.test_one_seed(seed, Some(seed), paint, out)?;
+        let code = test.test_one_seed(seed, Some(seed), paint, out)?;
         if code != 0 {
-            break;
+            return Ok(code);
         }
     }
-    Ok(code)
+    Ok(0)
 }
 
 impl RealTimeTest<'_> {
@@ -136,7 +130,7 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
-        let result = run_with_errors(setup, judge, program, self.interrupt, observers.as_observer())
+        let result = run_with_errors(setup, judge, program, self.interrupt.flag(), observers.as_observer())
             .map_err(|error| spawn_failure(&program.path, &error))?;
         let (RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) =
             result;
@@ -181,7 +175,7 @@ impl RealTimeTest<'_> {
         let Some(RecordedRun { mut summary, recording }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
             tracing::end(tracer, trace, None)?;
-            return Err(Failure::interrupted("interrupted; all nodes were stopped".to_owned()));
+            return Err(Failure::interrupted("interrupted; all nodes were stopped"));
         };
         if scenario.profile == Profile::Ideal {
             let note =
@@ -198,7 +192,7 @@ impl RealTimeTest<'_> {
     }
 
     /// Runs many seeds in parallel, and prints a summary.
-    fn test_many_seeds(&self, seeds: Range<u64>, interrupt: &Interrupt, out: &mut dyn Write) -> CliResult {
+    fn test_many_seeds(&self, seeds: Range<u64>, out: &mut dyn Write) -> CliResult {
         let default_figures = [
             "msgs_per_value",
             "time_to_all_p99",
@@ -224,7 +218,7 @@ impl RealTimeTest<'_> {
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
-        let counts = many_seeds::run_seeds(seeds, Some(jobs), interrupt, &run_seed)?;
+        let counts = many_seeds::run_seeds(seeds, Some(jobs), &self.interrupt, &run_seed)?;
         many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;
         many_seeds::check_complete(&counts, requested).map(|()| counts.exit_code())
     }

@@ -38,7 +38,7 @@ fn settings_from_schema(schema: &Value) -> Vec<Knob> {
         is_required: is_required(name),
         about: collapse_whitespace(property["description"].as_str().unwrap_or_default()),
     };
-    properties.into_iter().flatten().map(setting).collect()
+    properties.map_or(Vec::new(), |properties| properties.iter().map(setting).collect())
 }
 
 fn collapse_whitespace(text: &str) -> String {
@@ -71,12 +71,8 @@ pub fn glossary(protocols: &Protocols) -> String {
         "\n## Workloads\n\nWhat clients do. A workload without a table has the settings of the workload before it.\n",
     );
     let workloads = &schema["properties"]["workload"]["properties"];
-    let (mut already_written, mut previous_settings) = (Vec::new(), Vec::new());
-    for protocol in protocols.iter() {
-        if already_written.contains(&protocol.workload) {
-            continue;
-        }
-        already_written.push(protocol.workload);
+    let mut previous_settings = Vec::new();
+    for protocol in protocols.one_for_each_workload() {
         _ = write!(page, "\n### {}\n\n{}.\n", protocol.workload, capitalize(protocol.workload_about));
         let settings = settings_from_schema(&workloads[protocol.workload]);
         if settings != previous_settings {
