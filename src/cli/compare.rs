@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::experiment::{ExportAll, repeat_command};
+use super::experiment::{ExportAll, command_for_charts};
 use super::output_paths::stored_files;
-use super::page::{Html, write};
+use super::page::{Html, write_picture_file};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
@@ -68,7 +68,7 @@ Runs are compared in pairs with the same seed, since these have the same network
 Exit codes: 0 BETTER or NOT WORSE; 1 WORSE, or MIXED (a figure got worse and
 another one better). For protocols: 1 if a run failed.";
 
-/// Maximum number of changed figures that are all listed. If more have changed, only the significant changes are listed.
+/// Maximum number of rows in the full table of changes. A longer table keeps only the significant changes.
 const MAX_CHANGE_ROWS: usize = 20;
 /// The version of the JSON that is printed.
 const FORMAT: u32 = 1;
@@ -98,16 +98,16 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
     // Two sweeps without varied settings are always comparable, even if their scenarios differ, for example in the protocol.
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
-    let read_side = |sweep: &StoredSweep<'_>| {
-        let mut side = ComparedRuns::default();
+    let read_runs = |sweep: &StoredSweep<'_>| {
+        let mut runs = ComparedRuns::default();
         sweep.for_each_run(&mut |point, run| {
             let point =
                 if is_single_point { String::new() } else { sweep.points[point].in_normal_form().short() };
-            side.add(&point, run, &columns);
+            runs.add(&point, run, &columns);
         })?;
-        Ok::<_, Failure>(side)
+        Ok::<_, Failure>(runs)
     };
-    let comparison = Comparison::of(&read_side(&before)?, &read_side(&after)?, &columns);
+    let comparison = Comparison::of(&read_runs(&before)?, &read_runs(&after)?, &columns);
     let names = [&*folders[0].to_string_lossy(), &*folders[1].to_string_lossy()];
     if comparison.pairs == 0 {
         let names = names.join(" and ");
@@ -116,22 +116,21 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
         return Err(Failure::usage(text));
     }
     let (columns, comparison) = (&columns, &comparison);
-    let report = ComparisonReport { names, columns, comparison, tolerance: args.worse_than };
-    let text = report.text();
-    print(out, &if args.json { report.json() } else { text.clone() })?;
-    let (is_worse, word) = (report.is_worse(), report.headline());
-    let compared =
-        Compared { names, columns, comparison, text: &text, word, is_worse, repeat: &repeat_command() };
+    let report = ComparisonReport { names, columns, comparison, tolerance_percent: args.worse_than };
+    let text = report.to_text();
+    print(out, &if args.json { report.to_json() } else { text.clone() })?;
+    let (is_worse, word, repeat) = (report.is_worse(), report.verdict(), &command_for_charts());
+    let compared = Compared { names, columns, comparison, text: &text, word, is_worse, repeat };
     let svg = || drawing(&compared).file(960, "comparison");
     if let Some(path) = &args.html.html {
-        write(path, "--html", &page(&compared))?;
+        write_picture_file(path, "--html", &page(&compared))?;
     }
     if let Some(path) = &args.svg {
-        write(path, "--svg", &svg())?;
+        write_picture_file(path, "--svg", &svg())?;
     }
-    export(args.export_csv.as_deref(), "--export-csv", &|| report.csv())?;
-    let written = args.all.write(&|| [report.csv(), svg(), page(&compared)])?;
-    print(out, if args.json { "" } else { &written })?;
+    export(args.export_csv.as_deref(), "--export-csv", &|| report.to_csv())?;
+    let export_note = args.all.write(&|| [report.to_csv(), svg(), page(&compared)])?;
+    print(out, if args.json { "" } else { &export_note })?;
     Ok(u8::from(is_worse))
 }
 
@@ -140,8 +139,8 @@ struct ComparisonReport<'a> {
     names: [&'a str; 2],
     columns: &'a [Column],
     comparison: &'a Comparison,
-    /// Tolerated change for the worse, in percent.
-    tolerance: f64,
+    /// How much worse a figure may get.
+    tolerance_percent: f64,
 }
 
 /// How a figure changed.
@@ -157,7 +156,7 @@ enum Trend {
 }
 
 impl Trend {
-    fn word(self) -> &'static str {
+    fn label(self) -> &'static str {
         match self {
             Trend::Same => "same",
             Trend::Unclear => "unclear",
@@ -170,48 +169,49 @@ impl Trend {
 
 impl ComparisonReport<'_> {
     fn trend(&self, change: &Change) -> Trend {
+        let percent_worse = 100.0 * change.worse_by(&self.columns[change.column]);
         match self.comparison.is_significant(change) {
             false if change.better + change.worse == 0 => Trend::Same,
             false => Trend::Unclear,
             true if change.worse <= change.better => Trend::Better,
-            true if 100.0 * change.worse_by(&self.columns[change.column]) > self.tolerance => Trend::Worse,
+            true if percent_worse > self.tolerance_percent => Trend::Worse,
             true => Trend::Allowed,
         }
     }
 
-    fn has(&self, trend: Trend) -> bool {
+    fn has_trend(&self, trend: Trend) -> bool {
         self.comparison.changes.iter().any(|change| self.trend(change) == trend)
     }
 
     fn is_worse(&self) -> bool {
-        self.comparison.fails_more() || self.has(Trend::Worse)
+        self.comparison.fails_more() || self.has_trend(Trend::Worse)
     }
 
     /// Returns the overall result. Better figures never outweigh additional failures.
-    fn headline(&self) -> &'static str {
-        match (self.is_worse(), self.has(Trend::Better)) {
+    fn verdict(&self) -> &'static str {
+        match (self.is_worse(), self.has_trend(Trend::Better)) {
             (true, true) if !self.comparison.fails_more() => "MIXED",
             (true, _) => "WORSE",
-            (false, true) if !self.has(Trend::Allowed) => "BETTER",
+            (false, true) if !self.has_trend(Trend::Allowed) => "BETTER",
             (false, _) => "NOT WORSE",
         }
     }
 
-    fn text(&self) -> String {
+    fn to_text(&self) -> String {
         let ComparisonReport { names: [before, after], comparison, .. } = self;
-        let (headline, pairs) = (self.headline(), format_count(comparison.pairs, "pair"));
-        let indent = headline.len() + 2;
-        let head = [
-            format!("{headline}  {}", sentence(self.names, self.columns, comparison)),
+        let (verdict, pairs) = (self.verdict(), format_count(comparison.pairs, "pair"));
+        let indent = verdict.len() + 2;
+        let header = [
+            format!("{verdict}  {}", sentence(self.names, self.columns, comparison)),
             format!("{:indent$}{before} and {after}: {pairs} of runs with the same seed", ""),
         ];
-        let mut text = head.map(|line| wrapped(&printable(&line), indent)).join("\n") + "\n\n";
+        let mut text = header.map(|line| wrapped(&printable(&line), indent)).join("\n") + "\n\n";
         self.write_failures(&mut text);
         self.write_table(&mut text);
         let min_pairs = comparison.min_pairs();
         text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
-        let is_allowed = self.has(Trend::Allowed);
-        text += if is_allowed { "\nallowed: worse, but by no more than --worse-than.\n" } else { "\n" };
+        let has_allowed = self.has_trend(Trend::Allowed);
+        text += if has_allowed { "\nallowed: worse, but by no more than --worse-than.\n" } else { "\n" };
         if comparison.pairs < u64::from(min_pairs) {
             _ = writeln!(text, "There are too few pairs for a clear result: run {min_pairs} seeds or more.");
         }
@@ -221,6 +221,7 @@ impl ComparisonReport<'_> {
     /// Lists the runs that fail in only one of the sweeps.
     fn write_failures(&self, text: &mut String) {
         let comparison = self.comparison;
+        let fixed_count = comparison.mended;
         for (point, count, seed) in &comparison.broken {
             let settings = if point.is_empty() { String::new() } else { format!(" with {point}") };
             let runs = if *count == 1 { "1 run fails" } else { &format!("{count} runs fail") };
@@ -228,15 +229,14 @@ impl ComparisonReport<'_> {
                 format!("  - {runs}{settings} that did not fail before; the first of them has seed {seed}");
             _ = writeln!(text, "{}", wrapped(&printable(&line), 4));
         }
-        if comparison.mended > 0 {
-            let runs =
-                if comparison.mended == 1 { "1 run does" } else { &format!("{} runs do", comparison.mended) };
+        if fixed_count > 0 {
+            let runs = if fixed_count == 1 { "1 run does" } else { &format!("{fixed_count} runs do") };
             _ = writeln!(text, "  + {runs} not fail any more");
         }
         if !comparison.broken.is_empty() && !comparison.fails_more() {
             text.push_str("  = the new failures may be chance\n");
         }
-        if !comparison.broken.is_empty() || comparison.mended > 0 {
+        if !comparison.broken.is_empty() || fixed_count > 0 {
             text.push('\n');
         }
     }
@@ -244,7 +244,7 @@ impl ComparisonReport<'_> {
     fn write_table(&self, text: &mut String) {
         let comparison = self.comparison;
         let has_points = comparison.changes.iter().any(|change| !change.point.is_empty());
-        let row = |change| self.row(change, has_points);
+        let to_row = |change| self.to_row(change, has_points);
         let titles =
             ["at", "median of", "before", "after", "change", "better", "worse", ""].map(str::to_owned);
         let head = if has_points { &titles[..] } else { &titles[1..] }.to_vec();
@@ -252,7 +252,7 @@ impl ComparisonReport<'_> {
         let is_listed = |change: &&Change| {
             comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_significant(change)
         };
-        let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(row).collect();
+        let rows: Vec<Vec<Cell>> = comparison.changes.iter().filter(is_listed).map(to_row).collect();
         let hidden = comparison.changes.len() - rows.len();
         *text += &Table { head, rows, keys: 1 + usize::from(has_points), ..Table::default() }.aligned();
         if hidden > 0 {
@@ -260,41 +260,41 @@ impl ComparisonReport<'_> {
         }
     }
 
-    fn row(&self, change: &Change, has_points: bool) -> Vec<Cell> {
+    fn to_row(&self, change: &Change, has_points: bool) -> Vec<Cell> {
         let column = &self.columns[change.column];
         let (before, after) = (change.before.p50, change.after.p50);
         let percent = 100.0 * (after - before) / before;
         let percent = if percent.is_finite() { format!("{percent:+.1} %") } else { "-".to_owned() };
-        let mut row = Vec::from_iter(has_points.then(|| Cell::left_aligned(change.point.clone())));
-        row.push(Cell::left_aligned(column.heading()));
-        row.extend([column.format_value(before), column.format_value(after), percent].map(Cell::number));
-        row.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));
-        row.push(Cell::left_aligned(self.trend(change).word().to_owned()));
-        row
+        let mut cells = Vec::from_iter(has_points.then(|| Cell::left_aligned(change.point.clone())));
+        cells.push(Cell::left_aligned(column.heading()));
+        cells.extend([column.format_value(before), column.format_value(after), percent].map(Cell::number));
+        cells.extend([change.better, change.worse].map(|pairs| Cell::number(pairs.to_string())));
+        cells.push(Cell::left_aligned(self.trend(change).label().to_owned()));
+        cells
     }
 
     /// Returns a table with a row for each figure at each point.
-    fn csv(&self) -> String {
+    fn to_csv(&self) -> String {
         let mut head =
             ["at", "figure", "pairs", "better", "worse", "chance", "result"].map(str::to_owned).to_vec();
-        for side in ["before", "after"] {
-            head.extend(["p50", "p95", "p99", "worst", "mean", "sd"].map(|name| format!("{name}_{side}")));
+        for sweep in ["before", "after"] {
+            head.extend(["p50", "p95", "p99", "worst", "mean", "sd"].map(|name| format!("{name}_{sweep}")));
         }
-        let row = |change: &Change| {
+        let to_row = |change: &Change| {
             let mut cells = vec![change.point.clone(), self.columns[change.column].key()];
             cells.extend([change.before.runs, change.better, change.worse].map(|count| count.to_string()));
-            cells.extend([change.chance.to_string(), self.trend(change).word().to_lowercase()]);
-            for side in [change.before, change.after] {
-                cells.extend(side.for_programs().map(|(_, value)| csv_value(value)));
+            cells.extend([change.chance.to_string(), self.trend(change).label().to_lowercase()]);
+            for sweep in [change.before, change.after] {
+                cells.extend(sweep.for_programs().map(|(_, value)| csv_value(value)));
             }
             cells.into_iter().map(Cell::left_aligned).collect()
         };
-        Table { head, rows: self.comparison.changes.iter().map(row).collect(), ..Table::default() }.csv()
+        Table { head, rows: self.comparison.changes.iter().map(to_row).collect(), ..Table::default() }.csv()
     }
 
-    fn json(&self) -> String {
+    fn to_json(&self) -> String {
         let ComparisonReport { names: [before, after], columns, comparison, .. } = self;
-        let change = |change: &Change| {
+        let change_to_json = |change: &Change| {
             let worse_by = change.worse_by(&columns[change.column]);
             serde_json::json!({
                 "at": change.point, "figure": columns[change.column].key(),
@@ -305,7 +305,7 @@ impl ComparisonReport<'_> {
                 "worse_by": worse_by.is_finite().then_some(worse_by),
             })
         };
-        let broken = |(point, count, seed): &(String, u64, u64)| serde_json::json!({ "at": point, "runs": count, "first_seed": seed });
+        let failure_to_json = |(point, count, seed): &(String, u64, u64)| serde_json::json!({ "at": point, "runs": count, "first_seed": seed });
         let json = serde_json::json!({
             "format": FORMAT,
             "version": env!("CARGO_PKG_VERSION"),
@@ -313,9 +313,9 @@ impl ComparisonReport<'_> {
             "after": after,
             "pairs": comparison.pairs,
             "worse": self.is_worse(),
-            "broken": comparison.broken.iter().map(broken).collect::<Vec<_>>(),
+            "broken": comparison.broken.iter().map(failure_to_json).collect::<Vec<_>>(),
             "mended": comparison.mended,
-            "changes": comparison.changes.iter().map(change).collect::<Vec<_>>(),
+            "changes": comparison.changes.iter().map(change_to_json).collect::<Vec<_>>(),
         });
         format!("{json:#}\n")
     }

@@ -68,8 +68,8 @@ fn add_scenario_completions(script: String, shell: Shell) -> String {
 /// Adds the possible values of arguments to clap's definition. Only completion scripts use them, because the commands give better errors
 /// for unknown names than clap does.
 fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> clap::Command {
-    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|named| named.workload).collect();
-    let protocols: Vec<&str> = protocols.iter().map(|named| named.name).collect();
+    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
+    let protocols: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
     let scenarios = builtin::names();
     let fault_kinds = [&FaultClass::ALL.map(FaultClass::name)[..], &["churn", "disk", "swarm"]].concat();
     let mut choices = vec![

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::Failure;
-use super::difference::{Difference, TempFolder, first_difference};
+use super::difference::{Difference, TempFolder, find_first_difference};
 use super::interrupt::Interrupt;
 use super::progress::StatusLine;
 use super::tracing::{self, RecordOptions};
@@ -13,7 +13,7 @@ use crate::scenario::Scenario;
 
 /// Repeats a failed run of an external program twice, and returns a report line that says whether the two runs were identical. Returns an
 /// empty string for built-in protocols, which are always deterministic.
-pub(super) fn determinism_report(
+pub(super) fn check_repeatability(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
     interrupt: &Interrupt,
@@ -28,24 +28,24 @@ pub(super) fn determinism_report(
     let mut warnings = Vec::new();
     for path in &paths {
         let options = RecordOptions { trace: Some(path), ..RecordOptions::default() };
-        let traced = tracing::run(protocol, scenario, options, interrupt);
+        let traced_run = tracing::run(protocol, scenario, options, interrupt);
         if interrupt.is_set() {
             return Ok("repeatable      unknown: interrupted before two more runs had ended\n".to_owned());
         }
-        let traced = traced?;
-        traced.trace_result?;
-        warnings = traced.summary.warnings;
+        let traced_run = traced_run?;
+        traced_run.trace_result?;
+        warnings = traced_run.summary.warnings;
     }
-    let difference = first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
+    let difference = find_first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
     let Some(difference) = difference else {
         return Ok("repeatable      yes: two more runs had the same events\n".to_owned());
     };
-    let (number, hint) = (difference.number, likely_cause(&difference, &warnings));
+    let (number, hint) = (difference.event_number, guess_cause(&difference, &warnings));
     Ok(format!("repeatable      no: two more runs differ from event {number} on\n{difference}  {hint}\n"))
 }
 
 /// Returns a likely cause of the difference between two runs. A cause named in `warnings` takes priority over a guess from the event.
-pub(super) fn likely_cause(difference: &Difference, warnings: &[String]) -> &'static str {
+pub(super) fn guess_cause(difference: &Difference, warnings: &[String]) -> &'static str {
     if warnings.iter().any(|warning| warning.contains("this system or its container forbids")) {
         return "The cause may be the random numbers or the memory addresses that a warning of this run names: on this \
                 system they can differ between runs.";

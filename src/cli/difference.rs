@@ -19,8 +19,8 @@ const CONTEXT_EVENTS: usize = 4;
 /// The first event in which two traces differ.
 #[derive(Debug)]
 pub(super) struct Difference {
-    /// The number of the event; the first one is 1.
-    pub(super) number: u64,
+    /// Counted from 1.
+    pub(super) event_number: u64,
     /// The last equal events before the difference.
     context: VecDeque<String>,
     /// The name of each trace, and its line. If a trace has ended, its line is "(nothing more)".
@@ -28,19 +28,21 @@ pub(super) struct Difference {
 }
 
 /// Compares two traces line by line, without their headers and results. Each trace is given with its label for the report.
-pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Option<Difference>, Failure> {
+pub(super) fn find_first_difference(
+    traces: [(&'static str, &Path); 2],
+) -> Result<Option<Difference>, Failure> {
     let [(name_a, path_a), (name_b, path_b)] = traces;
     let (mut trace_a, mut trace_b) = (TraceLines::open(path_a)?, TraceLines::open(path_b)?);
-    // A truncated trace may lack its header. Then it has no other lines, either.
+    // A truncated trace may be empty, and so lack its header.
     let engine_of = |line: Option<String>| {
         line.and_then(|line| header(&line).ok()).map_or(ENGINE, |header| header.engine())
     };
     let (engine_a, engine_b) = (engine_of(trace_a.next_line()?), engine_of(trace_b.next_line()?));
     let mut context = VecDeque::new();
-    for number in 1_u64.. {
+    for event_number in 1_u64.. {
         let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
         while !matches!((&a, &b), (Some(a), Some(b)) if is_same_event(a, b)) {
-            // Skip kinds of events that the engine of the other trace did not write yet.
+            // Skip events whose kind is newer than the engine that wrote the other trace.
             if a.as_deref().is_some_and(|line| is_newer_than(engine_b, line)) {
                 a = trace_a.next_event()?;
             } else if b.as_deref().is_some_and(|line| is_newer_than(engine_a, line)) {
@@ -60,7 +62,7 @@ pub(super) fn first_difference(traces: [(&'static str, &Path); 2]) -> Result<Opt
             (a, b) => {
                 let line_or_end = |line: Option<String>| line.unwrap_or_else(|| "(nothing more)".to_owned());
                 let lines = [(name_a, line_or_end(a)), (name_b, line_or_end(b))];
-                return Ok(Some(Difference { number, context, lines }));
+                return Ok(Some(Difference { event_number, context, lines }));
             }
         }
     }
@@ -123,18 +125,16 @@ pub(super) fn open_text(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
 }
 
 pub(super) fn is_trace_file(path: &Path) -> Result<bool, Failure> {
-    Ok(path.is_file() && is_trace(&first_line(path)?))
+    Ok(path.is_file() && is_trace(&read_first_line(path)?))
 }
 
 /// Returns the first line of a file.
-pub(super) fn first_line(path: &Path) -> Result<String, Failure> {
+pub(super) fn read_first_line(path: &Path) -> Result<String, Failure> {
     /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
     const MAX_HEADER_BYTES: u64 = 1 << 16;
     let mut line = String::new();
-    open_text(path)?
-        .take(MAX_HEADER_BYTES)
-        .read_line(&mut line)
-        .map_err(|error| Failure::file(path, &error))?;
+    let mut reader = open_text(path)?.take(MAX_HEADER_BYTES);
+    reader.read_line(&mut line).map_err(|error| Failure::file(path, &error))?;
     Ok(line)
 }
 

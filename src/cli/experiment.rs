@@ -40,7 +40,7 @@ impl ExportAll {
         std::fs::create_dir_all(folder).map_err(|error| {
             Failure::io(&format!("{name}: cannot be created; choose another {EXPORT_ALL} DIR"), &error)
         })?;
-        let command = portable_command(&["--jobs"]);
+        let command = portable_command_without(&["--jobs"]);
         let script = format!("# rumormill {}\n{command}\n", env!("CARGO_PKG_VERSION"));
         let [table, plot, page] = render();
         for (file, text) in FILES.iter().zip([table, plot, page, script]) {
@@ -52,13 +52,13 @@ impl ExportAll {
 
 /// Returns this process's command line for quoting in charts. `--jobs` and output paths are omitted, because charts must not depend on
 /// them.
-pub(super) fn repeat_command() -> String {
+pub(super) fn command_for_charts() -> String {
     let exports = ["--export-csv", "--export-json", "--export-markdown", EXPORT_ALL];
-    portable_command(&[["--jobs", "--out", "--html", "--svg"], exports].concat())
+    portable_command_without(&[["--jobs", "--out", "--html", "--svg"], exports].concat())
 }
 
 /// Like [`command_without`], but as one string, and with the program's file name instead of its path.
-fn portable_command(omitted_options: &[&str]) -> String {
+fn portable_command_without(omitted_options: &[&str]) -> String {
     let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let name = shell_word(&from_os(program.file_name().unwrap_or_default()));
     let arguments = command_without(omitted_options).into_iter().skip(1);

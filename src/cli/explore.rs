@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
-use super::load::{self, Loaded};
+use super::load::{self, LoadedScenario};
 use super::output_paths::{check_conflicts, stored_files};
 use super::page::Html;
 use super::progress::{ProgressBar, now};
@@ -122,7 +122,7 @@ fn parse_search_order(text: &str) -> Result<SearchOrder, String> {
 
 /// The scenario to explore, and the bounds.
 struct ExploreScope<'a> {
-    loaded: &'a Loaded<'a>,
+    loaded: &'a LoadedScenario<'a>,
     /// The scenario without deviations.
     base: Scenario,
     bounds: Bounds,
@@ -131,7 +131,7 @@ struct ExploreScope<'a> {
 }
 
 impl Args {
-    fn bounds(&self) -> Result<Bounds, Failure> {
+    fn to_bounds(&self) -> Result<Bounds, Failure> {
         if self.lasting == Span::ZERO {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
@@ -154,8 +154,8 @@ impl Args {
     }
 
     /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network faults.
-    fn base_scenario(&self, loaded: &Loaded<'_>, scenario: &Scenario) -> Scenario {
-        let protocol = loaded.named.protocol;
+    fn base_scenario(&self, loaded: &LoadedScenario<'_>, scenario: &Scenario) -> Scenario {
+        let protocol = loaded.protocol();
         match self.as_drawn {
             true => explicit(protocol, &Scenario { deviations: Vec::new(), ..scenario.clone() }),
             false => base(protocol, scenario),
@@ -167,9 +167,9 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
-    reserved.push(loaded.file());
+    reserved.push(loaded.reserved_file());
     check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;
-    let bounds = args.bounds()?;
+    let bounds = args.to_bounds()?;
     let last_node = loaded.scenario.nodes - 1;
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));
@@ -180,7 +180,7 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     if let Some(seeds) = &args.seeds {
         let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget)?;
         drop(quiet);
-        print(out, &if args.json { counts.json() } else { counts.text(&loaded.scenario, &bounds) })?;
+        print(out, &if args.json { counts.to_json() } else { counts.to_text(&loaded.scenario, &bounds) })?;
         return Ok(counts.exit_code());
     }
     let base = args.base_scenario(&loaded, &loaded.scenario);
@@ -198,21 +198,21 @@ struct TimeBudget {
     started_at: Instant,
     duration: Duration,
     interrupt: Interrupt,
-    expired: AtomicBool,
+    is_expired: AtomicBool,
 }
 
 impl TimeBudget {
     fn new(duration: Span, interrupt: &Interrupt) -> TimeBudget {
         let duration = Duration::from_nanos(duration.as_nanos());
-        let expired = AtomicBool::new(false);
-        TimeBudget { started_at: now(), duration, interrupt: interrupt.clone(), expired }
+        let is_expired = AtomicBool::new(false);
+        TimeBudget { started_at: now(), duration, interrupt: interrupt.clone(), is_expired }
     }
 
-    /// Returns whether the exploration may continue. If not, also sets `expired`, which stops the worker threads.
+    /// Returns whether the exploration may continue. If not, also sets `is_expired`, which stops the worker threads.
     fn has_time_left(&self) -> bool {
-        let expired = self.interrupt.is_set() || now() - self.started_at >= self.duration;
-        self.expired.fetch_or(expired, Ordering::Relaxed);
-        !expired
+        let is_expired = self.interrupt.is_set() || now() - self.started_at >= self.duration;
+        self.is_expired.fetch_or(is_expired, Ordering::Relaxed);
+        !is_expired
     }
 }
 
@@ -225,14 +225,14 @@ fn run_remaining(
     budget: &TimeBudget,
     durations: &mut LevelDurations,
 ) -> Result<Found, Failure> {
-    let (manifest, points) = storage::manifest(scope);
+    let (manifest, points) = storage::build_manifest(scope);
     let manifest = resume_manifest(protocols, args.out.as_deref(), manifest)?;
     let (mut results, mut stored_parts) = (Found::default(), 0);
     let mut folder = None;
     if let Some(path) = &args.out {
-        let on_line = |deviations: usize, stored: &StoredPart| {
+        let on_line = |deviations: usize, stored_part: &StoredPart| {
             stored_parts += 1;
-            stored.add_to(&mut results, deviations as u32);
+            stored_part.add_to(&mut results, deviations as u32);
         };
         let FolderState::Open(open_folder) = Folder::open(path, &manifest, &points, on_line)? else {
             return Ok(results);
@@ -243,40 +243,41 @@ fn run_remaining(
             (results, stored_parts) = (Found::default(), 0);
         }
     }
-    let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
+    let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
     let part_range = manifest.share();
     let parts_per_level = part_range.end - part_range.start;
     let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_parts);
     for (deviations, point) in (0..).zip(&points) {
         let parts_before_level = parts_per_level * u64::from(deviations);
         let stored_in_level = stored_parts.saturating_sub(parts_before_level).min(parts_per_level);
-        // A level is skipped if a lower one already breaks the protocol, or has no runs at all. A shard can only use the first rule: it may
-        // have no run with two deviations, but some with three.
+        // A level is skipped if a lower level breaks the protocol. Without shards it is also skipped if a lower level has no runs. A shard
+        // may have no run with two deviations, but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
-        let is_over = if scope.shard.is_some() { results.is_answered() } else { results.is_finished() };
-        let is_needed = is_started || (stored_in_level == 0 && !is_over);
+        let has_conclusion =
+            if scope.shard.is_some() { results.is_answered() } else { results.is_finished() };
+        let is_needed = is_started || (stored_in_level == 0 && !has_conclusion);
         let run_part =
             |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));
         let first_part = part_range.start + stored_in_level;
         let mut next_part = first_part;
         let on_result = |runs: Option<Part>| {
-            let stored = StoredPart::new(next_part, point, runs);
+            let stored_part = StoredPart::new(next_part, point, runs);
             next_part += 1;
-            stored.add_to(&mut results, deviations);
+            stored_part.add_to(&mut results, deviations);
             // Parts are stored in order, so nothing can be stored after an incomplete part.
-            if let Some(mut folder) = folder.take_if(|_| !stored.is_complete()) {
+            if let Some(mut folder) = folder.take_if(|_| !stored_part.is_complete()) {
                 folder.sync().map_err(|error| Failure::io("--out", &error))?;
             }
-            folder.iter_mut().try_for_each(|folder| folder.append(&stored))?;
+            folder.iter_mut().try_for_each(|folder| folder.append(&stored_part))?;
             bar.show(parts_before_level + next_part - part_range.start, None);
             Ok::<_, Failure>(())
         };
         let started_at = now();
-        run_in_parallel(first_part..part_range.end, args.jobs(), &budget.expired, run_part, on_result)?;
+        run_in_parallel(first_part..part_range.end, args.jobs(), &budget.is_expired, run_part, on_result)?;
         if stored_in_level == 0 && is_needed {
             durations.insert(deviations, now() - started_at);
         }
-        if budget.expired.load(Ordering::Relaxed) {
+        if budget.is_expired.load(Ordering::Relaxed) {
             results.mark_incomplete(deviations);
             return Ok(results);
         }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use super::interrupt::Interrupt;
-use super::page::write;
+use super::page::write_picture_file;
 use super::probability_format::{self, count_or_dash, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
 use crate::base::ratio::Chance;
@@ -30,7 +30,7 @@ pub(super) struct Args {
     #[arg(short, long, value_name = "N", value_parser = probability_format::parse_nodes, allow_hyphen_values = true)]
     nodes: u64,
     /// Number of rounds. Push-once ignores this number, and ends when no node has anything left to send.
-    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
     rounds: u32,
     /// Probability with which the rumour must reach a node, or all nodes; up to 1.
     #[arg(short, long, value_name = "CHANCE", value_parser = probability_format::parse_target, allow_hyphen_values = true)]
@@ -59,7 +59,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     }
     let interrupt = Interrupt::install()?;
     let report = FanoutReport::compute(args, &interrupt)?;
-    print(out, &if args.json { probability_format::json(&report) } else { report.format_tables() })?;
+    print(out, &if args.json { probability_format::format_json(&report) } else { report.format_tables() })?;
     if let Some(path) = &args.svg {
         write_chart(args, path, &interrupt)?;
     }
@@ -100,7 +100,7 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
         None => format!("No fanout reaches {goal}."),
     };
     let chart = sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout)));
-    write(path, "--svg", &chart.file(760, &title))
+    write_picture_file(path, "--svg", &chart.file(760, &title))
 }
 
 /// The smallest fanouts by the textbook formula, for push, and for push-once.
@@ -171,11 +171,11 @@ impl FanoutReport {
         let FanoutReport { nodes, rounds, target, loss, .. } = *self;
         let (cluster, rounds_and_loss) = (format_count(nodes, "node"), format_rounds_and_loss(rounds, loss));
         let title = format!("To how many peers K must a node send a rumour? {cluster}, {rounds_and_loss}");
-        let row = |name: &str, [k, missed, below, messages]: [String; 4]| {
-            format!("{name:<9}  {k:>5}  {missed:>13}  {below:>10}  {messages:>8}\n")
+        let row = |name: &str, [fanout, miss, below, messages]: [String; 4]| {
+            format!("{name:<9}  {fanout:>5}  {miss:>13}  {below:>10}  {messages:>8}\n")
         };
-        let header_row = |missed: &str| row("", ["K", missed, "with K - 1", "messages"].map(str::to_owned));
-        let exact_row = |name, fanout, miss, miss_below: Option<f64>, messages| {
+        let header_row = |miss: &str| row("", ["K", miss, "with K - 1", "messages"].map(str::to_owned));
+        let exact_row = |name, fanout, [miss, miss_below, messages]: [Option<f64>; 3]| {
             // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
             let miss_below = format_rounded(miss_below.map(|miss| miss.max(f64::MIN_POSITIVE)));
             row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
@@ -184,30 +184,18 @@ impl FanoutReport {
             format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
         text += &header_row("not reached");
         let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
-        let [k, missed, missed_below] =
+        let [fanout, miss, miss_below] =
             [count_or_dash(*min_fanout), format_rounded(*miss_prob), format_rounded(*miss_prob_below)];
-        text += &row("formula", [k, missed, missed_below, format_messages(None)]);
+        text += &row("formula", [fanout, miss, miss_below, format_messages(None)]);
         let models = [("push", &self.push), ("push-once", &self.push_once)];
         for (name, model) in models {
-            let ExactFanouts { per_node_miss, per_node_miss_below, expected_messages, .. } = *model;
-            text += &exact_row(
-                name,
-                model.min_fanout_per_node,
-                per_node_miss,
-                per_node_miss_below,
-                expected_messages,
-            );
+            let figures = [model.per_node_miss, model.per_node_miss_below, model.expected_messages];
+            text += &exact_row(name, model.min_fanout_per_node, figures);
         }
         text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", header_row("not all"));
         for (name, model) in models {
-            let ExactFanouts { p_not_all, p_not_all_below, expected_messages_atomic, .. } = *model;
-            text += &exact_row(
-                name,
-                model.min_fanout_atomic,
-                p_not_all,
-                p_not_all_below,
-                expected_messages_atomic,
-            );
+            let figures = [model.p_not_all, model.p_not_all_below, model.expected_messages_atomic];
+            text += &exact_row(name, model.min_fanout_atomic, figures);
         }
         text += LEGEND;
         for (name, reason) in
@@ -264,18 +252,18 @@ impl FormulaFanout {
 
 impl ExactFanouts {
     fn compute(setting: Setting, target: Chance, interrupt: &Interrupt) -> Result<ExactFanouts, Failure> {
-        let mut model = ExactFanouts::default();
+        let mut fanouts = ExactFanouts::default();
         for criterion in [Criterion::PerNode, Criterion::Atomic] {
             match interrupt.run_interruptible(move || min_fanout(&setting, target, criterion))? {
-                Some(Ok(result)) => model.record(criterion, &result),
-                Some(Err(reason)) => model.reason = Some(reason.to_string()),
+                Some(Ok(result)) => fanouts.record(criterion, &result),
+                Some(Err(reason)) => fanouts.reason = Some(reason.to_string()),
                 None => {
                     let reason = Some("interrupted before all results were computed".to_owned());
-                    return Ok(ExactFanouts { reason, was_interrupted: true, ..model });
+                    return Ok(ExactFanouts { reason, was_interrupted: true, ..fanouts });
                 }
             }
         }
-        Ok(model)
+        Ok(fanouts)
     }
 
     /// Records the result for one goal. If the two results have different methods, the less exact method is kept.

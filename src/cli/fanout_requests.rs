@@ -20,7 +20,7 @@ const MAX_REQUEST_NODES: u64 = 1_000_000;
 const MAX_REQUEST_ROUNDS: u64 = 1_000_000;
 /// Maximum number of pushes in all trials of a request together.
 const MAX_REQUEST_PUSHES: u128 = 20_000_000;
-/// Cost limit of an exact answer, in multiplications. All answers to a request together take some tenths of a second.
+/// Maximum number of multiplications for one exact answer. At this limit, a request takes a few tenths of a second.
 const MAX_REQUEST_WORK: u64 = 100_000_000;
 
 /// Request type: computes the smallest fanout for a target probability.
@@ -41,7 +41,7 @@ pub(super) enum Response {
         miss_prob: Option<f64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
-        exact: Exact,
+        exact: ExactResults,
     },
     SimulateGossipOk {
         delivery_rate: f64,
@@ -62,7 +62,7 @@ pub(super) enum Response {
 
 /// Exact results for the two push protocols, next to those of the textbook formula.
 #[derive(Debug, Serialize)]
-pub(super) struct Exact {
+pub(super) struct ExactResults {
     #[serde(flatten)]
     push: ModeResults,
     push_once: ModeResults,
@@ -96,20 +96,20 @@ impl ExtraRequestHandler for FanoutRequests {
 /// Answers `calc_fanout`: the smallest fanout by the requested method, and the exact results for push and push-once.
 fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let nodes = fields.required_u64("nodes", MAX_REQUEST_NODES)?;
-    let target = fields.target("target_prob")?;
+    let target = fields.parse_target("target_prob")?;
     let rounds = fields.required_u64("rounds", MAX_REQUEST_ROUNDS)? as u32;
-    let loss = fields.chance("loss")?;
-    let method = fields.one_of("method", &["formula", "exact"])?;
+    let loss = fields.parse_chance("loss")?;
+    let method = fields.parse_choice("method", &["formula", "exact"])?;
     let setting = |mode, rounds| Setting { nodes, fanout: 0, rounds, loss, mode };
     let push = setting(Mode::Push, Some(rounds));
-    let once = setting(Mode::PushOnce(Sender::Drawn), None);
+    let push_once = setting(Mode::PushOnce(Sender::Drawn), None);
     let search = |setting: &Setting, criterion| {
         min_fanout_within(setting, target, criterion, Work::new(2 * MAX_REQUEST_WORK))
     };
     let [push_per_node, push_atomic] =
         [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&push, criterion));
     let [once_per_node, once_atomic] =
-        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&once, criterion));
+        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&push_once, criterion));
     let result = match method {
         "exact" => {
             push_per_node.as_ref().map(|min| (min.fanout, min.at.per_node_miss)).map_err(|reason| *reason)
@@ -121,9 +121,9 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
         min_fanout: fanout,
         miss_prob: result.ok().map(|(_, miss)| miss),
         reason: result.err().map(|reason| reason.to_string()),
-        exact: Exact {
+        exact: ExactResults {
             push: ModeResults::new(&push, fanout, &push_per_node, &push_atomic),
-            push_once: ModeResults::new(&once, fanout, &once_per_node, &once_atomic),
+            push_once: ModeResults::new(&push_once, fanout, &once_per_node, &once_atomic),
         },
     })
 }
@@ -140,19 +140,16 @@ impl ModeResults {
         let error = answer.as_ref().err().or(per_node.as_ref().err()).or(atomic.as_ref().err());
         let reason = error.map(ToString::to_string);
         let answer = answer.ok().flatten();
-        let answers = [
-            answer.as_ref(),
-            per_node.as_ref().ok().map(|min| &min.at),
-            atomic.as_ref().ok().map(|min| &min.at),
-        ];
+        let [per_node, atomic] = [per_node, atomic].map(|result| result.as_ref().ok());
+        let answers = [answer.as_ref(), per_node.map(|min| &min.at), atomic.map(|min| &min.at)];
         // The method is "approximate" if any result is approximate. The minimum finds it, since "approximate" sorts before "exact".
         let methods = answers.into_iter().filter_map(|answer| Some(method_and_bound(answer?).0));
         ModeResults {
             per_node_miss: answer.as_ref().map(|answer| answer.per_node_miss),
             p_not_all: answer.as_ref().map(|answer| answer.p_not_all),
             expected_messages: answer.as_ref().map(|answer| answer.expected_messages),
-            min_fanout_per_node: per_node.as_ref().ok().map(|min| min.fanout),
-            min_fanout_atomic: atomic.as_ref().ok().map(|min| min.fanout),
+            min_fanout_per_node: per_node.map(|min| min.fanout),
+            min_fanout_atomic: atomic.map(|min| min.fanout),
             method: methods.min(),
             reason,
         }
@@ -166,8 +163,8 @@ fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
     let rounds = fields.required_u64("rounds", MAX_REQUEST_ROUNDS)?;
     let trials = fields.required_u64("trials", MAX_REQUEST_ROUNDS)?;
     let seed = fields.optional_u64("seed", u64::MAX)?.unwrap_or(0);
-    let loss = fields.chance("loss")?;
-    let mode = match fields.one_of("mode", &["push", "push-once", "pull", "push-pull"])? {
+    let loss = fields.parse_chance("loss")?;
+    let mode = match fields.parse_choice("mode", &["push", "push-once", "pull", "push-pull"])? {
         "push-once" => Mode::PushOnce(Sender::Drawn),
         "pull" => Mode::Pull,
         "push-pull" => Mode::PushPull,
@@ -230,40 +227,36 @@ impl RequestFields {
         let is_whole = |float: &f64| float.fract() == 0.0 && (0.0..MAX_EXACT_FLOAT).contains(float);
         let float = value.as_f64().filter(is_whole).map(|float| float as u64);
         let number = value.as_u64().or(float).filter(|number| *number <= max);
-        let error = || format!("`{key}` is {}; it must be a whole number from 0 to {max}", excerpt(value));
-        number.map(Some).ok_or_else(error)
+        number.map(Some).ok_or_else(|| invalid_field(key, value, &format!("a whole number from 0 to {max}")))
     }
 
     /// Parses an optional probability, which defaults to 0.
-    fn chance(&self, key: &str) -> Result<Chance, String> {
+    fn parse_chance(&self, key: &str) -> Result<Chance, String> {
         let Some(value) = self.get(key) else { return Ok(Chance::NEVER) };
-        let chance = value.as_f64().and_then(Chance::new);
-        chance.ok_or_else(|| format!("`{key}` is {}; it must be a number from 0 to 1", excerpt(value)))
+        value.as_f64().and_then(Chance::new).ok_or_else(|| invalid_field(key, value, "a number from 0 to 1"))
     }
 
-    fn target(&self, key: &str) -> Result<Chance, String> {
+    fn parse_target(&self, key: &str) -> Result<Chance, String> {
         let missing = || format!("`{key}` is missing; it must be a number up to 1, such as 0.99");
         let value = self.get(key).ok_or_else(missing)?;
         let target = value.as_f64().filter(|target| *target <= 1.0);
-        let error = || format!("`{key}` is {}; it must be a number up to 1, such as 0.99", excerpt(value));
-        target.map(target_chance).ok_or_else(error)
+        target.map(target_chance).ok_or_else(|| invalid_field(key, value, "a number up to 1, such as 0.99"))
     }
 
     /// Returns the field's value, which must be one of the allowed words. Returns the first of these words if the field is missing.
-    fn one_of<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
+    fn parse_choice<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
         let Some(value) = self.get(key) else { return Ok(allowed[0]) };
         let word = value.as_str().and_then(|word| allowed.iter().find(|choice| **choice == word));
-        let error = || format!("`{key}` is {}; it must be one of {}", excerpt(value), allowed.join(", "));
-        word.copied().ok_or_else(error)
+        word.copied().ok_or_else(|| invalid_field(key, value, &format!("one of {}", allowed.join(", "))))
     }
 }
 
-/// Formats a value for an error, truncated to 60 characters.
-fn excerpt(value: &Value) -> String {
+/// Returns the error for a field with an invalid value. A long value is truncated.
+fn invalid_field(key: &str, value: &Value, expected: &str) -> String {
     const MAX_VALUE_CHARS: usize = 60;
-    let text = value.to_string();
-    match text.char_indices().nth(MAX_VALUE_CHARS) {
-        Some((offset, _)) => format!("{}...", &text[..offset]),
-        None => text,
+    let mut text = value.to_string();
+    if let Some((offset, _)) = text.char_indices().nth(MAX_VALUE_CHARS) {
+        text.replace_range(offset.., "...");
     }
+    format!("`{key}` is {text}; it must be {expected}")
 }

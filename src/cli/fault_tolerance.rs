@@ -12,13 +12,13 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 }
 
 /// Prints a note to stderr if the nemesis has kinds of faults that the protocol does not have to survive.
-pub(super) fn note_unsupported(named: &Named, nemesis: &[&str]) {
+pub(super) fn note_unsupported_faults(registry_entry: &Named, nemesis: &[&str]) {
     // `swarm` only mixes other kinds of faults. `churn` and `disk` count as crashes.
     let kinds = nemesis.iter().copied().filter(|kind| *kind != "swarm");
     let nemesis =
         &kinds.map(|kind| if matches!(kind, "churn" | "disk") { "crash" } else { kind }).collect::<Vec<_>>();
     let has_mixed_wipes = nemesis.len() > 1 && nemesis.iter().any(|kind| *kind == FaultClass::Wipe.name());
-    let note = unsupported_faults_note(named.workload, named.survives, nemesis);
+    let note = unsupported_faults_note(registry_entry.workload, registry_entry.survives, nemesis);
     if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
         // A failed write to stderr cannot be reported anywhere.
         _ = writeln!(std::io::stderr(), "note: {note}");

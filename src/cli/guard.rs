@@ -30,9 +30,9 @@ pub(super) struct Args {
 }
 
 pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
-    let (program, rest) = args.node.split_first().expect("a program is required");
+    let (program, arguments) = args.node.split_first().expect("a program is required");
     let mut node = Command::new(program);
-    node.args(rest);
+    node.args(arguments);
     args.files.into_iter().for_each(process::lower);
     #[cfg(target_arch = "x86_64")]
     if args.sockets {

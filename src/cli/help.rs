@@ -26,8 +26,8 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 3 not deterministic; 64 wrong usage; 65 bad scenario; 70 internal error;
 74 input or output failed; 130 interrupted";
 
-/// Replaces clap's list of commands by the grouped one.
-pub(super) fn with_command_groups(command: clap::Command) -> clap::Command {
+/// Replaces clap's list of commands with the grouped list.
+pub(super) fn group_commands(command: clap::Command) -> clap::Command {
     let mut page = String::from("{about}\n\n{usage-heading} {usage}\n");
     for (title, names) in GROUPS {
         _ = writeln!(page, "\n{title}:");

@@ -39,7 +39,7 @@ pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(super) fn ignore_file_size_signal() {
-    // This is its number on Linux and macOS. If the registration fails, the signal keeps its default action.
+    // SIGXFSZ has this number on Linux and macOS. If the registration fails, the signal keeps its default action.
     #[cfg(unix)]
     const SIGXFSZ: i32 = 25;
     #[cfg(unix)]
@@ -199,6 +199,7 @@ impl Interrupt {
     }
 }
 
+/// The result of work whose type is erased.
 type AnyResult = Box<dyn Any + Send>;
 
 /// The result of work that writes lines.

@@ -23,12 +23,12 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         print(out, &glossary(protocols))?;
         return Ok(0);
     }
-    let width =
-        protocols.iter().map(|named| named.name.len().max(named.workload.len())).max().unwrap_or_default();
+    let name_lengths = protocols.iter().map(|protocol| protocol.name.len().max(protocol.workload.len()));
+    let width = name_lengths.max().unwrap_or_default();
     let mut text = "protocols, with their settings (--set protocol.NAME.KEY=VALUE)\n".to_owned();
-    for (named, settings) in of_protocols(protocols) {
-        _ = writeln!(text, "  {:<width$}  serves {}", named.name, named.workload);
-        write_description(&mut text, width + 4, named.about);
+    for (protocol, settings) in of_protocols(protocols) {
+        _ = writeln!(text, "  {:<width$}  serves {}", protocol.name, protocol.workload);
+        write_description(&mut text, width + 4, protocol.about);
         for Knob { name, default, is_required, .. } in settings {
             let default =
                 default.unwrap_or_else(|| if is_required { "(must be given)" } else { "null" }.to_owned());
@@ -39,11 +39,11 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         "\nworkloads, and the faults that a protocol must survive under them, one kind\n\
          at a time (test --nemesis KIND)\n",
     );
-    for named in protocols.one_for_each_workload() {
+    for protocol in protocols.one_for_each_workload() {
         let line =
-            format!("  {:<width$}  {}", named.workload, fault_tolerance::format_faults(named.survives));
+            format!("  {:<width$}  {}", protocol.workload, fault_tolerance::format_faults(protocol.survives));
         _ = writeln!(text, "{}", wrapped(&line, width + 4));
-        write_description(&mut text, width + 4, named.workload_about);
+        write_description(&mut text, width + 4, protocol.workload_about);
     }
     _ = writeln!(text, "\nscenarios ({} run NAME)", program_path());
     for builtin in builtin::ALL {

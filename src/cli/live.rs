@@ -9,7 +9,7 @@ use self::http::{Request, Response, Server, Status};
 use self::runner::Runner;
 use self::settings::{Changes, Settings};
 use super::interrupt::Interrupt;
-use super::load::Loaded;
+use super::load::LoadedScenario;
 use super::{CliResult, Failure, print};
 use crate::run::QuietPanics;
 
@@ -18,20 +18,20 @@ mod runner;
 mod settings;
 
 /// Serves the page until the process gets a signal. The system chooses a free port if `port` is 0.
-pub(super) fn serve(loaded: &Loaded<'_>, port: u16, out: &mut dyn Write) -> CliResult {
+pub(super) fn serve(loaded: &LoadedScenario<'_>, port: u16, out: &mut dyn Write) -> CliResult {
     let server = Server::bind(port).map_err(|error| {
         Failure::io(&format!("cannot listen on 127.0.0.1:{port}; choose another --port"), &error)
     })?;
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
-    let settings = Arc::new(Settings::new(loaded.named.protocol, &loaded.scenario));
+    let settings = Arc::new(Settings::new(loaded.protocol(), &loaded.scenario));
     let runner_settings = Arc::clone(&settings);
     let startup = interrupt.run_interruptible(move || Runner::start(runner_settings))?;
     let (runner, page) = startup.ok_or_else(|| interrupt.to_failure(""))??;
     print(out, &format!("Open this address in a browser. Ctrl+C stops the server.\n{}\n", server.url()))?;
     out.flush().map_err(|error| Failure::stdout(&error))?;
-    interrupt
-        .run_interruptible(move || server.serve(&|request| respond(request, &page, &settings, &runner)))?;
+    let serve_forever = move || server.serve(&|request| respond(request, &page, &settings, &runner));
+    interrupt.run_interruptible(serve_forever)?;
     Ok(0)
 }
 

@@ -70,10 +70,10 @@ pub(super) fn parse_millis(text: &str) -> Result<f64, String> {
 
 /// Parses a duration, and returns it in `unit`. A number without a unit is in `unit`, too.
 fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> {
-    let plain = text.parse::<f64>().ok();
+    let without_unit = text.parse::<f64>().ok();
     let with_unit = || text.parse::<Span>().ok().map(|span| span.as_nanos() as f64 / unit.as_nanos() as f64);
     let max = Span::MAX_PARSED.as_nanos() as f64 / unit.as_nanos() as f64;
-    let value = plain.or_else(with_unit).filter(|value| (0.0..=max).contains(value));
+    let value = without_unit.or_else(with_unit).filter(|value| (0.0..=max).contains(value));
     value.ok_or_else(|| format!("write a duration of up to 1000h, such as {example}"))
 }
 
@@ -105,55 +105,61 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
 }
 
 /// A valid scenario with its protocol, and the document that it was parsed from.
-pub(super) struct Loaded<'a> {
-    /// The protocol of the scenario.
-    pub(super) named: &'a Named,
+pub(super) struct LoadedScenario<'a> {
+    /// The scenario's protocol in the registry, with its workload and figures.
+    pub(super) registry_entry: &'a Named,
     /// The scenario with all defaults filled in.
     pub(super) scenario: Scenario,
     pub(super) document: Document,
     pub(super) overridden: Overridden,
-    /// The arguments that load the same scenario again: the path, `--seed` and `--set`.
+    /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
 }
 
-impl Loaded<'_> {
+impl LoadedScenario<'_> {
+    pub(super) fn protocol(&self) -> &'static dyn Protocol {
+        self.registry_entry.protocol
+    }
+
     /// Returns the scenario's file as a path that outputs must not overwrite.
-    pub(super) fn file(&self) -> ReservedFile<'static> {
+    pub(super) fn reserved_file(&self) -> ReservedFile<'static> {
         ("the scenario", to_path(&self.arguments[0]))
     }
 
     /// Returns the shell command that repeats the run.
     pub(super) fn replay_command(&self) -> String {
-        run_command(self.named.protocol, &self.scenario, &shell_words(&self.arguments))
+        run_command(self.protocol(), &self.scenario, &shell_words(&self.arguments))
     }
 }
 
 /// Returns the shell command that runs a scenario, with `--bin` if it needs a program. `args` are the scenario and its options, quoted.
 pub(super) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
-    let program_args = tested_program::arguments(protocol, scenario);
+    let program_args = tested_program::program_arguments(protocol, scenario);
     format!("{} run {args} {program_args}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.
-pub(super) fn columns(requested: &[String], loaded: &Loaded<'_>) -> Result<Vec<Column>, Failure> {
-    let columns = columns::columns(requested, &loaded.scenario, loaded.named.figures);
+pub(super) fn columns(requested: &[String], loaded: &LoadedScenario<'_>) -> Result<Vec<Column>, Failure> {
+    let columns = columns::columns(requested, &loaded.scenario, loaded.registry_entry.figures);
     columns.map_err(|text| Failure::usage(format!("--figures: {text}")))
 }
 
 /// Like [`columns()`], for runs stored in these folders. Omits default figures that a folder lacks because an older version wrote it.
 pub(super) fn stored_columns(
     requested: &[String],
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
     let keep_common = |a: BTreeSet<String>, b: BTreeSet<String>| {
+        // `collect` would instantiate a sort.
         let mut common = BTreeSet::new();
         common.extend(a.into_iter().filter(|name| b.contains(name)));
         common
     };
+    let LoadedScenario { scenario, registry_entry, .. } = loaded;
     match folders.iter().filter_map(|folder| kept_figures(folder)).reduce(keep_common) {
         Some(stored_figures) if requested.is_empty() => {
-            Ok(columns::default_columns_among(&loaded.scenario, loaded.named.figures, &stored_figures))
+            Ok(columns::default_columns_among(scenario, registry_entry.figures, &stored_figures))
         }
         Some(_) | None => columns(requested, loaded),
     }
@@ -162,22 +168,22 @@ pub(super) fn stored_columns(
 /// Like [`stored_columns`], but appends the byte counts to the default columns if the scenario measures bytes.
 pub(super) fn table_columns(
     requested: &[String],
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
-    let mut shown = stored_columns(requested, loaded, folders)?;
+    let mut table = stored_columns(requested, loaded, folders)?;
     if requested.is_empty() && loaded.scenario.bytes {
-        let shows_cost_per_value = shown.iter().any(|column| column.name == COST);
+        let shows_cost_per_value = table.iter().any(|column| column.name == COST);
         let names = ["bytes_per_value", "bytes_per_node_s"].map(str::to_owned);
         let mut byte_columns = columns(if shows_cost_per_value { &names } else { &names[1..] }, loaded)?;
-        byte_columns.retain(|column| !shown.contains(column));
-        shown.extend(byte_columns);
+        byte_columns.retain(|column| !table.contains(column));
+        table.extend(byte_columns);
     }
-    Ok(shown)
+    Ok(table)
 }
 
 /// Lets scenario paths and program arguments be invalid UTF-8, by encoding them with [`from_os`]. [`to_path`] decodes them.
-pub(super) fn with_non_utf8_arguments(command: clap::Command) -> clap::Command {
+pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|text| from_os(&text));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
         "scenario" | "what" | "args" => arg.value_parser(parser()),
@@ -197,7 +203,7 @@ pub(super) fn load<'a>(
     protocols: &'a Protocols,
     name: &str,
     overrides: &Overrides,
-) -> Result<Loaded<'a>, Failure> {
+) -> Result<LoadedScenario<'a>, Failure> {
     let text = read_scenario(name)?;
     if is_trace(&text) {
         let text = format!(
@@ -211,13 +217,13 @@ pub(super) fn load<'a>(
     load_document(protocols, name, document, overrides)
 }
 
-/// Like [`load`], for a document that is already parsed. Errors call the document `name`.
+/// Like [`load`], for a document that is already parsed. `name` stands for the document in errors.
 pub(super) fn load_document<'a>(
     protocols: &'a Protocols,
     name: &str,
     mut document: Document,
     overrides: &Overrides,
-) -> Result<Loaded<'a>, Failure> {
+) -> Result<LoadedScenario<'a>, Failure> {
     for assignment in &overrides.set {
         if assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty)) {
             let error =
@@ -225,7 +231,7 @@ pub(super) fn load_document<'a>(
             return Err(Failure::usage(error));
         }
         check_protocol_or_workload_name(&document, assignment)?;
-        assign(&mut document, assignment)?;
+        apply_assignment(&mut document, assignment)?;
     }
     if overrides.bytes {
         document.set("bytes=true").map_err(Failure::bad_scenario)?;
@@ -239,12 +245,12 @@ pub(super) fn load_document<'a>(
             overrides.set.iter().find_map(|assignment| suggest_full_key(protocols, &document, assignment));
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
-    let Some(named) = protocols.find(&scenario.protocol.name) else {
+    let Some(registry_entry) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
         return Err(Failure::bad_scenario(document.locate_error(error)));
     };
-    let scenario = named.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
+    let scenario = registry_entry.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
     let is_overridden = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = if name.starts_with('-') { format!("./{name}") } else { name.to_owned() };
@@ -254,11 +260,11 @@ pub(super) fn load_document<'a>(
     }
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
-    Ok(Loaded { named, scenario, document, overridden, arguments })
+    Ok(LoadedScenario { registry_entry, scenario, document, overridden, arguments })
 }
 
 /// Applies one `--set KEY=VALUE`. The value of `protocol` may be in the short form `gossip:fanout=3`.
-pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Failure> {
+pub(super) fn apply_assignment(document: &mut Document, assignment: &str) -> Result<(), Failure> {
     let Some(protocol) = assignment.strip_prefix("protocol=") else {
         return document.set(assignment).map_err(Failure::bad_scenario);
     };
@@ -268,12 +274,12 @@ pub(super) fn assign(document: &mut Document, assignment: &str) -> Result<(), Fa
 }
 
 /// If `edges` names a CSV file, replaces it by the node pairs in that file. The path is relative to the scenario's folder.
-fn inline_edges_csv(scenario: &str, document: &mut Document) -> Result<(), Failure> {
+fn inline_edges_csv(scenario_path: &str, document: &mut Document) -> Result<(), Failure> {
     let Some(Ok(file)) = document.get::<String>("edges") else { return Ok(()) };
     // An invalid `nodes` is reported later, when the scenario is parsed.
     let Some(Ok(node_count)) = document.get::<u32>("nodes") else { return Ok(()) };
-    let scenario = to_path(scenario);
-    let folder = scenario.parent().filter(|_| scenario.is_file());
+    let scenario_path = to_path(scenario_path);
+    let folder = scenario_path.parent().filter(|_| scenario_path.is_file());
     let path = folder.map_or_else(|| PathBuf::from(&file), |folder| folder.join(&file));
     let name = path.display().to_string();
     // Excel may use a legacy encoding. Lossy decoding is safe, because node names are ASCII.
@@ -301,8 +307,8 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
         let mut document = base.clone();
         document.set(&format!("{path}={value}")).is_ok()
             && Scenario::read(&document).is_ok_and(|scenario| {
-                let entry = protocols.find(&scenario.protocol.name);
-                entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
+                let registry_entry = protocols.find(&scenario.protocol.name);
+                registry_entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
             })
     };
     let path = paths.iter().find_map(|path| path.as_deref().filter(|path| is_valid(path)))?;
@@ -311,9 +317,9 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
 
 /// Returns the error for an unknown protocol. If no known name is similar, it explains how to run a node from the user's own crate.
 pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioError {
-    let names: Vec<&str> = protocols.iter().map(|named| named.name).collect();
+    let names: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();
     let mut error = ScenarioError::unknown_name("protocol", name, &names);
-    if nearest(name, &names).is_none_or(|near| near.len().abs_diff(name.len()) > 1) {
+    if nearest(name, &names).is_none_or(|similar| similar.len().abs_diff(name.len()) > 1) {
         error.text +=
             "; to use a node from your own crate, start the program of that crate: `cargo run` in its folder";
     }
@@ -344,8 +350,8 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
     Err(Failure::bad_scenario(error.with_position(format!("--set {assignment}"))))
 }
 
-/// Returns the text of the built-in scenario of this name, unless there is a file of the same name.
-pub(super) fn builtin_text(name: &str) -> Option<&'static str> {
+/// Returns the text of the built-in scenario of this name. Returns `None` if a file has the same name, because the file takes priority.
+pub(super) fn find_builtin_text(name: &str) -> Option<&'static str> {
     let path = to_path(name);
     let builtin = builtin::ALL.iter().find(|builtin| builtin.name == name);
     builtin.filter(|_| !path.exists() || path.is_dir()).map(|builtin| builtin.text)
@@ -354,7 +360,7 @@ pub(super) fn builtin_text(name: &str) -> Option<&'static str> {
 /// Returns the text of a scenario file or a built-in scenario. For an unknown name, the error suggests a similar one.
 fn read_scenario(name: &str) -> Result<String, Failure> {
     let path = &*to_path(name);
-    if let Some(text) = builtin_text(name) {
+    if let Some(text) = find_builtin_text(name) {
         return Ok(text.to_owned());
     }
     let names = builtin::names();

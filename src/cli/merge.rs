@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::explore::{Shards, merge_shards};
 use super::interrupt::Interrupt;
-use super::stored_sweep::{load_stored, stored_points};
+use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
 use super::{CliResult, Failure};
 use crate::protocol::Protocols;
@@ -38,7 +38,7 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         error => Failure::usage(error),
     })?;
     let points = stored_points(&args.parts[0], &manifest)?;
-    let base = load_stored(protocols, &args.parts[0], &manifest)??;
+    let base = load_stored_scenario(protocols, &args.parts[0], &manifest)??;
     if manifest.explore.is_some() {
         let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
         return merge_shards(&shards, &base, args.exports.json, &args.exports.html, out);

@@ -137,7 +137,7 @@ impl From<FolderError> for Failure {
 /// The exit code of a finished command, or the error that ended it.
 type CliResult = Result<u8, Failure>;
 
-fn welcome_text(program: &str) -> String {
+fn format_welcome(program: &str) -> String {
     format!(
         "rumormill runs a cluster of gossip nodes in virtual time, the same way every time.\n\n  \
          {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
@@ -253,7 +253,7 @@ pub fn main(protocols: Protocols) -> ExitCode {
 /// Returns clap's definition of the command line, for the test that compares it with earlier releases.
 #[doc(hidden)]
 pub fn command() -> clap::Command {
-    load::with_non_utf8_arguments(help::with_command_groups(Args::command()))
+    load::allow_non_utf8_arguments(help::group_commands(Args::command()))
 }
 
 /// Parses the arguments, runs the command, prints its error if any, and returns the exit code.
@@ -264,16 +264,16 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Err(error) => return print_clap_error(&error),
     };
     let Some(command) = args.command else {
-        _ = io::stderr().write_all(welcome_text(&load::program_path()).as_bytes());
+        _ = io::stderr().write_all(format_welcome(&load::program_path()).as_bytes());
         return Exit::Usage as u8;
     };
-    let paint = choose_paint(args.color);
+    let colours = choose_colour_mode(args.color);
     let result = match command {
-        Command::Run(args) => run::run(protocols, &args, paint, out),
-        Command::Replay(args) => replay::replay(protocols, &args, paint, out),
+        Command::Run(args) => run::run(protocols, &args, colours, out),
+        Command::Replay(args) => replay::replay(protocols, &args, colours, out),
         Command::View(args) => view::view(protocols, &args, out),
         Command::Why(args) => why::why(protocols, &args, out),
-        Command::Test(args) => test::test(protocols, &args, paint, out),
+        Command::Test(args) => test::test(protocols, &args, colours, out),
         Command::Sweep(args) => sweep::sweep(protocols, &args, out),
         Command::Explore(args) => explore::explore(protocols, &args, out),
         Command::Merge(args) => merge::merge(protocols, &args, out),
@@ -338,7 +338,7 @@ fn print_clap_error(error: &clap::Error) -> u8 {
     }
 }
 
-fn choose_paint(colour: Colour) -> ColourMode {
+fn choose_colour_mode(colour: Colour) -> ColourMode {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let no_color = std::env::var("NO_COLOR").is_ok_and(|value| !value.is_empty());
     match colour {

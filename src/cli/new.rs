@@ -41,7 +41,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     if args.own_crate {
         let example = args.example.unwrap_or(Example::Gossip);
         own_crate::write(protocols, &args.name, example)?;
-        print(out, &next_steps(&args.name, example))?;
+        print(out, &format_next_steps(&args.name, example))?;
         return Ok(0);
     }
     let name = args.name.strip_suffix(".json").unwrap_or(&args.name);
@@ -85,7 +85,7 @@ fn template_with_regions(regions: u32) -> String {
         .replace("REGIONS", &entries.join(", "))
 }
 
-fn next_steps(name: &str, example: Example) -> String {
+fn format_next_steps(name: &str, example: Example) -> String {
     let (workload, nemesis) = match example {
         Example::Gossip => ("broadcast", "partition,crash,pause"),
         Example::Consensus => ("lin-kv", "swarm"),

@@ -31,7 +31,7 @@ pub(super) fn check_conflicts(
         // Terminals, pipes and /dev/null can be the target of several options.
         let Some(path) = path.filter(|path| !path.exists() || path.is_file()) else { continue };
         let resolved = canonical_path(path);
-        if let Some((_, description)) = reserved.iter().find(|(other, _)| *other == resolved) {
+        if let Some((_, description)) = reserved.iter().find(|(taken_path, _)| *taken_path == resolved) {
             let text = format!("{option} {}: this is {description}; choose another file", path.display());
             return Err(Failure::usage(text));
         }

@@ -32,6 +32,7 @@ pub(super) struct RunPage<'a> {
     pub(super) topology_seed: Option<u64>,
     /// The name of the scenario.
     pub(super) name: &'a str,
+    /// A line that names the protocol, the cluster size and the seed.
     pub(super) subject: &'a str,
     pub(super) report: Option<&'a ReportSummary>,
     /// Start of the time range that the page shows when it opens; the start of the run if `None`.
@@ -104,19 +105,17 @@ impl<'a> RunPage<'a> {
         draw(&RunView { run, members, spread: &spread, stretch, why: failure_curve }, &about)
     }
 
-    /// Returns the page.
-    pub(super) fn html(&self) -> String {
+    pub(super) fn to_html(&self) -> String {
         self.render(&page)
     }
 
-    /// Returns the drawing.
-    pub(super) fn svg(&self) -> String {
+    pub(super) fn to_svg(&self) -> String {
         self.render(&|view, about| drawing(view, about).file(960, about.name))
     }
 
     /// Writes the page if `--html` is given.
     pub(super) fn write(&self, html: &Html) -> Result<(), Failure> {
-        html.html.as_deref().map_or(Ok(()), |path| write(path, "--html", &self.html()))
+        html.html.as_deref().map_or(Ok(()), |path| write_picture_file(path, "--html", &self.to_html()))
     }
 }
 
@@ -150,7 +149,7 @@ pub(super) fn first_problem_value(report: &ReportSummary) -> Option<&str> {
 }
 
 /// Writes a page or a drawing. The error advises to choose another path for `option`.
-pub(super) fn write(path: &Path, option: &str, text: &str) -> Result<(), Failure> {
+pub(super) fn write_picture_file(path: &Path, option: &str, text: &str) -> Result<(), Failure> {
     let context = format!("{}: cannot write the picture; choose another {option} FILE", path.display());
     atomic_file::write(path, text.as_bytes()).map_err(|error| Failure::io(&context, &error))
 }

@@ -13,11 +13,10 @@ pub(super) fn parse_nodes(text: &str) -> Result<u64, String> {
     nodes.ok_or_else(|| format!("write a whole number from 0 to {MAX_CALCULATED_NODES}"))
 }
 
-pub(super) fn parse_rounds(text: &str) -> Result<u32, String> {
+pub(super) fn parse_u32(text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u32::MAX))
 }
 
-/// Parses a probability.
 pub(super) fn parse_chance(text: &str) -> Result<Chance, String> {
     let chance = text.parse::<f64>().ok().and_then(Chance::new);
     chance.ok_or_else(|| "write a number from 0 to 1".to_owned())
@@ -83,7 +82,7 @@ pub(super) fn count_or_dash(number: Option<u64>) -> String {
 }
 
 /// Formats a share in percent. A share below 1 is never rounded to 100 %.
-pub(super) fn percent(share: f64) -> String {
+pub(super) fn format_percent(share: f64) -> String {
     match format!("{:.3} %", 100.0 * share) {
         text if text.starts_with("100") && share < 1.0 => ">99.999 %".to_owned(),
         text => text,
@@ -91,7 +90,7 @@ pub(super) fn percent(share: f64) -> String {
 }
 
 /// Formats an answer as JSON, with its keys in the order of the fields.
-pub(super) fn json(answer: &impl Serialize) -> String {
+pub(super) fn format_json(answer: &impl Serialize) -> String {
     serde_json::to_string_pretty(answer).expect("all numbers in an answer are finite, so JSON can hold them")
         + "\n"
 }
@@ -116,6 +115,6 @@ mod tests {
         assert!(["1.01", "nan", "-inf"].iter().all(|text| parse_target(text).is_err()));
         assert_eq!(target_chance(-3.0), Chance::NEVER);
         assert!(["nan", "-0.1", "1.1"].iter().all(|text| parse_chance(text).is_err()));
-        assert!(parse_rounds("4294967296").is_err() && crate::cli::load::parse_u64("1e3").is_err());
+        assert!(parse_u32("4294967296").is_err() && crate::cli::load::parse_u64("1e3").is_err());
     }
 }

@@ -142,15 +142,15 @@ fn find_program_problem(path: &Path) -> Option<&'static str> {
     if path.is_dir() {
         return Some("is a folder; name the program in it");
     }
-    let head = read_first_bytes(path);
-    let line = head.split(|byte| *byte == b'\n').next()?;
+    let first_bytes = read_first_bytes(path);
+    let line = first_bytes.split(|byte| *byte == b'\n').next()?;
     (line.starts_with(b"#!") && line.ends_with(b"\r")).then_some(
         "its lines end as on Windows, so the system looks for an interpreter whose name ends with a carriage return; save the file with Unix \
          line ends, for example with dos2unix",
     )
 }
 
-/// Returns the first bytes of a file; none if it cannot be read.
+/// Returns the first bytes of a file, or an empty vector if the file cannot be read.
 #[cfg(unix)]
 fn read_first_bytes(path: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();

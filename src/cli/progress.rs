@@ -13,17 +13,16 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) struct ProgressBar {
     /// The unit of the counts, such as "seeds".
     unit: &'static str,
-    /// Number of all runs.
     total: u64,
     /// Number of runs that were already stored at the start. They do not count towards the speed.
     already_done: u64,
     started_at: Instant,
+    /// Time from the start to the last update of the line.
     last_redraw: Duration,
     line: StatusLine,
 }
 
 impl ProgressBar {
-    /// Creates a progress line for `total` runs.
     pub(super) fn new(unit: &'static str, total: u64, already_done: u64) -> ProgressBar {
         let line = StatusLine::new();
         ProgressBar { unit, total, already_done, started_at: now(), last_redraw: Duration::ZERO, line }
@@ -88,7 +87,6 @@ fn format_line(
     format!("{done} of {total} {unit}{failed}; {rate} {unit}/s, {} to go", format_seconds(seconds_left))
 }
 
-/// Formats a duration in seconds as text.
 fn format_seconds(seconds: f64) -> String {
     match seconds.ceil() as u64 {
         seconds @ 0..60 => format!("{seconds} s"),

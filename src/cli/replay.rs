@@ -3,12 +3,12 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::difference::{TempFolder, first_difference, first_line, is_trace_file, open_text};
+use super::difference::{TempFolder, find_first_difference, is_trace_file, open_text, read_first_line};
 use super::interrupt::{Interrupt, WorkerOutput};
-use super::load::Loaded;
+use super::load::LoadedScenario;
 use super::page::format_verdict;
 use super::run::write_temporary_trace;
-use super::tested_program::{RunArgs, note_unused};
+use super::tested_program::{RunArgs, note_unused_program};
 use super::tracing::NOT_JUDGED;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
@@ -29,7 +29,7 @@ Examples:
   rumormill replay my.json --against before.jsonl";
 
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES, mut_args(RunArgs::help("FILE", FILE_HELP)))]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::describe_scenario_arg("FILE", FILE_HELP)))]
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
@@ -51,12 +51,12 @@ pub(super) struct Args {
 pub(super) fn replay(
     protocols: &Protocols,
     args: &Args,
-    paint: ColourMode,
+    colours: ColourMode,
     out: &mut dyn Write,
 ) -> CliResult {
     let file = &*to_path(&args.run.scenario);
     if is_trace_file(file)? {
-        note_unused(&args.run.external, "a trace is printed as it is");
+        note_unused_program(&args.run.external, "a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
     let protocols = &*args.run.external.apply_to(protocols)?;
@@ -71,7 +71,7 @@ pub(super) fn replay(
     };
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
-    print(out, &format!("\n{}", report.short_text(paint)))?;
+    print(out, &format!("\n{}", report.short_text(colours)))?;
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
     Ok(is_different.map_or_else(|| report.exit_code(), u8::from))
 }
@@ -87,7 +87,7 @@ impl Args {
     }
 
     /// Like `window`, but also checks that `--node` is a member of the cluster.
-    fn checked_window(&self, loaded: &Loaded<'_>) -> Result<Window, Failure> {
+    fn checked_window(&self, loaded: &LoadedScenario<'_>) -> Result<Window, Failure> {
         let window = self.window()?;
         let scenario = &loaded.scenario;
         let Some(node) = self.node.filter(|node| !scenario.members().contains(*node)) else {
@@ -113,9 +113,9 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     let file = open_text(trace)?;
     let mut transcript = Transcript::new(BufWriter::with_capacity(1 << 16, &mut *out), window);
     let parsed = replay_trace(file, &mut transcript);
-    let (printed, events) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
+    let (printed_count, event_count) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
     let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
-    let missing = reader.missing().map_or(String::new(), |missing| missing + "\n");
+    let missing_note = reader.missing().map_or(String::new(), |missing_note| missing_note + "\n");
     let TraceReader { header, result, .. } = reader;
     let nodes = header.members().present_count();
     let Header { scenario, seed, protocol, version, .. } = header;
@@ -123,21 +123,21 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
         Some(report) => format!("{}: {}", format_verdict(&report), report.verdicts),
         None => "The trace ends before the run was judged.".to_owned(),
     };
-    let count = if window == Window::ALL { format!("{events}") } else { format!("{printed} of {events}") };
+    let printed_note = if window == Window::ALL { String::new() } else { format!("{printed_count} of ") };
     let subject = format!("{scenario}: {protocol}, {nodes} nodes, seed {seed}, written by version {version}");
-    print(out, &format!("\n{count} events of {subject}\n{missing}{verdict}\n"))?;
+    print(out, &format!("\n{printed_note}{event_count} events of {subject}\n{missing_note}{verdict}\n"))?;
     Ok(0)
 }
 
 /// Runs the scenario, and prints the events in the window.
 fn print_events(
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     window: Window,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> Result<Summary, Failure> {
     let _quiet = QuietPanics::begin();
-    let (protocol, scenario) = (loaded.named.protocol, loaded.scenario.clone());
+    let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
     let work = move |lines| {
         let mut transcript = Transcript::new(lines, window);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
@@ -146,16 +146,16 @@ fn print_events(
     let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
     write_result.map_err(|error| Failure::stdout(&error))?;
     let (summary, counts) = result.ok_or_else(|| interrupt.to_failure(NOT_JUDGED))?;
-    let (printed, events) = counts.map_err(|error| Failure::stdout(&error))?;
+    let (printed_count, event_count) = counts.map_err(|error| Failure::stdout(&error))?;
     if window != Window::ALL {
-        print(out, &format!("\n{printed} of {events} events\n"))?;
+        print(out, &format!("\n{printed_count} of {event_count} events\n"))?;
     }
     Ok(summary)
 }
 
 /// Runs the scenario, and compares its trace with a stored one. Returns the summary of the run, and whether the traces differ.
 fn compare_with_trace(
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     trace: &Path,
     interrupt: &Interrupt,
     out: &mut dyn Write,
@@ -164,7 +164,7 @@ fn compare_with_trace(
     let folder = TempFolder::new()?;
     let new_trace = folder.file("ours");
     let summary = write_temporary_trace(loaded, &new_trace, interrupt)?;
-    let Some(difference) = first_difference([("theirs", trace), ("ours", &new_trace)])? else {
+    let Some(difference) = find_first_difference([("theirs", trace), ("ours", &new_trace)])? else {
         print(out, &format!("{}: every event the same\n", trace.display()))?;
         return Ok((summary, false));
     };
@@ -172,28 +172,26 @@ fn compare_with_trace(
         true => String::new(),
         false => format!(" (theirs is from engine {engine}, ours from engine {ENGINE})"),
     };
-    let (path, number) = (trace.display(), difference.number);
+    let (path, number) = (trace.display(), difference.event_number);
     print(out, &format!("{path}: event {number} differs{engine_note}\n{difference}"))?;
     Ok((summary, true))
 }
 
 /// Checks that the trace has the same scenario, protocol, cluster size and seed. Returns the engine that made it.
-fn check_header(loaded: &Loaded<'_>, trace: &Path) -> Result<u32, Failure> {
+fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failure> {
     let path = trace.display();
-    let stored = header(&first_line(trace)?);
+    let stored = header(&read_first_line(trace)?);
     let stored = stored.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
     let current = &loaded.scenario;
-    let mismatch = |field: &str, stored: &str, current: &str| {
-        Err(Failure::usage(format!("{path}: the trace is of {field} {stored}, and this run of {current}")))
-    };
-    if stored.scenario != current.name {
-        return mismatch("the scenario", &stored.scenario, &current.name);
-    }
-    if stored.protocol != current.protocol_or_program() {
-        return mismatch("the protocol", &stored.protocol, current.protocol_or_program());
-    }
-    if stored.nodes != current.nodes {
-        return mismatch("a cluster of", &stored.nodes.to_string(), &current.nodes.to_string());
+    let fields = [
+        ("the scenario", &*stored.scenario, &*current.name),
+        ("the protocol", &stored.protocol, current.protocol_or_program()),
+        ("a cluster of", &stored.nodes.to_string(), &current.nodes.to_string()),
+    ];
+    if let Some((field, stored, current)) = fields.iter().find(|(_, stored, current)| stored != current) {
+        return Err(Failure::usage(format!(
+            "{path}: the trace is of {field} {stored}, and this run of {current}"
+        )));
     }
     if stored.seed != current.seed {
         return Err(Failure::usage(format!(

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use super::difference::{TempFolder, first_difference};
+use super::difference::{TempFolder, find_first_difference};
 use super::interrupt::Interrupt;
-use super::load::Loaded;
+use super::load::LoadedScenario;
 use super::output_paths::check_conflicts;
 use super::page::{Html, RunPage};
 use super::tested_program::RunArgs;
@@ -48,16 +48,17 @@ pub(super) struct Args {
 /// Exit code if a repeated run differs.
 const NOT_DETERMINISTIC: u8 = 3;
 
-pub(super) fn run(protocols: &Protocols, args: &Args, paint: ColourMode, out: &mut dyn Write) -> CliResult {
+pub(super) fn run(protocols: &Protocols, args: &Args, colours: ColourMode, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();
-    check_conflicts(&[loaded.file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
+    check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
     let interrupt = Interrupt::install()?;
-    let picture = html.map(|_| Window::ALL);
-    let options = RecordOptions { trace: args.trace.as_deref(), result: Some(loaded.overridden), picture };
+    let page_window = html.map(|_| Window::ALL);
+    let options =
+        RecordOptions { trace: args.trace.as_deref(), final_report: Some(loaded.overridden), page_window };
     let TracedRun { summary, trace_result, recording } = run_traced(&loaded, options, &interrupt)?;
-    let out = &mut *tracing::report_writer(args.trace.as_deref(), out);
+    let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
     let difference =
         args.check_determinism.then(|| find_nondeterminism(args, &loaded, &interrupt)).transpose();
@@ -72,7 +73,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: ColourMode, out: &m
     if args.json {
         print(out, &(report.json(is_deterministic.then_some(true)) + "\n"))?;
     } else {
-        print(out, &report.text(paint))?;
+        print(out, &report.text(colours))?;
         if is_deterministic {
             print(out, "determinism     three runs, one of them in a fresh process: every event the same\n")?;
         }
@@ -85,17 +86,17 @@ pub(super) fn run(protocols: &Protocols, args: &Args, paint: ColourMode, out: &m
 
 /// Runs a scenario, and records what `options` asks for.
 fn run_traced(
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     options: RecordOptions<'_>,
     interrupt: &Interrupt,
 ) -> Result<TracedRun, Failure> {
     let _quiet = QuietPanics::begin();
-    tracing::run(loaded.named.protocol, &loaded.scenario, options, interrupt)
+    tracing::run(loaded.protocol(), &loaded.scenario, options, interrupt)
 }
 
 /// Runs a scenario, and writes its trace to a temporary file for a comparison.
 pub(super) fn write_temporary_trace(
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     path: &Path,
     interrupt: &Interrupt,
 ) -> Result<Summary, Failure> {
@@ -112,27 +113,26 @@ const NOT_COMPARED: &str = ": the runs were not compared";
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
 fn find_nondeterminism(
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     interrupt: &Interrupt,
 ) -> Result<Option<String>, Failure> {
     let folder = TempFolder::new()?;
-    let [first, again, fresh] = ["first", "again", "fresh"].map(|name| folder.file(name));
+    let [first, second, fresh] = ["first", "again", "fresh"].map(|name| folder.file(name));
     let warnings = write_temporary_trace(loaded, &first, interrupt)?.warnings;
-    write_temporary_trace(loaded, &again, interrupt)?;
+    write_temporary_trace(loaded, &second, interrupt)?;
     trace_in_subprocess(args, loaded, &fresh, interrupt)?;
-    for (other, label) in [(&again, "a second run in the same process"), (&fresh, "a run in a fresh process")]
-    {
-        if let Some(difference) = first_difference([("first run", &first), ("other run", other)])? {
+    let reruns = [(&second, "a second run in the same process"), (&fresh, "a run in a fresh process")];
+    for (rerun, label) in reruns {
+        if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
             let hint = match loaded.scenario.program {
-                Some(_) => determinism::likely_cause(&difference, &warnings),
+                Some(_) => determinism::guess_cause(&difference, &warnings),
                 None => {
                     "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address."
                 }
             };
-            let number = difference.number;
-            return Ok(Some(format!(
-                "NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n"
-            )));
+            let number = difference.event_number;
+            let text = format!("NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n");
+            return Ok(Some(text));
         }
     }
     Ok(None)
@@ -141,7 +141,7 @@ fn find_nondeterminism(
 /// Traces the same run in a new process of this program.
 fn trace_in_subprocess(
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     trace: &Path,
     interrupt: &Interrupt,
 ) -> Result<(), Failure> {

@@ -27,7 +27,7 @@ pub(super) fn save_failing_scenario(
     let folder = Path::new("failures");
     let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;
-    let name = format!("{}-seed-{}", file_name(&scenario.name), scenario.seed);
+    let name = format!("{}-seed-{}", sanitize_file_name(&scenario.name), scenario.seed);
     let numbered_path = |number: u32| match number {
         1 => folder.join(format!("{name}.json")),
         _ => folder.join(format!("{name}-{number}.json")),
@@ -53,8 +53,8 @@ pub(super) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
     Document::parse("the scenario", &json).map_err(Failure::internal)
 }
 
-/// Converts a name to a part of a file name that is valid on any system: letters, digits, `-`, `_`, and dots except at the start.
-pub(super) fn file_name(name: &str) -> String {
+/// Makes a name safe for file names on any system. Keeps letters, digits, `-`, `_`, and dots that are not at the start.
+pub(super) fn sanitize_file_name(name: &str) -> String {
     /// Maximum length in characters. Most systems allow file names of 255 bytes, and a character has up to 4.
     const MAX_FILE_NAME_CHARS: usize = 50;
     let sanitize = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
@@ -76,8 +76,8 @@ mod tests {
             ("../../etc/passwd", "-..-etc-passwd"),
             ("a b\0c:\\d\n", "a-b-c--d-"),
         ] {
-            assert_eq!(file_name(name), expected, "{name:?}");
+            assert_eq!(sanitize_file_name(name), expected, "{name:?}");
         }
-        assert_eq!(file_name(&"\u{10400}".repeat(300)).len(), 200);
+        assert_eq!(sanitize_file_name(&"\u{10400}".repeat(300)).len(), 200);
     }
 }

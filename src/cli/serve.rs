@@ -37,14 +37,14 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     for assignment in settings.chain(args.set.iter().cloned()) {
         config.set(&assignment).map_err(Failure::usage)?;
     }
-    let Some(named) = protocols.find(name) else {
+    let Some(protocol) = protocols.find(name) else {
         let error = super::load::unknown_protocol(protocols, name).with_position("serve");
         return Err(Failure::usage(error));
     };
     let seed = args.seed.unwrap_or_else(system_seed);
-    let node = (named.serve)(&config, seed).map_err(Failure::usage)?;
+    let node = (protocol.serve)(&config, seed).map_err(Failure::usage)?;
     let node =
-        if named.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
+        if protocol.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
     match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
         Ok(()) => Ok(0),
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),

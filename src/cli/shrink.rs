@@ -31,7 +31,7 @@ Examples:
   rumormill run small.json";
 
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::describe_scenario_arg("SCENARIO", RunArgs::FAILING_SCENARIO_HELP)))]
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
@@ -57,25 +57,26 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let _quiet = QuietPanics::begin();
     let path = args.out.clone().unwrap_or_else(|| to_path(&args.run.scenario).with_extension("small.json"));
     // An unusable path is reported before the search, which can take long.
-    check_conflicts(&[loaded.file()], &[("--out", Some(&path)), ("--html", args.html.html.as_deref())])?;
+    let outputs = [("--out", Some(&*path)), ("--html", args.html.html.as_deref())];
+    check_conflicts(&[loaded.reserved_file()], &outputs)?;
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     if path.is_dir() || folder.is_some_and(|folder| !folder.is_dir()) {
         let text =
             format!("{}: cannot write the scenario; give a file in an existing folder", path.display());
         return Err(Failure { exit: Exit::Io, text });
     }
-    let protocol = loaded.named.protocol;
+    let protocol = loaded.protocol();
     let interrupt = Interrupt::install()?;
     let failing = explicit(protocol, &loaded.scenario);
-    let shrunk = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
-    let write_result = shrunk.write(&path);
-    let text = shrunk.describe(&path, &write_result);
+    let result = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, &interrupt)?;
+    let write_result = result.write(&path);
+    let text = result.describe(&path, &write_result);
     print(out, &text)?;
-    let replay = run_command(protocol, &shrunk.after.scenario, &shell_word(&from_os(path.as_os_str())));
+    let replay = run_command(protocol, &result.after.scenario, &shell_word(&from_os(path.as_os_str())));
     let annotations = Annotations { note: &text, ..Annotations::default() };
     let page_result =
-        rerun_for_page(protocol, &shrunk.after.scenario, Overridden::No, &replay, annotations, &args.html);
-    write_result.and(shrunk.check_finished(&interrupt)).and(page_result).map(|()| 0)
+        rerun_for_page(protocol, &result.after.scenario, Overridden::No, &replay, annotations, &args.html);
+    write_result.and(result.check_finished(&interrupt)).and(page_result).map(|()| 0)
 }
 
 /// A scenario with the summary of its run.
@@ -88,12 +89,12 @@ struct ScenarioRun {
 pub(super) struct ShrinkResult {
     before: ScenarioRun,
     after: ScenarioRun,
+    /// The fingerprint of the failure, which both runs share.
     reason: String,
     end: End,
-    /// Why the search stopped early, if `end` says that it did.
+    /// Why the search stopped early. Only used if `end` is `End::Stopped`.
     stop_reason: &'static str,
-    /// Number of candidates that were tried.
-    tried: u64,
+    candidates_tried: u64,
     /// A sequence diagram of the smallest run.
     diagram: String,
     protocol: &'static dyn Protocol,
@@ -119,22 +120,23 @@ impl ShrinkResult {
         // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
         let is_repeatable =
             failing.program.is_none() || protocol.run(&failing, None, None).digest == before.digest;
-        let repeats = if is_repeatable { 1 } else { 2 };
+        let required_failures = if is_repeatable { 1 } else { 2 };
         let reference = built_in
             .one_for_each_workload()
-            .find(|named| named.workload == failing.workload.name)
-            .and_then(|named| Reference::new(named.protocol, named.name, &failing));
+            .find(|protocol| protocol.workload == failing.workload.name)
+            .and_then(|default| Reference::new(default.protocol, default.name, &failing));
         let is_solvable =
             |candidate: &Scenario| reference.as_ref().is_none_or(|reference| reference.passes(candidate));
         let still_fails = |candidate: &Scenario| {
-            (0..repeats).all(|_| reason.is_reproduced_by(protocol, candidate)) && is_solvable(candidate)
+            (0..required_failures).all(|_| reason.is_reproduced_by(protocol, candidate))
+                && is_solvable(candidate)
         };
         let (started_at, budget, status) =
             (now(), Duration::from_nanos(budget.as_nanos()), StatusLine::new());
-        // Start from a fully connected topology if it also fails, so that removing nodes cannot disconnect the cluster.
+        // If the scenario also fails in a full mesh, start from there, so that removing nodes cannot disconnect the cluster.
         let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
         let mut shrinker = Shrinker::new(full_mesh.filter(still_fails).unwrap_or_else(|| failing.clone()));
-        let keep_going = |smallest: &Scenario| {
+        let should_continue = |smallest: &Scenario| {
             let elapsed = now() - started_at;
             status.show(&format!(
                 "{} faults, {} operations, {} nodes; {} of {} s",
@@ -147,7 +149,7 @@ impl ShrinkResult {
             elapsed < budget && !interrupt.is_set()
         };
         let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
-        let end = search(&mut shrinker, jobs, still_fails, keep_going);
+        let end = search(&mut shrinker, jobs, still_fails, should_continue);
         drop(status);
         let stop_reason = if interrupt.is_set() {
             "then the search was interrupted; a smaller scenario may exist"
@@ -155,12 +157,12 @@ impl ShrinkResult {
             "then the budget was used up; try a longer --budget"
         };
         let reason = reason.fingerprint().to_owned();
-        let smallest = annotate(protocol, shrinker.smallest(), &failing, &reason);
+        let smallest = note_origin(protocol, shrinker.smallest(), &failing, &reason);
         // A signal cancels only the run in progress, so retry the verification once after an interrupt.
         let verify = || verify_and_pin(protocol, smallest.clone(), &reason);
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
-        let tried = shrinker.decided_count();
+        let candidates_tried = shrinker.decided_count();
         let diagram = draw_sequence_diagram(protocol, &smallest, &after);
         Ok(ShrinkResult {
             before: ScenarioRun { scenario: failing, summary: before },
@@ -168,7 +170,7 @@ impl ShrinkResult {
             reason,
             end,
             stop_reason,
-            tried,
+            candidates_tried,
             diagram,
             protocol,
         })
@@ -182,8 +184,10 @@ impl ShrinkResult {
     /// Returns an error if the search was interrupted.
     pub(super) fn check_finished(&self, interrupt: &Interrupt) -> Result<(), Failure> {
         if matches!(self.end, End::Stopped) && interrupt.is_set() {
-            let text =
-                format!("interrupted after {} scenarios; the smallest one that fails was kept", self.tried);
+            let text = format!(
+                "interrupted after {} scenarios; the smallest one that fails was kept",
+                self.candidates_tried
+            );
             return Err(Failure::interrupted(text));
         }
         Ok(())
@@ -218,7 +222,7 @@ impl ShrinkResult {
             End::FixedPoint => "; no smaller one fails the same way".to_owned(),
             End::Stopped => format!(", {}", self.stop_reason),
         };
-        row("search", &format!("{} scenarios tried{outcome}", self.tried));
+        row("search", &format!("{} scenarios tried{outcome}", self.candidates_tried));
         text.push('\n');
         let ScenarioRun { scenario, summary } = &self.after;
         for problem in &summary.problems {
@@ -260,8 +264,8 @@ fn no_failure_error(scenario: &Scenario) -> Failure {
     ))
 }
 
-/// Returns the smallest scenario with a description of its origin, and with only those expectations that it fails.
-fn annotate(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
+/// Returns the smallest scenario with its origin in `about`. Of the expectations it keeps only the bound that `reason` names.
+fn note_origin(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
     let mut expect = Expect::default();
     if let Some((name, bound)) =
         reason.strip_prefix("bound: ").and_then(|name| failing.expect.bounds.get_key_value(name))
@@ -304,7 +308,7 @@ fn verify_and_pin(
         return Err(Failure::internal(text));
     };
     let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
-    // No digest is expected of a program that is not deterministic.
+    // The digest is pinned only if the program is deterministic.
     let mut expect = Expect { verdict, digest: None, engine: None, ..smallest.expect.clone() };
     if is_repeatable {
         expect.pin(summary.digest.to_string());
@@ -360,14 +364,14 @@ mod tests {
         let text = include_str!("../../scenarios/lossy-without-repair.json");
         let failing = explicit(protocol, &read(protocol, "lossy", text).unwrap());
         let (built_in, budget) = (crate::protocol::all(), DEFAULT_BUDGET.parse().unwrap());
-        let shrunk = ShrinkResult::search(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
+        let result = ShrinkResult::search(&built_in, protocol, failing, budget, Some(1), &signal).unwrap();
         let operations = |run: &ScenarioRun| run.scenario.operations.as_ref().unwrap().len();
-        assert!(operations(&shrunk.after) < operations(&shrunk.before));
-        let text = shrunk.describe(Path::new("small.json"), &Ok(()));
+        assert!(operations(&result.after) < operations(&result.before));
+        let text = result.describe(Path::new("small.json"), &Ok(()));
         assert!(
             text.contains(" tried, then the search was interrupted; a smaller scenario may exist\n"),
             "{text}"
         );
-        assert_eq!(shrunk.check_finished(&signal).unwrap_err().exit, Exit::Interrupted);
+        assert_eq!(result.check_finished(&signal).unwrap_err().exit, Exit::Interrupted);
     }
 }

@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use clap::ValueEnum;
 
 use super::interrupt::Interrupt;
-use super::page::write;
-use super::probability_format::{self, method_and_bound, percent};
+use super::page::write_picture_file;
+use super::probability_format::{self, format_json, format_percent, method_and_bound};
 use super::progress::ProgressBar;
 use super::{CliResult, Failure, print, print_note, topology};
 use crate::base::ratio::Chance;
@@ -38,7 +38,7 @@ pub(super) struct Args {
     #[arg(short = 'k', long, value_name = "K", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     fanout: u64,
     /// Number of rounds. Optional in the modes push-once and limited, in which nodes stop sending by themselves.
-    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
+    #[arg(short, long, value_name = "R", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
     rounds: Option<u32>,
     /// Which nodes send, and when.
     #[arg(short, long, value_enum, default_value_t = ModeName::Push)]
@@ -50,7 +50,7 @@ pub(super) struct Args {
     #[arg(long)]
     not_back_to_sender: bool,
     /// With limited: memberlist's RetransmitMult (default: 4). A node sends this many copies for each decimal digit of N.
-    #[arg(long, value_name = "N", value_parser = probability_format::parse_rounds, allow_hyphen_values = true)]
+    #[arg(long, value_name = "N", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
     retransmit_mult: Option<u32>,
     /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of scenario files. There is
     /// no exact result then, so 10,000 random simulations are run, or as many as --trials says.
@@ -77,7 +77,7 @@ pub(super) struct Args {
 const DEFAULT_TRIALS: u64 = 10_000;
 
 /// Default of `--retransmit-mult`, as in memberlist.
-const RETRANSMIT_MULT: u32 = 4;
+const DEFAULT_RETRANSMIT_MULT: u32 = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ModeName {
@@ -94,7 +94,7 @@ enum ModeName {
 }
 
 impl Args {
-    fn setting(&self) -> Result<Setting, Failure> {
+    fn to_setting(&self) -> Result<Setting, Failure> {
         if self.not_back_to_sender && self.mode != ModeName::PushOnce {
             return Err(Failure::usage("--not-back-to-sender: this works only with --mode push-once"));
         }
@@ -107,10 +107,12 @@ impl Args {
             ModeName::PushOnce => Mode::PushOnce(Sender::Drawn),
             ModeName::Pull => Mode::Pull,
             ModeName::PushPull => Mode::PushPull,
-            ModeName::Limited => Mode::limited(self.retransmit_mult.unwrap_or(RETRANSMIT_MULT), self.nodes),
+            ModeName::Limited => {
+                Mode::limited(self.retransmit_mult.unwrap_or(DEFAULT_RETRANSMIT_MULT), self.nodes)
+            }
         };
-        let terminates = matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });
-        if self.rounds.is_none() && !terminates {
+        let stops_by_itself = matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });
+        if self.rounds.is_none() && !stops_by_itself {
             let text =
                 "--rounds: missing; in this mode nodes never stop sending, so give the number of rounds";
             return Err(Failure::usage(text));
@@ -120,7 +122,7 @@ impl Args {
 }
 
 pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
-    let setting = args.setting()?;
+    let setting = args.to_setting()?;
     let interrupt = Interrupt::install()?;
     let exact = if args.topology == Topology::Total {
         let exact = interrupt.run_interruptible(move || answer(&setting))?;
@@ -134,14 +136,15 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     let trials =
         trial_count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
     let spread = SpreadReport { args, setting, exact, trials };
-    print(out, &if args.json { probability_format::json(&spread.json()) } else { spread.format_report() })?;
+    print(out, &if args.json { format_json(&spread.to_json()) } else { spread.format_report() })?;
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
-        let title = spread.heading().trim().to_owned();
-        write(path, "--svg", &rounds(&title, &answer.rounds, spread.trials.as_ref()).file(760, &title))?;
+        let title = spread.format_heading().trim().to_owned();
+        let chart = rounds(&title, &answer.rounds, spread.trials.as_ref());
+        write_picture_file(path, "--svg", &chart.file(760, &title))?;
     } else if args.svg.is_some() {
         print_note("--svg is not written: the chart needs an exact result");
     }
-    let completed = spread.trials.as_ref().map_or(0, |completed| completed.trials);
+    let completed = spread.trials.as_ref().map_or(0, |trials| trials.trials);
     match trial_count {
         Some(requested) if completed < requested => {
             Err(Failure::interrupted(format!("interrupted: {completed} of {requested} trials were run")))
@@ -168,16 +171,17 @@ fn run_trials(
     }
 }
 
-/// The settings and all results.
+/// The settings of `spread`, with the exact and the simulated results.
 struct SpreadReport<'a> {
     args: &'a Args,
     setting: Setting,
+    /// The exact answer, or why there is none.
     exact: Result<Answer, String>,
     trials: Option<Trials>,
 }
 
 impl SpreadReport<'_> {
-    fn json(&self) -> SpreadJson {
+    fn to_json(&self) -> SpreadJson {
         let SpreadReport { args, setting, exact, .. } = self;
         let answer = exact.as_ref().ok();
         let exact_figure = |figure: fn(&Answer) -> f64| answer.map(figure);
@@ -216,12 +220,12 @@ impl SpreadReport<'_> {
             method: answer.map(|exact| method_and_bound(exact).0),
             error_bound: answer.map(|exact| method_and_bound(exact).1),
             reason: exact.as_ref().err().map(ToString::to_string),
-            simulated: self.trials.as_ref().map(|trials| self.simulated(trials)),
+            simulated: self.trials.as_ref().map(|trials| self.compare_trials(trials)),
         }
     }
 
     /// Returns the results of the trials, with their z-scores against the exact values.
-    fn simulated(&self, trials: &Trials) -> SimulatedJson {
+    fn compare_trials(&self, trials: &Trials) -> SimulatedJson {
         let answer = self.exact.as_ref().ok();
         let z_score = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
         let rounds = trials.rounds_to_all.as_ref();
@@ -255,10 +259,10 @@ impl SpreadReport<'_> {
     }
 
     fn format_report(&self) -> String {
-        let mut text = self.heading();
+        let mut text = self.format_heading();
         match &self.exact {
             Ok(answer) => {
-                text += &self.plot(answer);
+                text += &self.format_bar_chart(answer);
                 text += &format_figures(answer);
             }
             Err(reason) => _ = writeln!(text, "{:<18} {reason}", "exact"),
@@ -269,7 +273,7 @@ impl SpreadReport<'_> {
         text
     }
 
-    fn heading(&self) -> String {
+    fn format_heading(&self) -> String {
         let Setting { nodes, fanout, rounds, loss, mode } = self.setting;
         let mut text = format!("{} among {}, fanout {fanout}", self.mode_name(), format_count(nodes, "node"));
         match mode {
@@ -282,7 +286,7 @@ impl SpreadReport<'_> {
             None => text += ", until no node has anything left to send",
         }
         if self.args.topology != Topology::Total {
-            text += &format!(", neighbours only ({})", topology::name(self.args.topology));
+            text += &format!(", neighbours only ({})", topology::format_name(self.args.topology));
         }
         if loss != Chance::NEVER {
             _ = write!(text, ", loss {}", loss.as_f64());
@@ -291,7 +295,7 @@ impl SpreadReport<'_> {
     }
 
     /// Returns a bar chart with one line per round, up to the last round with a visible change.
-    fn plot(&self, answer: &Answer) -> String {
+    fn format_bar_chart(&self, answer: &Answer) -> String {
         /// Maximum number of lines.
         const MAX_PLOT_LINES: usize = 40;
         /// Smallest change of a probability that counts as visible.
@@ -308,7 +312,7 @@ impl SpreadReport<'_> {
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
         for (round, state) in answer.rounds.iter().enumerate().take(line_count) {
             let bar = "█".repeat((state.share_informed * BAR_WIDTH).round() as usize);
-            let share = percent(state.share_informed);
+            let share = format_percent(state.share_informed);
             let not_all = probability_format::format_probability(state.p_not_all, answer);
             _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
@@ -320,7 +324,7 @@ impl SpreadReport<'_> {
     }
 
     fn format_trials(&self, trials: &Trials) -> String {
-        let stats = self.simulated(trials);
+        let stats = self.compare_trials(trials);
         let mut text = format!("\n{} trials, seed {}\n\n", stats.trials, stats.seed);
         let mut row = |label: &str, figure: String, error: Option<f64>, z: Option<f64>| {
             let error = error.map_or_else(String::new, plus_minus);
@@ -363,15 +367,16 @@ fn format_figures(answer: &Answer) -> String {
         let RoundsToAll { mean, p50, p90, p99, .. } = stats;
         row(label, format!("mean {mean:.3}; 50 % {p50}, 90 % {p90}, 99 % {p99}{condition}"));
     };
-    let reached = answer.rounds_to_all_if_reached.as_ref();
-    match (answer.rounds_to_all.as_ref(), reached) {
-        (Some(all), reached) => {
-            rounds_row(all, "rounds to all", "");
+    let if_reached = answer.rounds_to_all_if_reached.as_ref();
+    match (answer.rounds_to_all.as_ref(), if_reached) {
+        (Some(unconditional), if_reached) => {
+            rounds_row(unconditional, "rounds to all", "");
             // Also show the mean conditional on reaching all nodes within the round limit, because that is what the trials measure.
-            let in_time = reached.filter(|reached| (reached.mean - all.mean).abs() >= MIN_VISIBLE_DIFFERENCE);
+            let in_time = if_reached
+                .filter(|rounds| (rounds.mean - unconditional.mean).abs() >= MIN_VISIBLE_DIFFERENCE);
             in_time.into_iter().for_each(|in_time| rounds_row(in_time, "", " (if reached in time)"));
         }
-        (None, Some(reached)) => rounds_row(reached, "rounds to all", " (if all are reached)"),
+        (None, Some(if_reached)) => rounds_row(if_reached, "rounds to all", " (if all are reached)"),
         (None, None) => {}
     }
     let (method, bound) = method_and_bound(answer);

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::Failure;
-use super::load::{Loaded, Overrides, assign, builtin_text, load_document};
+use super::load::{LoadedScenario, Overrides, apply_assignment, find_builtin_text, load_document};
 use crate::protocol::Protocols;
 use crate::run::sweep::folder::{MANIFEST, manifest, read_available};
 use crate::run::sweep::manifest::{Manifest, id};
@@ -24,11 +24,11 @@ pub(super) fn stored_points(folder: &Path, manifest: &Manifest) -> Result<Vec<Po
 /// Loads the scenario in a manifest, and restores the name of its external program, if any.
 ///
 /// The outer error means invalid JSON. The inner error means that this build cannot run the scenario.
-pub(super) fn load_stored<'a>(
+pub(super) fn load_stored_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
     manifest: &Manifest,
-) -> Result<Result<Loaded<'a>, Failure>, Failure> {
+) -> Result<Result<LoadedScenario<'a>, Failure>, Failure> {
     let name = &manifest_name(folder);
     let document = Document::parse(name, &manifest.scenario.0).map_err(Failure::bad_scenario)?;
     Ok(load_document(protocols, name, document, &Overrides::default()).map(|mut loaded| {
@@ -42,22 +42,24 @@ pub(super) fn load_stored<'a>(
 
 /// Returns the stored version of a built-in scenario, if the scenario has changed since the sweep in `folder` began. Returns `None`
 /// otherwise, or if the folder holds another sweep.
-pub(super) fn original_scenario<'a>(
+pub(super) fn load_original_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
     name: &str,
-    current: &Loaded<'_>,
+    current: &LoadedScenario<'_>,
     overrides: &Overrides,
-) -> Result<Option<Loaded<'a>>, Failure> {
-    let on_disk = manifest(folder)?.filter(|_| builtin_text(name).is_some());
-    let Some(on_disk) = on_disk else { return Ok(None) };
-    let Ok(original) = load_stored(protocols, folder, &on_disk)? else { return Ok(None) };
+) -> Result<Option<LoadedScenario<'a>>, Failure> {
+    let stored = manifest(folder)?.filter(|_| find_builtin_text(name).is_some());
+    let Some(stored) = stored else { return Ok(None) };
+    let Ok(original) = load_stored_scenario(protocols, folder, &stored)? else { return Ok(None) };
     // The stored scenario includes the values of `--set`. If they differ from those of this command, this is another sweep.
     let mut patched = original.document.clone();
-    let same_overrides = overrides.set.iter().all(|assignment| assign(&mut patched, assignment).is_ok())
-        && patched.root().json() == original.document.root().json();
+    let has_same_overrides =
+        overrides.set.iter().all(|assignment| apply_assignment(&mut patched, assignment).is_ok())
+            && patched.root().json() == original.document.root().json();
     let has_changed = id(&original.scenario) != id(&current.scenario);
-    Ok((same_overrides && has_changed && original.scenario.name == current.scenario.name).then_some(original))
+    Ok((has_same_overrides && has_changed && original.scenario.name == current.scenario.name)
+        .then_some(original))
 }
 
 /// Adapts the `current` manifest to the sweep that is stored in `folder`, if there is one: the result lists the engines of the stored runs.
@@ -69,16 +71,17 @@ pub(super) fn resume_manifest(
     current: Manifest,
 ) -> Result<Manifest, Failure> {
     let Some(folder) = folder else { return Ok(current) };
-    let Some(on_disk) = manifest(folder)? else { return Ok(current) };
-    let is_same = on_disk.id == current.id
-        || load_stored(protocols, folder, &on_disk)?.is_ok_and(|stored| id(&stored.scenario) == current.id);
-    let current = Manifest { engines: on_disk.engines, ..current };
-    Ok(if is_same { Manifest { id: on_disk.id, scenario: on_disk.scenario, ..current } } else { current })
+    let Some(stored) = manifest(folder)? else { return Ok(current) };
+    let is_same = stored.id == current.id
+        || load_stored_scenario(protocols, folder, &stored)?
+            .is_ok_and(|loaded| id(&loaded.scenario) == current.id);
+    let current = Manifest { engines: stored.engines, ..current };
+    Ok(if is_same { Manifest { id: stored.id, scenario: stored.scenario, ..current } } else { current })
 }
 
 /// A stored sweep: its scenario, manifest and points.
 pub(super) struct StoredSweep<'a> {
-    pub(super) base: Loaded<'a>,
+    pub(super) base: LoadedScenario<'a>,
     pub(super) manifest: Manifest,
     pub(super) points: Vec<Point>,
     folder: &'a Path,
@@ -97,7 +100,7 @@ impl<'a> StoredSweep<'a> {
             )));
         }
         let points = stored_points(folder, &manifest)?;
-        let base = load_stored(protocols, folder, &manifest)??;
+        let base = load_stored_scenario(protocols, folder, &manifest)??;
         Ok(StoredSweep { base, manifest, points, folder })
     }
 

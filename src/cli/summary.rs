@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::experiment::ExportAll;
-use super::load::{self, Loaded, Overrides, run_command};
+use super::load::{self, LoadedScenario, Overrides, run_command};
 use super::output_paths::{ReservedFile, stored_files};
 use super::page::Html;
 use super::{CliResult, Failure, print, print_note, save, shell_word, shell_words, tested_program};
@@ -85,7 +85,7 @@ impl Exports {
         self.all.check_conflicts(&reserved, &outputs)
     }
 
-    /// Returns options that select the figures for charts, without writing a file.
+    /// Returns options for which [`Exports::empty_summary`] includes the figures of the charts. The path of `html` is only a placeholder.
     pub(super) fn for_charts(within: Option<Span>) -> Exports {
         Exports { html: Html { html: Some(PathBuf::new()) }, within, fail_exit: 1, ..Exports::default() }
     }
@@ -103,16 +103,16 @@ impl Exports {
     /// Returns an empty summary with the figures for the table and the charts. `folders` hold runs that will be included.
     pub(super) fn empty_summary(
         &self,
-        base: &Loaded<'_>,
+        base: &LoadedScenario<'_>,
         point_count: usize,
         folders: &[&Path],
     ) -> Result<SweepSummary, Failure> {
         let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
-            |name: &&&str| Figure::find(base.named.figures.iter().chain(METRICS), name).is_some();
+            |name: &&&str| Figure::find(base.registry_entry.figures.iter().chain(METRICS), name).is_some();
         let chart_figures: Vec<String> =
             CHART_FIGURES.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
-        // `--within` and the comparison of several settings also need two of these figures: the latency and the cost.
+        // `--within` and the comparison of several settings need the latency and the cost, which are among the chart figures.
         let needs_chart_figures = self.html.html.is_some()
             || self.svg.is_some()
             || self.all.export_all.is_some()
@@ -127,7 +127,7 @@ impl Exports {
 /// A finished sweep: its settings and its results.
 pub(super) struct FinishedSweep<'a> {
     /// The scenario with the changes of `--set`, but without those of `--vary`.
-    pub(super) base: &'a Loaded<'a>,
+    pub(super) base: &'a LoadedScenario<'a>,
     pub(super) manifest: &'a Manifest,
     pub(super) points: &'a [Point],
     pub(super) summary: &'a SweepSummary,
@@ -142,7 +142,7 @@ impl FinishedSweep<'_> {
         let command = file.map_or(String::new(), |file| {
             // Skip `FILE --seed N`, because the seed differs from run to run.
             let words = [&[file.to_owned()], &base.arguments[3..]].concat();
-            run_command(base.named.protocol, &base.scenario, &shell_words(&words))
+            run_command(base.protocol(), &base.scenario, &shell_words(&words))
         });
         Findings {
             scenario: &base.scenario,
@@ -162,7 +162,7 @@ pub(super) fn load_point<'a>(
     protocols: &'a Protocols,
     document: &Document,
     point: &Point,
-) -> Result<Loaded<'a>, Failure> {
+) -> Result<LoadedScenario<'a>, Failure> {
     let overrides = Overrides { set: point.assignments(), ..Overrides::default() };
     load::load_document(protocols, "the sweep", document.clone(), &overrides).map_err(|mut failure| {
         for assignment in &overrides.set {
@@ -185,13 +185,13 @@ pub(super) fn print_summary(
     let saved = summary.first.as_ref().map(|first| match save_first_failure(protocols, sweep, first) {
         Ok(path) => {
             let path = path.display().to_string();
-            let replay = run_command(sweep.base.named.protocol, &sweep.base.scenario, &shell_word(&path));
+            let replay = run_command(sweep.base.protocol(), &sweep.base.scenario, &shell_word(&path));
             SaveOutcome::Saved { path, replay }
         }
         Err(failure) => SaveOutcome::Unsaved { why: failure.text },
     });
     // `--within` limits the time in which values spread, so it does not apply to workloads without such values.
-    let has_latency = Figure::find(sweep.base.named.figures, LATENCY).is_some();
+    let has_latency = Figure::find(sweep.base.registry_entry.figures, LATENCY).is_some();
     if exports.within.is_some() && !has_latency {
         let name = &sweep.base.scenario.workload.name;
         print_note(&format!(
@@ -211,11 +211,11 @@ pub(super) fn print_summary(
         export(exports.svg.as_deref(), "--svg", &svg),
         exports.all.write(&|| [report.csv(), svg(), page(&report)]).and_then(print_paths),
     ];
-    exported.into_iter().try_for_each(|result| result)?;
+    exported.into_iter().collect::<Result<(), Failure>>()?;
     Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })
 }
 
-/// Writes a file if its option is given.
+/// Writes a file if `path` is given. The error advises to choose another path for `option`.
 pub(super) fn export(path: Option<&Path>, option: &str, text: &dyn Fn() -> String) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
     let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
@@ -229,8 +229,8 @@ fn save_first_failure(
     first: &First,
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
-    let protocol = loaded.named.protocol;
-    // The command `merge` runs no program, so it stores the program's name only in the base scenario.
+    let protocol = loaded.protocol();
+    // `merge` has no `--bin`, so only the base scenario has the program's name.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(protocol, &scenario)?;

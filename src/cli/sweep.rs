@@ -4,12 +4,12 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::experiment::repeat_command;
+use super::experiment::command_for_charts;
 use super::interrupt::Interrupt;
-use super::load::{self, Loaded, Overrides, load};
+use super::load::{self, LoadedScenario, Overrides, load};
 use super::program::ExternalProgramArgs;
 use super::progress::ProgressBar;
-use super::stored_sweep::{original_scenario, resume_manifest};
+use super::stored_sweep::{load_original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{check_program_given, stored_document};
 use super::{CliResult, Exit, Failure, print_note};
@@ -79,7 +79,7 @@ pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     check_program_given(&base, set_keys.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;
     let mut file = Some(args.scenario.as_str());
     if let Some(folder) = &args.out
-        && let Some(original) = original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
+        && let Some(original) = load_original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
     {
         let (name, folder) = (&args.scenario, folder.display());
         print_note(&format!(
@@ -106,12 +106,12 @@ impl Args {
 pub(super) fn sweep_loaded(
     protocols: &Protocols,
     args: &Args,
-    base: Loaded<'_>,
+    base: LoadedScenario<'_>,
     file: Option<&str>,
     out: &mut dyn Write,
 ) -> CliResult {
     let out_folder = args.out.as_deref();
-    args.exports.check_output_paths(Some(base.file()), out_folder.as_slice())?;
+    args.exports.check_output_paths(Some(base.reserved_file()), out_folder.as_slice())?;
     let points = grid(&args.vary).map_err(|error| Failure::usage(format!("--vary: {error}")))?;
     let mut set_keys = args.set.iter().filter_map(|assignment| assignment.split('=').next());
     if let Some(key) = set_keys.find(|key| args.vary.iter().any(|vary| vary.key == *key)) {
@@ -148,7 +148,7 @@ pub(super) fn sweep_loaded(
     drop(quiet);
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
-    let code = summary::print_summary(protocols, &args.exports, &results, repeat_command(), out)?;
+    let code = summary::print_summary(protocols, &args.exports, &results, command_for_charts(), out)?;
     Ok(if interrupted == Interrupted::Yes { Exit::Interrupted as u8 } else { code })
 }
 
@@ -164,7 +164,7 @@ fn run_remaining(
     args: &Args,
     manifest: &mut Manifest,
     points: &[Point],
-    loaded: &[Loaded<'_>],
+    loaded: &[LoadedScenario<'_>],
     mut summary: SweepSummary,
 ) -> Result<(SweepSummary, Interrupted), Failure> {
     let interrupt = Interrupt::install()?;
@@ -217,13 +217,13 @@ fn run_remaining(
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
     let run = |run_index: u64| {
-        let (index, seed) =
+        let (point_index, seed) =
             ((run_index / seeds_per_point) as usize, seeds.start + run_index % seeds_per_point);
-        Ok((index, run_seed(&loaded[index], &points[index], seed, &columns)))
+        Ok((point_index, run_seed(&loaded[point_index], &points[point_index], seed, &columns)))
     };
-    run_in_parallel(done..total, jobs, interrupt.flag(), run, |(index, line): (usize, RunLine)| {
+    run_in_parallel(done..total, jobs, interrupt.flag(), run, |(point_index, line): (usize, RunLine)| {
         folder.as_mut().map_or(Ok(()), |folder| folder.append(&line))?;
-        summary.add(index, &line);
+        summary.add(point_index, &line);
         (done, failures) = (done + 1, failures + u64::from(line.fingerprint.is_some()));
         bar.show(done, Some(failures));
         Ok::<_, Failure>(())
@@ -241,9 +241,9 @@ fn run_remaining(
 fn note_resume(path: &Path, folder: &Folder, total: u64) {
     let path = path.display();
     if folder.behind > 0 {
-        let (damaged, later) = (folder.runs + 1, folder.behind);
+        let (damaged_run, later_runs) = (folder.runs + 1, folder.behind);
         print_note(&format!(
-            "{path}: run {damaged} is damaged; it is repeated, and so are the {later} complete runs after it"
+            "{path}: run {damaged_run} is damaged; it is repeated, and so are the {later_runs} complete runs after it"
         ));
     } else if folder.cut_off > 0 {
         print_note(&format!("{path}: the last run is incomplete ({} bytes); it is repeated", folder.cut_off));
@@ -285,7 +285,7 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
 }
 
 /// Repeats a stored run. Returns the error for the user if this build gives another result than the build that began the sweep.
-fn find_rerun_mismatch(point: &Point, loaded: &Loaded<'_>, stored: &RunLine) -> Option<String> {
+fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunLine) -> Option<String> {
     let rerun = run_seed(loaded, point, stored.seed, &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
@@ -303,8 +303,8 @@ fn find_rerun_mismatch(point: &Point, loaded: &Loaded<'_>, stored: &RunLine) -> 
 }
 
 /// Runs a seed at a point of the grid.
-fn run_seed(loaded: &Loaded<'_>, point: &Point, seed: u64, columns: &[Column]) -> RunLine {
+fn run_seed(loaded: &LoadedScenario<'_>, point: &Point, seed: u64, columns: &[Column]) -> RunLine {
     let scenario = Scenario { seed, ..loaded.scenario.clone() };
-    let summary = loaded.named.protocol.run(&scenario, None, None);
+    let summary = loaded.protocol().run(&scenario, None, None);
     RunLine::new(&scenario, point, &summary, columns)
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::command_without;
 use super::interrupt::Interrupt;
-use super::load::{self, Loaded, Overrides};
+use super::load::{self, LoadedScenario, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::shrink::{DEFAULT_BUDGET, ShrinkResult};
@@ -192,16 +192,16 @@ impl Args {
     }
 
     /// Formats the report of one run as the options ask for.
-    fn format_report(&self, report: &Report<'_>, paint: ColourMode) -> String {
+    fn format_report(&self, report: &Report<'_>, colours: ColourMode) -> String {
         match (self.json, self.edn) {
             (true, _) => report.json(None) + "\n",
-            (false, false) => report.text(paint),
-            (false, true) => format!("{}\n{}", report.text(paint), report.map()),
+            (false, false) => report.text(colours),
+            (false, true) => format!("{}\n{}", report.text(colours), report.map()),
         }
     }
 }
 
-pub(super) fn test(built_in: &Protocols, args: &Args, paint: ColourMode, out: &mut dyn Write) -> CliResult {
+pub(super) fn test(built_in: &Protocols, args: &Args, colours: ColourMode, out: &mut dyn Write) -> CliResult {
     #[cfg(unix)]
     let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
     #[cfg(not(unix))]
@@ -216,40 +216,40 @@ pub(super) fn test(built_in: &Protocols, args: &Args, paint: ColourMode, out: &m
     let html = args.html.html.as_deref();
     let outputs = [("--trace", args.trace.as_deref()), ("--save", args.save.as_deref()), ("--html", html)];
     check_conflicts(&[], &outputs)?;
-    fault_tolerance::note_unsupported(loaded.named, &options::nemesis_kinds(args));
+    fault_tolerance::note_unsupported_faults(loaded.registry_entry, &options::nemesis_kinds(args));
     let _quiet = QuietPanics::begin();
     #[cfg(unix)]
     if args.is_real_time() {
         let virtual_only = [("--shrink", args.shrink), ("--save", args.save.is_some())];
-        if let Some((name, _)) = virtual_only.iter().find(|(_, given)| *given) {
+        if let Some((name, _)) = virtual_only.iter().find(|(_, is_given)| *is_given) {
             let text = format!("{name}: a run in real time cannot be repeated; add --virtual");
             return Err(Failure::usage(text));
         }
         if args.seeds.is_some() && html.is_some() {
             print_note("--html is not written with --seeds in real time; use --seed, or add --virtual");
         }
-        return real_time::test(args, &loaded, seeds, paint, out);
+        return real_time::test(args, &loaded, seeds, colours, out);
     }
     #[cfg(unix)]
     args.bin.reject_unused_options()?;
     if seeds.end - seeds.start > 1 && args.trace.is_some() {
         print_note("--trace is not written for several seeds; choose one with --seed");
     }
-    let saved = args.save.as_deref().map(|path| save::write(loaded.named.protocol, &loaded.scenario, path));
+    let save_result = args.save.as_deref().map(|path| save::write(loaded.protocol(), &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
     let code = match seeds.end - seeds.start {
-        0 | 1 => single_seed::test(built_in, args, &loaded, paint, &interrupt, out)?,
+        0 | 1 => single_seed::test(built_in, args, &loaded, colours, &interrupt, out)?,
         _ => many_seeds::test(built_in, args, &loaded, seeds, &interrupt, out)?,
     };
     // An error of `--save` is reported only after the results.
-    saved.transpose().map(|_| code)
+    save_result.transpose().map(|_| code)
 }
 
 /// Shrinks a failing scenario if `--shrink` is given, and writes the result next to the saved one.
-fn shrink(
+fn shrink_if_requested(
     built_in: &Protocols,
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     failing: &Scenario,
     saved_path: &Path,
     interrupt: &Interrupt,
@@ -258,22 +258,22 @@ fn shrink(
     if !args.shrink {
         return Ok(());
     }
-    let protocol = loaded.named.protocol;
+    let protocol = loaded.protocol();
     let failing = explicit(protocol, failing);
-    let shrunk = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
+    let result = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
     let path = saved_path.with_extension("small.json");
-    let written = shrunk.write(&path);
+    let write_result = result.write(&path);
     if !args.json {
-        print(out, &format!("\n{}", shrunk.describe(&path, &written)))?;
+        print(out, &format!("\n{}", result.describe(&path, &write_result)))?;
     }
-    written.and(shrunk.check_finished(interrupt))
+    write_result.and(result.check_finished(interrupt))
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
 fn replay_command(seed: u64) -> String {
     let mut words = command_without(&["--seeds", "--seed", "--test-count", "--save", "--jobs"]);
     // Arguments after -- belong to the program of --bin.
-    let dashes = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    words.splice(dashes..dashes, ["--seed".to_owned(), seed.to_string()]);
+    let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
     words.join(" ")
 }

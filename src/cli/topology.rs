@@ -4,17 +4,13 @@ use super::Failure;
 use crate::base::topology::Topology;
 
 /// Converts the value of `--topology` to JSON. The value is a word such as grid, or an object such as {"random-regular": 8}.
-pub(super) fn json(text: &str) -> String {
-    if text.trim_start().starts_with('{') {
-        text.to_owned()
-    } else {
-        serde_json::Value::from(text).to_string()
-    }
+pub(super) fn to_json(text: &str) -> String {
+    if text.trim_start().starts_with('{') { text.to_owned() } else { serde_json::json!(text).to_string() }
 }
 
-/// Parses a topology, as in [`json`].
+/// Parses a topology, as in [`to_json`].
 pub(super) fn parse(text: &str) -> Result<Topology, String> {
-    serde_json::from_str(&json(text)).map_err(|_| {
+    serde_json::from_str(&to_json(text)).map_err(|_| {
         "write line, grid, ring, total, tree, tree2, tree3, tree4, {\"random-regular\": 8}, {\"random\": {\"outbound\": 8, \"inbound\": 125}} \
          or {\"small-world\": {\"k\": 6, \"rewire\": 0.1}}"
             .to_owned()
@@ -32,6 +28,6 @@ pub(super) fn check(topology: Topology, nodes: u64) -> Result<(), Failure> {
 }
 
 /// Returns a topology as it is written in scenario files.
-pub(super) fn name(topology: Topology) -> String {
+pub(super) fn format_name(topology: Topology) -> String {
     serde_json::to_string(&topology).map_or_else(|_| String::new(), |name| name.trim_matches('"').to_owned())
 }

@@ -20,10 +20,11 @@ use crate::watch::transcript::Window;
 pub(super) struct RecordOptions<'a> {
     /// The path of the trace.
     pub(super) trace: Option<&'a Path>,
-    /// If given, the trace ends with the report of the run. Traces that are only compared do not need the report.
-    pub(super) result: Option<Overridden>,
+    /// If given, the trace ends with the report of the run, which depends on whether options changed the scenario. Traces that are only
+    /// compared need no report.
+    pub(super) final_report: Option<Overridden>,
     /// If given, the run is recorded for a page, with the contents of messages in this window.
-    pub(super) picture: Option<Window>,
+    pub(super) page_window: Option<Window>,
 }
 
 /// A finished run. An error in writing the trace is deferred, so that the command can print the result first.
@@ -40,17 +41,17 @@ pub(super) fn run(
     options: RecordOptions<'_>,
     interrupt: &Interrupt,
 ) -> Result<TracedRun, Failure> {
-    let RecordOptions { trace, result, picture } = options;
+    let RecordOptions { trace, final_report, page_window } = options;
     let mut draft = trace.map(open_draft).transpose()?;
     let (scenario, is_traced) = (scenario.clone(), draft.is_some());
     let work = move |lines| {
-        let mut tracer = is_traced.then(|| Tracer::new(lines, &header(&scenario)));
-        let mut recorder = picture.map(Recorder::for_page);
-        let summary =
-            run_with_stories(protocol, &scenario, observers(&mut tracer, &mut recorder).as_observer());
-        if let (Some(tracer), Some(overridden)) = (&mut tracer, result) {
+        let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
+        let mut recorder = page_window.map(Recorder::for_page);
+        let mut observers = combine_observers(&mut tracer, &mut recorder);
+        let summary = run_with_stories(protocol, &scenario, observers.as_observer());
+        if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
-            tracer.result(summary.ended, &result_json(&report));
+            tracer.result(summary.ended, &serialize_report(&report));
         }
         // Writing to a `LineSender` cannot fail. `Interrupt::run_with_output` returns the errors of the file.
         _ = tracer.map(Tracer::finish);
@@ -76,8 +77,8 @@ pub(super) fn run(
     Ok(TracedRun { summary, trace_result, recording })
 }
 
-/// Combines the tracer and the recorder, if they are present, to one observer.
-pub(super) fn observers<'a, W: Write>(
+/// Combines the tracer and the recorder, if they are present, into one observer.
+pub(super) fn combine_observers<'a, W: Write>(
     tracer: &'a mut Option<Tracer<W>>,
     recorder: &'a mut Option<Recorder>,
 ) -> MultiObserver<'a> {
@@ -88,7 +89,7 @@ pub(super) fn observers<'a, W: Write>(
 }
 
 /// Serializes the report for the end of a trace. The replay command is omitted, because the trace may be read on another machine.
-fn result_json(report: &ReportSummary) -> String {
+fn serialize_report(report: &ReportSummary) -> String {
     let report = ReportSummary { replay: String::new(), ..report.clone() };
     serde_json::to_string(&report).expect("a result can be written as JSON")
 }
@@ -100,27 +101,27 @@ pub(super) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be 
 pub(super) type FileTracer = Tracer<BufWriter<Draft>>;
 
 /// Starts a trace at `path`, if one is given.
-pub(super) fn begin(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
+pub(super) fn begin_trace(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
     let draft = path.map(open_draft).transpose()?;
-    Ok(draft.map(|draft| Tracer::new(BufWriter::with_capacity(1 << 16, draft), &header(scenario))))
+    Ok(draft.map(|draft| Tracer::new(BufWriter::with_capacity(1 << 16, draft), &to_header(scenario))))
 }
 
-/// Ends a trace that [`begin`] started, with the result of the run if there is one.
-pub(super) fn end(
+/// Ends a trace that [`begin_trace`] started, with the result of the run if there is one.
+pub(super) fn end_trace(
     tracer: Option<FileTracer>,
     path: Option<&Path>,
     result: Option<(Time, &ReportSummary)>,
 ) -> Result<(), Failure> {
     let (Some(mut tracer), Some(path)) = (tracer, path) else { return Ok(()) };
     if let Some((time, report)) = result {
-        tracer.result(time, &result_json(report));
+        tracer.result(time, &serialize_report(report));
     }
     let draft = tracer.finish().and_then(|out| out.into_inner().map_err(io::Error::from));
     draft.and_then(Draft::commit).map_err(|error| write_failure(path, &error))
 }
 
 /// Returns the output for the report: stderr if the trace goes to stdout, or else `out`.
-pub(super) fn report_writer<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
+pub(super) fn choose_report_writer<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
     if trace == Some(Path::new(STDOUT)) { Box::new(io::stderr()) } else { Box::new(out) }
 }
 
@@ -132,7 +133,7 @@ fn open_draft(path: &Path) -> Result<Draft, Failure> {
     Draft::create(file).map_err(|error| write_failure(path, &error))
 }
 
-fn header(scenario: &Scenario) -> Header<'_> {
+fn to_header(scenario: &Scenario) -> Header<'_> {
     Header {
         trace: FORMAT,
         version: env!("CARGO_PKG_VERSION"),

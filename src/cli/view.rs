@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use super::difference::{is_trace_file, open_text};
 use super::interrupt::{Interrupt, WorkerOutput};
-use super::load::{Loaded, Overrides};
+use super::load::{LoadedScenario, Overrides};
 use super::output_paths::check_conflicts;
-use super::page::{Annotations, RunPage, first_problem_value, format_verdict, write};
+use super::page::{Annotations, RunPage, first_problem_value, format_verdict, write_picture_file};
 use super::program::ExternalProgramArgs;
 use super::stored_sweep::StoredSweep;
 use super::summary::{Exports, FinishedSweep};
-use super::tested_program::{load_to_run, note_unused};
+use super::tested_program::{load_to_run, note_unused_program};
 use super::tracing::{self, RecordOptions};
 use super::{CliResult, Failure, format_row, print};
 use crate::base::id::NodeId;
@@ -110,23 +110,22 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         return export(protocols, args, format, out);
     }
     if file.is_dir() {
-        note_unused(&args.external, "the runs of a sweep are shown as they are stored");
+        note_unused_program(&args.external, "the runs of a sweep are shown as they are stored");
         return view_sweep(protocols, args, file, out);
     }
-    let page = args.page_path();
-    let output =
-        if args.svg.is_some() { ("--svg", args.svg.as_deref()) } else { ("--out", Some(page.as_path())) };
+    let page_path = args.page_path();
+    let output = args.svg.as_deref().map_or(("--out", Some(&*page_path)), |svg| ("--svg", Some(svg)));
     check_conflicts(&[("the input", file.to_owned())], &[output])?;
     if is_trace_file(file)? {
-        note_unused(&args.external, TRACE_IS_SHOWN);
+        note_unused_program(&args.external, TRACE_IS_SHOWN);
         return view_trace(args, file, out);
     }
     let protocols = &*args.external.apply_to(protocols)?;
     let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
-    let options = RecordOptions { picture: Some(args.window()), ..RecordOptions::default() };
-    let run = tracing::run(loaded.named.protocol, &loaded.scenario, options, &interrupt)?;
+    let options = RecordOptions { page_window: Some(args.window()), ..RecordOptions::default() };
+    let run = tracing::run(loaded.protocol(), &loaded.scenario, options, &interrupt)?;
     drop(quiet);
     let report =
         Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).to_summary();
@@ -135,7 +134,6 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
 }
 
 impl Args {
-    /// Returns the path for the page.
     fn page_path(&self) -> PathBuf {
         let default = || to_path(&self.input).with_extension("html").file_name().map(PathBuf::from);
         self.out.clone().or_else(default).unwrap_or_else(|| "run.html".into())
@@ -145,6 +143,7 @@ impl Args {
         Window { from: self.from.unwrap_or(Time::ZERO), until: self.until.unwrap_or(Time::MAX), node: None }
     }
 
+    /// Prints the verdict of a run, and writes its page or drawing.
     fn show(&self, page: RunPage<'_>, out: &mut dyn Write) -> CliResult {
         let value = self.value.as_deref().or(page.value);
         let page = RunPage { from: self.from, until: self.until, value, ..page };
@@ -160,7 +159,7 @@ impl Args {
         if !page.annotations.note.is_empty() {
             print(out, &format!("{}\n", page.annotations.note))?;
         }
-        self.write_picture(out, &|| page.svg(), &|| page.html(), &self.page_path())
+        self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.page_path())
     }
 
     /// Writes the drawing for `--svg`, or else the page. `default_path` is the path of the page without `--out`.
@@ -173,12 +172,12 @@ impl Args {
     ) -> CliResult {
         match &self.svg {
             Some(path) => {
-                write(path, "--svg", &svg())?;
+                write_picture_file(path, "--svg", &svg())?;
                 print(out, &format_row("written", &path.display().to_string()))?;
             }
             None => {
                 let path = self.out.as_deref().unwrap_or(default_path);
-                write(path, "--out", &html())?;
+                write_picture_file(path, "--out", &html())?;
                 print(out, &format_row("written", &format!("{}: open it in a browser", path.display())))?;
             }
         }
@@ -215,7 +214,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         FormatName::Perfetto => Format::Perfetto,
     };
     let protocols = if is_trace_file(file)? {
-        note_unused(&args.external, TRACE_IS_SHOWN);
+        note_unused_program(&args.external, TRACE_IS_SHOWN);
         None
     } else {
         Some(args.external.apply_to(protocols)?)
@@ -247,12 +246,12 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
 /// Runs a scenario, and exports its events.
 fn export_run(
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     format: Format,
     filter: Part,
     writer: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let (protocol, scenario) = (loaded.named.protocol, loaded.scenario.clone());
+    let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
     let WorkerOutput { result, write_result } = interrupt.run_with_output(writer, move |lines| {

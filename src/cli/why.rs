@@ -6,12 +6,13 @@ use std::num::{NonZeroU32, NonZeroUsize};
 use serde::Serialize;
 
 use super::interrupt::Interrupt;
-use super::load::{Loaded, MAX_JOBS, program_path};
+use super::load::{LoadedScenario, MAX_JOBS, program_path};
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
+use super::probability_format::format_json;
 use super::progress::ProgressBar;
 use super::tested_program::RunArgs;
-use super::{CliResult, Failure, print, probability_format, shell_words};
+use super::{CliResult, Failure, print, shell_words};
 use crate::base::rng::Reseed;
 use crate::base::sort;
 use crate::base::text::{format_count, printable, wrapped};
@@ -27,7 +28,7 @@ Example:
   rumormill why lossy-without-repair";
 
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES, mut_args(RunArgs::help("SCENARIO", RunArgs::MUST_FAIL)))]
+#[command(after_help = EXAMPLES, mut_args(RunArgs::describe_scenario_arg("SCENARIO", RunArgs::FAILING_SCENARIO_HELP)))]
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
@@ -63,21 +64,21 @@ fn parse_positive(text: &str) -> Result<NonZeroU32, String> {
 pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
-    check_conflicts(&[loaded.file()], &[("--html", args.html.html.as_deref())])?;
+    check_conflicts(&[loaded.reserved_file()], &[("--html", args.html.html.as_deref())])?;
     let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, |jobs| jobs.get().min(MAX_JOBS));
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
     let analysis = WhyAnalysis::search(&loaded, budget, &interrupt)?;
     drop(quiet);
-    print(out, &if args.json { analysis.json(&loaded) } else { analysis.text(&loaded) })?;
+    print(out, &if args.json { analysis.to_json(&loaded) } else { analysis.to_text(&loaded) })?;
     analysis.write_page(&loaded, &args.html)?;
     if analysis.decided.is_some() {
         return Ok(0);
     }
-    let count = analysis.points.len();
-    Err(interrupt
-        .to_failure(&format!(": {count} instants were examined, but the decisive one was not found")))
+    let suffix =
+        format!(": {} instants were examined, but the decisive one was not found", analysis.points.len());
+    Err(interrupt.to_failure(&suffix))
 }
 
 /// The result of the search for the instant at which the failure was decided.
@@ -100,30 +101,32 @@ struct TranscriptExcerpt {
 impl WhyAnalysis {
     /// Runs the scenario, and then repeats it with new random draws from various instants on, to find when its failure was decided.
     fn search(
-        loaded: &Loaded<'_>,
+        loaded: &LoadedScenario<'_>,
         budget: SearchBudget,
         interrupt: &Interrupt,
     ) -> Result<WhyAnalysis, Failure> {
-        let (protocol, scenario) = (loaded.named.protocol, loaded.scenario.clone());
+        let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
         let first_run = interrupt.run_interruptible(move || {
-            let expanded = explicit(protocol, &scenario);
+            let scenario = explicit(protocol, &scenario);
             let mut instants = Instants::default();
-            let summary = protocol.run(&expanded, None, Some(&mut instants));
-            (expanded, instants, summary)
+            let summary = protocol.run(&scenario, None, Some(&mut instants));
+            (scenario, instants, summary)
         })?;
-        let (expanded, instants, summary) =
+        let (scenario, instants, summary) =
             first_run.ok_or_else(|| interrupt.to_failure(", before it was known whether the run fails"))?;
-        let fingerprint = summary.fingerprint(&expanded).ok_or_else(|| no_failure_error(loaded, &summary))?;
+        let fingerprint = summary.fingerprint(&scenario).ok_or_else(|| no_failure_error(loaded, &summary))?;
         let make_replayer = || {
-            let mut runs = protocol.trials(&expanded);
-            let (expanded, fingerprint) = (&expanded, &fingerprint);
+            let mut runs = protocol.trials(&scenario);
+            let (scenario, fingerprint) = (&scenario, &fingerprint);
             move |reseed: Reseed| {
-                let run_directly = |_| protocol.run(expanded, Some(reseed), None).fingerprint(expanded);
+                let run_directly = |_| protocol.run(scenario, Some(reseed), None).fingerprint(scenario);
                 match runs.fails_with(reseed).unwrap_or_else(run_directly) {
                     None => ReplayOutcome::Passes,
-                    Some(other) if other == *fingerprint => ReplayOutcome::Same,
+                    Some(failure) if failure == *fingerprint => ReplayOutcome::Same,
                     // A run whose verdict is unknown has not failed.
-                    Some(other) if other.starts_with(&format!("{}: unknown, ", expanded.workload.name)) => {
+                    Some(failure)
+                        if failure.starts_with(&format!("{}: unknown, ", scenario.workload.name)) =>
+                    {
                         ReplayOutcome::Passes
                     }
                     Some(_) => ReplayOutcome::Other,
@@ -135,21 +138,23 @@ impl WhyAnalysis {
         let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
         let (mut runs, mut failures, mut bar) = (0, 0, ProgressBar::new("seeds", max_runs, 0));
         let mut points = Vec::new();
+        let on_point = |point: &Point| {
+            points.push(*point);
+            runs += u64::from(point.samples);
+            failures += u64::from(point.same);
+            bar.show(runs, Some(failures));
+        };
         let curve =
-            why_on_threads(expanded.seed, &instants, budget, interrupt.flag(), make_replayer, |point| {
-                points.push(*point);
-                runs += u64::from(point.samples);
-                failures += u64::from(point.same);
-                bar.show(runs, Some(failures));
-            });
+            why_on_threads(scenario.seed, &instants, budget, interrupt.flag(), make_replayer, on_point);
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
             sort::by_key(&mut points, |point| point.from);
             return Ok(WhyAnalysis { fingerprint, samples, points, decided: None, excerpt: None });
         };
-        let make_excerpt = |decided, from, until| {
+        let make_excerpt = |decisive_time, from, until| {
             let window = Window { from, until, node: None };
-            Some(TranscriptExcerpt { window, transcript: transcript(protocol, &expanded, window, decided) })
+            let transcript = format_transcript(protocol, &scenario, window, decisive_time);
+            Some(TranscriptExcerpt { window, transcript })
         };
         let excerpt = match decided {
             PointOfNoReturn::FromTheStart | PointOfNoReturn::Gradually(..) => None,
@@ -166,7 +171,7 @@ impl WhyAnalysis {
     }
 }
 
-fn no_failure_error(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
+fn no_failure_error(loaded: &LoadedScenario<'_>, summary: &Summary) -> Failure {
     Failure::usage(format!(
         "{}: the run of seed {} does not fail (its verdict is {}, and it meets its bounds), so there is nothing to \
          explain; give a --seed that fails",
@@ -175,9 +180,14 @@ fn no_failure_error(loaded: &Loaded<'_>, summary: &Summary) -> Failure {
 }
 
 /// Returns the transcript of a time window, with a mark at the decisive instant.
-fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, decisive_time: Time) -> String {
+fn format_transcript(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    window: Window,
+    decisive_time: Time,
+) -> String {
     let mut text = Vec::new();
-    protocol.run(expanded, None, Some(&mut Transcript::new(&mut text, window)));
+    protocol.run(scenario, None, Some(&mut Transcript::new(&mut text, window)));
     let text = String::from_utf8(text).expect("a transcript is UTF-8");
     let lines: Vec<&str> = text.lines().collect();
     let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));
@@ -196,7 +206,7 @@ fn transcript(protocol: &dyn Protocol, expanded: &Scenario, window: Window, deci
 
 impl WhyAnalysis {
     /// Writes the page of the run, with the curve above it.
-    fn write_page(&self, loaded: &Loaded<'_>, html: &Html) -> Result<(), Failure> {
+    fn write_page(&self, loaded: &LoadedScenario<'_>, html: &Html) -> Result<(), Failure> {
         let measured = self.points.iter().filter(|point| point.from != Time::MAX);
         let failure_curve: Vec<(Time, f64)> = measured.map(|point| (point.from, point.share())).collect();
         let cursor = match &self.decided {
@@ -210,10 +220,10 @@ impl WhyAnalysis {
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
         let annotations = Annotations { note: &note, extra_html: "", failure_curve: &failure_curve, cursor };
-        rerun_for_page(loaded.named.protocol, &loaded.scenario, loaded.overridden, &replay, annotations, html)
+        rerun_for_page(loaded.protocol(), &loaded.scenario, loaded.overridden, &replay, annotations, html)
     }
 
-    fn text(&self, loaded: &Loaded<'_>) -> String {
+    fn to_text(&self, loaded: &LoadedScenario<'_>) -> String {
         let Scenario { name, seed, .. } = &loaded.scenario;
         let mut text = format!("{name}, seed {seed}, fails: {}\n", printable(&self.fingerprint));
         if let Some(decided) = &self.decided {
@@ -234,7 +244,7 @@ impl WhyAnalysis {
                 shell_words(&loaded.arguments),
                 window.from,
                 window.until,
-                loaded.named.protocol.arguments()
+                loaded.protocol().arguments()
             );
         }
         text
@@ -242,10 +252,10 @@ impl WhyAnalysis {
 
     /// Describes in one sentence when the failure was decided.
     fn describe(&self, decided: &PointOfNoReturn) -> String {
-        let ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
+        let format_ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
         let describe_point = |point: &Point| match point.from {
-            Time::MAX => format!("with the original draws, {}", ratio(point)),
-            from => format!("with new random draws from {} on, {}", format_micros(from), ratio(point)),
+            Time::MAX => format!("with the original draws, {}", format_ratio(point)),
+            from => format!("with new random draws from {} on, {}", format_micros(from), format_ratio(point)),
         };
         let end_label = |point: &Point| match point.from {
             Time::MAX => "the end".to_owned(),
@@ -254,13 +264,13 @@ impl WhyAnalysis {
         match decided {
             PointOfNoReturn::FromTheStart => format!(
                 "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",
-                ratio(&self.points[0])
+                format_ratio(&self.points[0])
             ),
             PointOfNoReturn::At(low, high) => format!(
                 "decided at {}: with new random draws from this instant on, {} runs fail; with new draws only after it, {}",
                 format_micros(low.from),
-                ratio(low),
-                ratio(high)
+                format_ratio(low),
+                format_ratio(high)
             ),
             PointOfNoReturn::Between(low, high) => format!(
                 "decided between {} and {}: {} runs fail; {}",
@@ -273,13 +283,13 @@ impl WhyAnalysis {
                 "not decided at a single moment: between {} and {} the number of failing runs grows gradually, from {} to {}",
                 format_micros(low.from),
                 end_label(high),
-                ratio(low),
-                ratio(high)
+                format_ratio(low),
+                format_ratio(high)
             ),
         }
     }
 
-    fn json(&self, loaded: &Loaded<'_>) -> String {
+    fn to_json(&self, loaded: &LoadedScenario<'_>) -> String {
         let redrawn_from_ns = |point: &Point| (point.from != Time::MAX).then(|| point.from.as_nanos());
         let (kind, between_ns) = match &self.decided {
             None => ("unknown", None),
@@ -307,11 +317,11 @@ impl WhyAnalysis {
             between_ns,
             points: points.collect(),
         };
-        probability_format::json(&json)
+        format_json(&json)
     }
 }
 
-/// Returns the lines of the curve. Of several equal points in a row only the first and the last are shown.
+/// Returns the lines of the curve. A sequence of four or more equal points is shortened to its first and last point.
 fn format_curve(points: &[Point]) -> String {
     let has_same_counts = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
     let lines = points.chunk_by(has_same_counts).map(|points| match points {

@@ -65,7 +65,7 @@ pub(super) struct ClusterArgs {
     jobs: Option<usize>,
 }
 
-/// Figures to compare, as far as the workload has them: latency and cost.
+/// The figures of latency and cost that are compared, if the workload has them.
 const FIGURES: [&str; 7] = [
     "time_to_all_p50",
     "time_to_all_p99",
@@ -78,7 +78,8 @@ const FIGURES: [&str; 7] = [
 
 /// A protocol with settings, such as `gossip:fanout=4,anti_entropy=1s`.
 pub(super) struct Contender<'a> {
-    named: &'a Named,
+    registry_entry: &'a Named,
+    /// The value of the key `protocol` in a scenario.
     value: Raw,
 }
 
@@ -88,19 +89,20 @@ pub(super) fn parse_contenders<'a>(
     args: &[&Path],
 ) -> Option<Result<Vec<Contender<'a>>, Failure>> {
     let texts: Vec<String> = args.iter().map(|arg| arg.display().to_string()).collect();
-    let name = |text: &str| text.split(':').next().unwrap_or_default().to_owned();
-    let has_protocol = texts.iter().any(|text| protocols.find(&name(text)).is_some());
+    let name_of = |text: &str| text.split(':').next().unwrap_or_default().to_owned();
+    let has_protocol = texts.iter().any(|text| protocols.find(&name_of(text)).is_some());
     if !has_protocol || args.iter().any(|arg| arg.exists()) {
         return None;
     }
-    let contender = |text: &String| {
-        let name = name(text);
-        let named = protocols
+    let parse_contender = |text: &String| {
+        let name = name_of(text);
+        let registry_entry = protocols
             .find(&name)
             .ok_or_else(|| Failure::usage(load::unknown_protocol(protocols, &name).text))?;
-        Ok(Contender { named, value: Raw(ShortForm::parse(text).map_err(Failure::usage)?.to_json()) })
+        let value = Raw(ShortForm::parse(text).map_err(Failure::usage)?.to_json());
+        Ok(Contender { registry_entry, value })
     };
-    Some(texts.iter().map(contender).collect())
+    Some(texts.iter().map(parse_contender).collect())
 }
 
 /// Runs the same seeds with each protocol, and prints a table.
@@ -111,11 +113,12 @@ pub(super) fn compare(
     out: &mut dyn std::io::Write,
 ) -> CliResult {
     let ClusterArgs { scenario, seeds, within, jobs, set, .. } = &args.cluster;
-    let first = contenders[0].named;
-    if let Some(other) = contenders.iter().find(|contender| contender.named.workload != first.workload) {
+    let first = contenders[0].registry_entry;
+    let mut entries = contenders.iter().map(|contender| contender.registry_entry);
+    if let Some(other) = entries.find(|protocol| protocol.workload != first.workload) {
         return Err(Failure::usage(format!(
             "{} serves the workload {}, and {} serves {}; compare protocols with the same workload",
-            first.name, first.workload, other.named.name, other.named.workload
+            first.name, first.workload, other.name, other.workload
         )));
     }
     let vary = Vary {
@@ -142,7 +145,7 @@ pub(super) fn compare(
             load::load(protocols, name, &overrides)?
         }
         None => {
-            let document = args.cluster.document(first, &vary.values[0])?;
+            let document = args.cluster.to_document(first.workload, &vary.values[0])?;
             load::load_document(protocols, "the comparison", document, &overrides)?
         }
     };
@@ -151,9 +154,9 @@ pub(super) fn compare(
         // A workload without values has its own standard figures, as in a sweep.
         [] if !has_figure("time_to_all_p99") && !has_figure("time_to_answer_p99") => Vec::new(),
         [] => {
-            let bounded = base.scenario.expect.bounds.keys().map(String::as_str);
-            let all = FIGURES.into_iter().chain(bounded.filter(|name| !FIGURES.contains(name)));
-            all.filter(|name| has_figure(name)).map(str::to_owned).collect()
+            let bounded_figures = base.scenario.expect.bounds.keys().map(String::as_str);
+            let names = FIGURES.into_iter().chain(bounded_figures.filter(|name| !FIGURES.contains(name)));
+            names.filter(|name| has_figure(name)).map(str::to_owned).collect()
         }
         requested => requested.to_vec(),
     };
@@ -162,9 +165,8 @@ pub(super) fn compare(
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
     (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
     let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
-    let has_own_defaults = args.cluster.size.is_some() && scenario.is_none();
-    let settings =
-        if has_own_defaults && !args.json { describe_settings(&base.scenario) } else { String::new() };
+    let shows_defaults = args.cluster.size.is_some() && scenario.is_none() && !args.json;
+    let settings = if shows_defaults { describe_settings(&base.scenario) } else { String::new() };
     let code = sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)?;
     print(out, &settings).map(|()| code)
 }
@@ -175,23 +177,24 @@ fn describe_settings(scenario: &Scenario) -> String {
         Document::parse("the comparison", &scenario.to_concise_json()).expect("a scenario is valid JSON");
     let mut text = String::new();
     for key in ["topology", "network.latency", "network.pair_latency", "network.bandwidth", "warmup"] {
-        if let Some(item) = document.root().find(key) {
+        if let Some(value) = document.root().find(key) {
             let label = if text.is_empty() { "settings" } else { "" };
-            text += &format!("{label:<15} {key}={}\n", item.json().replace([' ', '"'], ""));
+            text += &format!("{label:<15} {key}={}\n", value.json().replace([' ', '"'], ""));
         }
     }
     text
 }
 
-/// Number of peers that each node dials in a comparison with sizes. With those that dial it, a node has about twice as many neighbours.
+/// Number of outbound connections of each node with `--size`. Inbound connections add about as many neighbours again.
 const DIALLED_PEERS: u32 = 8;
 
 impl ClusterArgs {
     /// Returns the scenario that the options describe.
-    fn document(&self, named: &Named, protocol: &Raw) -> Result<Document, Failure> {
-        let workload = named.workload;
-        let mut json =
-            if self.size.is_some() { self.peer_to_peer(workload) } else { self.data_centre(workload) };
+    fn to_document(&self, workload: &str, protocol: &Raw) -> Result<Document, Failure> {
+        let mut json = match self.size {
+            Some(_) => self.peer_to_peer_defaults(workload),
+            None => self.data_centre_defaults(workload),
+        };
         json["name"] = "comparison".into();
         json["protocol"] = serde_json::from_str(&protocol.0).expect("settings are JSON");
         json["network"]["loss"] = json!(self.loss);
@@ -213,7 +216,7 @@ impl ClusterArgs {
     }
 
     /// Returns the defaults for values without a size: a small grid with short latencies.
-    fn data_centre(&self, workload: &str) -> Value {
+    fn data_centre_defaults(&self, workload: &str) -> Value {
         json!({
             "nodes": self.nodes.unwrap_or(25),
             "network": { "latency": { "exponential": { "mean": "20ms" } } },
@@ -223,7 +226,7 @@ impl ClusterArgs {
 
     /// Returns the defaults for values with a size. Latencies are those of github.com/vyzo/gerbil-simsub, and the bandwidth is that of most
     /// nodes in the GossipSub tests of libp2p/test-plans. Connections drop nothing, so the queues are long.
-    fn peer_to_peer(&self, workload: &str) -> Value {
+    fn peer_to_peer_defaults(&self, workload: &str) -> Value {
         let nodes = self.nodes.unwrap_or(100);
         let topology = match nodes > 2 * DIALLED_PEERS {
             true => json!({ "random": { "outbound": DIALLED_PEERS, "inbound": 125 } }),

@@ -35,14 +35,15 @@ impl RemainingRuns {
             if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
-        // A started level means that the budget ran out. Only then does `COUNT_TIMEOUT` apply, so that other output does not depend on
-        // timing.
-        let keep_going = || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
-        if !keep_going() {
+        // A level is started but incomplete only if the budget ran out. `COUNT_TIMEOUT` applies only in that case, so that all other
+        // output is independent of timing.
+        let should_continue =
+            || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
+        if !should_continue() {
             return None;
         }
-        let explorer = Explorer::new(scope.loaded.named.protocol, &scope.base, scope.bounds.clone());
-        let runs = explorer.size(deviations, previous_runs, &keep_going)?;
+        let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
+        let runs = explorer.size(deviations, previous_runs, &should_continue)?;
         if runs == Size::Exactly(0) && !is_started {
             results.add(deviations, Part::default());
             return None;
@@ -70,7 +71,7 @@ impl RemainingRuns {
         format!("{subject}; {} were made{eta}; give a longer --budget", format_thousands(completed))
     }
 
-    pub(super) fn json(self) -> Value {
+    pub(super) fn to_json(self) -> Value {
         let (Size::Exactly(runs) | Size::About(runs)) = self.runs;
         json!({ "deviations": self.deviations, "runs": runs, "exact": matches!(self.runs, Size::Exactly(_)) })
     }
@@ -79,7 +80,7 @@ impl RemainingRuns {
 /// Formats a duration in its largest suitable unit, rounded up.
 fn format_duration(seconds: f64) -> String {
     let units = [(86_400.0, "days"), (3_600.0, "hours"), (60.0, "minutes")];
-    let unit = units.into_iter().find(|(unit, _)| seconds >= 2.0 * unit);
-    let (unit, name) = unit.unwrap_or((1.0, "seconds"));
-    format!("{:.0} {name}", (seconds / unit).ceil())
+    let unit = units.into_iter().find(|(unit_seconds, _)| seconds >= 2.0 * unit_seconds);
+    let (unit_seconds, name) = unit.unwrap_or((1.0, "seconds"));
+    format!("{:.0} {name}", (seconds / unit_seconds).ceil())
 }

@@ -47,12 +47,12 @@ pub(super) fn print_report(
         let name = format!("{}-{deviations}-deviations", scope.base.name);
         save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
     });
-    let protocol = scope.loaded.named.protocol;
+    let protocol = scope.loaded.protocol();
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
-    let missing = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
-    let missing_text = missing.map(|missing| missing.describe(&results, durations));
-    let text = format_text(scope, &results, missing_text, breaking_run.as_ref());
-    let json = as_json.then(|| format_json(scope, &results, missing, breaking_run.as_ref()));
+    let remaining_runs = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
+    let remaining_text = remaining_runs.map(|remaining_runs| remaining_runs.describe(&results, durations));
+    let text = format_text(scope, &results, remaining_text, breaking_run.as_ref());
+    let json = as_json.then(|| format_json(scope, &results, remaining_runs, breaking_run.as_ref()));
     print(out, json.as_ref().unwrap_or(&text))?;
     if let (Some(path), false) = (&html.html, is_runnable) {
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
@@ -80,14 +80,14 @@ fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
     }
 }
 
-/// Returns why the exploration proves nothing, if so. A shard without any deviations to try is normal, and does not count.
+/// Returns why the exploration proves nothing. A shard that has no deviations to try is normal, and gives `None`.
 fn inconclusive_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<VacuousReason> {
     results.empty().filter(|reason| scope.shard.is_none() || *reason == VacuousReason::NothingToJudge)
 }
 
 /// Returns the error for a merged exploration of an external program: `merge` cannot repeat its runs.
 fn missing_program_error(scope: &ExploreScope<'_>) -> String {
-    let arguments = tested_program::arguments(scope.loaded.named.protocol, &scope.base);
+    let arguments = tested_program::program_arguments(scope.loaded.protocol(), &scope.base);
     format!(
         "`merge` does not run the program that was explored. This command repeats the first run that breaks it, with the merged folder as DIR: \
          explore SCENARIO --out DIR {arguments}"
@@ -96,7 +96,7 @@ fn missing_program_error(scope: &ExploreScope<'_>) -> String {
 
 /// Repeats a run to record its digest and its messages, and saves the scenario.
 fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
-    let protocol = scope.loaded.named.protocol;
+    let protocol = scope.loaded.protocol();
     if tested_program::unavailable_program(protocol, &scenario).is_some() {
         let saved = Err(Failure::usage(missing_program_error(scope)));
         return BreakingRun { scenario, explanation: String::new(), saved };
@@ -119,7 +119,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
 fn format_text(
     scope: &ExploreScope<'_>,
     results: &Found,
-    missing: Option<String>,
+    remaining_runs: Option<String>,
     breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
@@ -136,10 +136,10 @@ fn format_text(
         printable(name),
         printable(scope.base.protocol_or_program()),
         printable(&workload.name),
-        conclusion(scope, results)
+        format_conclusion(scope, results)
     );
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
-    missing.iter().for_each(|missing| row("missing", missing));
+    remaining_runs.iter().for_each(|remaining_runs| row("missing", remaining_runs));
     write_bounds(scope, &mut row);
     match breaking_run.map(|breaking_run| &breaking_run.saved) {
         Some(Ok((path, replay))) => {
@@ -154,8 +154,8 @@ fn format_text(
 }
 
 /// Returns the result in one sentence.
-fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
-    let survives = |count: u32| match count {
+fn format_conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
+    let describe_survival = |count: u32| match count {
         0 => "without deviations the protocol does not break".to_owned(),
         1 => "no single deviation breaks the protocol".to_owned(),
         _ => format!("no combination of up to {count} deviations breaks the protocol"),
@@ -179,11 +179,11 @@ fn conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
         None if results.is_complete() && results.is_finished() => {
             "no combination of these deviations breaks the protocol".to_owned()
         }
-        None if results.is_complete() => survives(scope.bounds.most),
+        None if results.is_complete() => describe_survival(scope.bounds.most),
         None => match results.survived_depth() {
             Some(0) | None => "no run so far breaks the protocol, but not all runs were made".to_owned(),
-            Some(last_complete_level) => {
-                format!("{}; not all runs with more deviations were made", survives(last_complete_level))
+            Some(complete_level) => {
+                format!("{}; not all runs with more deviations were made", describe_survival(complete_level))
             }
         },
     }
@@ -207,7 +207,7 @@ fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
 fn format_json(
     scope: &ExploreScope<'_>,
     results: &Found,
-    missing: Option<RemainingRuns>,
+    remaining_runs: Option<RemainingRuns>,
     breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base, bounds, shard, .. } = scope;
@@ -231,7 +231,7 @@ fn format_json(
         "bounds": bounds,
         "closed": results.survived_depth().filter(|_| shard.is_none()),
         "levels": levels.collect::<Vec<_>>(),
-        "missing": missing.map(RemainingRuns::json),
+        "missing": remaining_runs.map(RemainingRuns::to_json),
         "fewest": fewest(Class::Broken),
         "no_disk_left": fewest(Class::NoDiskLeft),
         "saved": saved.map(|(path, _)| path),

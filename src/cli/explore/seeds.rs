@@ -10,7 +10,7 @@ use serde_json::json;
 use super::{Args, TimeBudget};
 use crate::base::text::printable;
 use crate::cli::Failure;
-use crate::cli::load::Loaded;
+use crate::cli::load::LoadedScenario;
 use crate::cli::progress::ProgressBar;
 use crate::run::explore::{Bounds, Class, Explorer, Found, PARTS, VacuousReason};
 use crate::run::sweep::manifest::format_seeds;
@@ -26,7 +26,7 @@ pub(super) struct SeedCounts {
     /// In ascending order of `fewest_deviations`.
     groups: Vec<SeedGroup>,
     /// Number of seeds with a result.
-    decided: u64,
+    decided_count: u64,
     /// Number of explorations that prove nothing, and the reason of the last one.
     inconclusive: Option<(u64, VacuousReason)>,
 }
@@ -42,9 +42,9 @@ struct SeedGroup {
 /// The result of the exploration of one seed.
 enum SeedResult {
     /// The smallest number of deviations that breaks the protocol; `None` if no run within the bounds does.
-    Fewest(Option<u32>),
+    FewestDeviations(Option<u32>),
     /// The exploration proves nothing.
-    Empty(VacuousReason),
+    Inconclusive(VacuousReason),
     /// The budget was used up, or a signal came.
     Unfinished,
 }
@@ -52,12 +52,12 @@ enum SeedResult {
 /// Explores the scenario with each seed, in parallel, until the budget runs out.
 pub(super) fn explore_seeds(
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     bounds: &Bounds,
     seeds: &Range<u64>,
     budget: &TimeBudget,
 ) -> Result<SeedCounts, Failure> {
-    let protocol = loaded.named.protocol;
+    let protocol = loaded.protocol();
     let explore_seed = |seed: u64| {
         let scenario = args.base_scenario(loaded, &Scenario { seed, ..loaded.scenario.clone() });
         let explorer = Explorer::new(protocol, &scenario, bounds.clone());
@@ -66,13 +66,13 @@ pub(super) fn explore_seeds(
             for part in 0..PARTS {
                 results.add(deviations, explorer.part(deviations, part, &|| budget.has_time_left()));
                 if let Some((fewest, _)) = results.minimal_failure(Class::Broken) {
-                    return Ok((seed, SeedResult::Fewest(Some(fewest))));
+                    return Ok((seed, SeedResult::FewestDeviations(Some(fewest))));
                 }
             }
         }
         let result = match results.empty() {
-            Some(reason) => SeedResult::Empty(reason),
-            None if results.is_complete() => SeedResult::Fewest(None),
+            Some(reason) => SeedResult::Inconclusive(reason),
+            None if results.is_complete() => SeedResult::FewestDeviations(None),
             None => SeedResult::Unfinished,
         };
         Ok::<_, Failure>((seed, result))
@@ -82,32 +82,33 @@ pub(super) fn explore_seeds(
     let mut bar = ProgressBar::new("seeds", seeds.end - seeds.start, 0);
     let on_result = |(seed, result): (u64, SeedResult)| {
         match result {
-            SeedResult::Fewest(fewest_deviations) => {
-                counts.decided += 1;
-                match counts.groups.binary_search_by_key(&fewest_deviations, |group| group.fewest_deviations)
-                {
-                    Ok(index) => counts.groups[index].count += 1,
-                    Err(index) => counts
-                        .groups
-                        .insert(index, SeedGroup { fewest_deviations, count: 1, first_seed: seed }),
-                }
-            }
-            SeedResult::Empty(reason) => {
+            SeedResult::FewestDeviations(fewest_deviations) => counts.add(seed, fewest_deviations),
+            SeedResult::Inconclusive(reason) => {
                 counts.inconclusive = Some((counts.inconclusive.map_or(1, |(count, _)| count + 1), reason))
             }
             SeedResult::Unfinished => {}
         }
-        bar.show(counts.decided, None);
+        bar.show(counts.decided_count, None);
         Ok(())
     };
-    sweep(seeds.clone(), args.jobs(), &budget.expired, explore_seed, on_result)?;
-    match budget.interrupt.is_set() && budget.expired.load(Ordering::Relaxed) {
-        true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided))),
+    sweep(seeds.clone(), args.jobs(), &budget.is_expired, explore_seed, on_result)?;
+    match budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {
+        true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided_count))),
         false => Ok(counts),
     }
 }
 
 impl SeedCounts {
+    fn add(&mut self, seed: u64, fewest_deviations: Option<u32>) {
+        self.decided_count += 1;
+        match self.groups.binary_search_by_key(&fewest_deviations, |group| group.fewest_deviations) {
+            Ok(index) => self.groups[index].count += 1,
+            Err(index) => {
+                self.groups.insert(index, SeedGroup { fewest_deviations, count: 1, first_seed: seed })
+            }
+        }
+    }
+
     fn total(&self) -> u64 {
         self.seeds.end - self.seeds.start
     }
@@ -115,14 +116,14 @@ impl SeedCounts {
     /// Returns 1 if any seed breaks the protocol, 0 if none does, and 2 if some seeds have no result.
     pub(super) fn exit_code(&self) -> u8 {
         let is_broken = self.groups.iter().any(|group| group.fewest_deviations.is_some());
-        match (is_broken, self.decided == self.total()) {
+        match (is_broken, self.decided_count == self.total()) {
             (true, _) => 1,
             (false, true) => 0,
             (false, false) => 2,
         }
     }
 
-    pub(super) fn text(&self, scenario: &Scenario, bounds: &Bounds) -> String {
+    pub(super) fn to_text(&self, scenario: &Scenario, bounds: &Bounds) -> String {
         let Scenario { name, nodes, .. } = scenario;
         let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();
         let mut text = format!(
@@ -140,17 +141,17 @@ impl SeedCounts {
         if let Some((count, reason)) = self.inconclusive {
             text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
         }
-        let missing = self.total() - self.decided - self.inconclusive.map_or(0, |(count, _)| count);
+        let missing = self.total() - self.decided_count - self.inconclusive.map_or(0, |(count, _)| count);
         if missing > 0 {
             text += &format!("{:<15} {missing} seeds; give a longer --budget\n", "unknown");
         }
         text
     }
 
-    pub(super) fn json(&self) -> String {
+    pub(super) fn to_json(&self) -> String {
         let to_row = |group: &SeedGroup| json!({ "fewest": group.fewest_deviations, "seeds": group.count, "first": group.first_seed });
         let rows: Vec<_> = self.groups.iter().map(to_row).collect();
-        let json = json!({ "format": 1, "seeds": format_seeds(&self.seeds), "most": self.max_deviations, "known": self.decided, "by_fewest": rows });
+        let json = json!({ "format": 1, "seeds": format_seeds(&self.seeds), "most": self.max_deviations, "known": self.decided_count, "by_fewest": rows });
         format!("{json:#}\n")
     }
 }

@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 
 use super::{ExploreScope, report};
 use crate::cli::interrupt::Interrupt;
-use crate::cli::load::Loaded;
+use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};
 use crate::cli::{CliResult, Failure, tested_program};
@@ -35,9 +35,9 @@ struct ExploreSettings {
 }
 
 /// Returns the manifest of this exploration, and its points: one for each number of deviations.
-pub(super) fn manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
+pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
-    let about = tested_program::about_with_program(&base.about, loaded.named.protocol, base);
+    let about = tested_program::about_with_program(&base.about, loaded.protocol(), base);
     let to_raw = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))
     };
@@ -68,7 +68,7 @@ pub(super) struct StoredPart {
     runs: Option<Part>,
 }
 
-/// The JSON object that stores the result of one part of the runs, for writing.
+/// The JSON line of a [`StoredPart`], for writing.
 #[derive(Serialize)]
 struct PartToWrite<'a> {
     part: u64,
@@ -76,7 +76,7 @@ struct PartToWrite<'a> {
     runs: &'a Option<Part>,
 }
 
-/// The JSON object that stores the result of one part of the runs, for reading.
+/// The JSON line of a [`StoredPart`], for reading.
 #[derive(Deserialize)]
 struct ParsedPart<'a> {
     part: u64,
@@ -92,7 +92,7 @@ impl StoredPart {
         StoredPart { part, line, runs }
     }
 
-    /// Whether the part is complete or was skipped.
+    /// Returns whether all runs of the part were made, or the part was skipped.
     pub(super) fn is_complete(&self) -> bool {
         self.runs.as_ref().is_none_or(Part::is_complete)
     }
@@ -128,7 +128,7 @@ pub(in crate::cli) struct Shards<'a> {
 /// Merges the shards of an exploration, and prints the result.
 pub(in crate::cli) fn merge_shards(
     shards: &Shards<'_>,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     as_json: bool,
     html: &Html,
     out: &mut dyn Write,

@@ -54,12 +54,12 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
         rounds: args.rounds,
         target: args.target,
         loss: args.loss,
-        topology: topology::name(args.topology),
+        topology: topology::format_name(args.topology),
         trials: TRIALS,
         push: search(Mode::Push, Some(args.rounds))?,
         push_once: search(Mode::PushOnce(Sender::Drawn), None)?,
     };
-    print(out, &if args.json { probability_format::json(&result) } else { result.text() })?;
+    print(out, &if args.json { probability_format::format_json(&result) } else { result.to_text() })?;
     Ok(0)
 }
 
@@ -72,7 +72,7 @@ fn search_fanouts(
 ) -> Result<SampledFanouts, Failure> {
     let mut fanouts = SampledFanouts::default();
     let jobs = crate::base::thread_pool::cores();
-    let mut previous = None;
+    let mut previous_means = None;
     for fanout in 1..=MAX_TRIED_FANOUT {
         let setting = Setting { nodes: args.nodes, fanout, rounds, loss: args.loss, mode };
         let stats = trials_on_links(args.topology, &setting, TRIALS, 0, jobs, interrupt.flag(), |_| ());
@@ -91,8 +91,8 @@ fn search_fanouts(
             break;
         }
         // Stop once the results no longer change: the fanout then exceeds the number of neighbours.
-        let current = (stats.messages.mean, stats.delivery_rate.mean);
-        if previous.replace(current) == Some(current) {
+        let means = (stats.messages.mean, stats.delivery_rate.mean);
+        if previous_means.replace(means) == Some(means) {
             break;
         }
     }
@@ -100,7 +100,7 @@ fn search_fanouts(
 }
 
 impl TopologyFanoutReport {
-    fn text(&self) -> String {
+    fn to_text(&self) -> String {
         let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
         let (cluster, rounds_and_loss) =
             (format_count(*nodes, "node"), format_rounds_and_loss(*rounds, self.loss));

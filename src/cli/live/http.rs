@@ -87,11 +87,12 @@ impl Server {
         stream.set_write_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
-        // Do not answer an idle (preconnected) socket: the browser would treat that as the response to its next request.
+        // Do not answer an idle (preconnected) socket: the browser would take the answer for the response to its next request.
         if reader.fill_buf()?.is_empty() {
             return Ok(());
         }
-        let (Ok(response) | Err(response)) = self.read(&mut reader).and_then(|request| handler(&request));
+        let (Ok(response) | Err(response)) =
+            self.read_request(&mut reader).and_then(|request| handler(&request));
         stream.write_all(response.serialize().as_bytes())?;
         stream.shutdown(Shutdown::Write)?;
         // Closing a socket with unread input resets the connection, and can discard the response.
@@ -99,7 +100,7 @@ impl Server {
     }
 
     /// Reads a request. The body is only read if the host and the token are right.
-    fn read(&self, reader: &mut impl BufRead) -> Result<Request, Response> {
+    fn read_request(&self, reader: &mut impl BufRead) -> Result<Request, Response> {
         let malformed = || Response::error(Status::BadRequest, "the request is malformed or incomplete");
         let head = Head::read(reader.take(MAX_HEAD_BYTES)).ok_or_else(malformed)?;
         let Some(path) = self.authorize(&head) else {
@@ -121,10 +122,10 @@ impl Server {
     /// Returns the path after the token, if the request is allowed.
     fn authorize<'a>(&self, head: &'a Head) -> Option<&'a str> {
         let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
-        // Pages of other origins cannot send this header, since no response has CORS headers.
-        let has_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
-        let is_local = head.values("host") == [self.host.as_str()];
-        (is_local && self.is_token(token) && (head.method == "GET" || has_header)).then_some(path)
+        // Pages of other origins cannot send `X-Token`, since no response has CORS headers.
+        let has_token_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
+        let has_right_host = head.values("host") == [self.host.as_str()];
+        (has_right_host && self.is_token(token) && (head.method == "GET" || has_token_header)).then_some(path)
     }
 
     /// Compares a text with the token in constant time.

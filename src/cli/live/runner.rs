@@ -30,7 +30,7 @@ const MIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout of a run, as a multiple of the time that the first run took.
 const TIMEOUT_FACTOR: u32 = 10;
 /// Number of events between two checks for cancellation.
-const CHECK_INTERVAL: u64 = 64;
+const EVENTS_PER_CHECK: u64 = 64;
 
 /// A function that turns a run into a page or an update.
 type Render = fn(&RunView<'_>, &About<'_>, &Controls<'_>) -> String;
@@ -38,6 +38,7 @@ type Render = fn(&RunView<'_>, &About<'_>, &Controls<'_>) -> String;
 /// A handle to the thread that runs scenarios.
 pub(super) struct Runner {
     jobs: Sender<Job>,
+    /// The id of the newest job. Older jobs cancel themselves.
     latest_id: Arc<AtomicU64>,
     timeout: Duration,
 }
@@ -87,7 +88,7 @@ impl Runner {
 impl Job {
     fn run(&self, settings: &Settings, latest_id: &AtomicU64) -> Result<String, String> {
         let (scenario, started_at) = (&self.scenario, now());
-        let check = || {
+        let check_cancelled = || {
             if latest_id.load(Ordering::Relaxed) != self.id {
                 return Err("a newer change has replaced this one".to_owned());
             }
@@ -100,12 +101,13 @@ impl Job {
             Ok(())
         };
         let result = catch_unwind(AssertUnwindSafe(|| {
-            check()?;
+            check_cancelled()?;
+            let recorder = Recorder::for_page(Window::ALL);
             let mut observer =
-                CancellableRecorder { recorder: Recorder::for_page(Window::ALL), events: 0, check: &check };
+                CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
             let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
             // The simulator catches the unwind of a cancellation as if a node had panicked, so check again.
-            check()?;
+            check_cancelled()?;
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
             }
@@ -117,26 +119,28 @@ impl Job {
             Ok(RunPage::new(scenario, &recording, &report)
                 .render(&|view, about| (self.render)(view, about, &controls)))
         }));
-        result.unwrap_or_else(|_| check().and(Err("internal error; the terminal has the details".to_owned())))
+        result.unwrap_or_else(|_| {
+            check_cancelled().and(Err("internal error; the terminal has the details".to_owned()))
+        })
     }
 }
 
-/// A recorder that ends the run by unwinding once `check` fails. So the simulator's event loop needs no check of its own.
+/// A recorder that ends the run by unwinding once `check_cancelled` fails. So the simulator's event loop needs no check of its own.
 struct CancellableRecorder<'a> {
     recorder: Recorder,
-    events: u64,
-    check: &'a dyn Fn() -> Result<(), String>,
+    event_count: u64,
+    check_cancelled: &'a dyn Fn() -> Result<(), String>,
 }
 
 impl Observer for CancellableRecorder<'_> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
-        if self.events.is_multiple_of(CHECK_INTERVAL)
+        if self.event_count.is_multiple_of(EVENTS_PER_CHECK)
             && cfg!(panic = "unwind")
-            && let Err(reason) = (self.check)()
+            && let Err(reason) = (self.check_cancelled)()
         {
             resume_unwind(Box::new(reason));
         }
-        self.events += 1;
+        self.event_count += 1;
         self.recorder.see(time, event);
     }
 }

@@ -9,7 +9,7 @@ use crate::base::hash::hash_of;
 use crate::base::sort;
 use crate::base::time::Span;
 use crate::cli::load::run_command;
-use crate::cli::save::{self, file_name};
+use crate::cli::save::{self, sanitize_file_name};
 use crate::cli::{shell_word, tested_program};
 use crate::picture::live::Slider;
 use crate::run::Protocol;
@@ -43,27 +43,27 @@ pub(super) struct Changes {
 impl Settings {
     pub(super) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> Settings {
         let max_faults = scenario.faults.len() + MAX_ADDED_FAULTS;
-        let mut settings =
-            Settings { protocol, sliders: Vec::new(), base: to_document(scenario), max_faults };
-        settings.add("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
+        let base = to_document_without_expect(scenario);
+        let mut settings = Settings { protocol, sliders: Vec::new(), base, max_faults };
+        settings.add_slider("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
         // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
         if scenario.regions.is_none() && scenario.edges.is_none() {
             let max = if scenario.program.is_some() { 25 } else { 500 };
-            settings.add("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
+            settings.add_slider("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
         }
         if scenario.program.is_none() {
-            settings.add_all(&format!("protocol.{}", scenario.protocol.name), "");
+            settings.add_sliders(&format!("protocol.{}", scenario.protocol.name), "");
         }
         if scenario.regions.is_some() {
-            settings.add_all("regions.within", "round trip in a region");
-            settings.add_all("regions.between", "round trip between regions");
-            settings.add_all("regions.loss", "loss between regions");
+            settings.add_sliders("regions.within", "round trip in a region");
+            settings.add_sliders("regions.between", "round trip between regions");
+            settings.add_sliders("regions.loss", "loss between regions");
         } else {
-            settings.add_all("network.latency", "latency");
+            settings.add_sliders("network.latency", "latency");
         }
-        settings.add_all("network.loss", "message loss");
+        settings.add_sliders("network.loss", "message loss");
         if scenario.operations.is_none() {
-            settings.add_all(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
+            settings.add_sliders(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
         }
         settings
     }
@@ -85,9 +85,9 @@ impl Settings {
             }
             assignments.push(format!("faults={}", json!(faults)));
         }
-        self.read(&assignments).map_err(|error| {
+        self.parse_with(&assignments).map_err(|error| {
             let text = error.to_string();
-            // The position in the document means nothing on the page, but the key after it does.
+            // Keep the key in the error, and drop its position in the document, which the user cannot see.
             let key = text.strip_suffix(&format!(": {}", error.text)).and_then(|head| head.rsplit_once(": "));
             key.map_or_else(|| error.text.clone(), |(_, key)| format!("{key}: {}", error.text))
         })
@@ -97,30 +97,30 @@ impl Settings {
     pub(super) fn to_download(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
         let about = tested_program::about_with_program(&about, self.protocol, scenario);
-        let text = to_document(&Scenario { about, ..scenario.clone() }).root().pretty();
+        let text = to_document_without_expect(&Scenario { about, ..scenario.clone() }).root().pretty();
         // Browsers rename a download if its name is taken. With the hash, the command still runs the right scenario.
-        let name = format!("{}-{:06x}.json", file_name(&scenario.name), hash_of(&text) >> 40);
+        let name = format!("{}-{:06x}.json", sanitize_file_name(&scenario.name), hash_of(&text) >> 40);
         let name = name.trim_start_matches('-');
         json!({ "name": name, "text": text, "command": run_command(self.protocol, scenario, &shell_word(name)) })
     }
 
-    fn read(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
+    /// Parses the scenario with these `KEY=VALUE` assignments applied.
+    fn parse_with(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
         let mut document = self.base.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
         self.protocol.in_full(&Scenario::read(&document)?, &document)
     }
 
     /// Adds a slider for each number, duration and switch at or below `key`.
-    fn add_all(&mut self, key: &str, label: &str) {
-        let Some(item) = self.base.root().find(key) else { return };
-        let is_valid = |step: &str| self.read(&[format!("{key}={step}")]).is_ok();
-        let (mut steps, initial) = match serde_json::from_str(&item.json()).unwrap_or_default() {
+    fn add_sliders(&mut self, key: &str, label: &str) {
+        let Some(value) = self.base.root().find(key) else { return };
+        let is_valid = |step: &str| self.parse_with(&[format!("{key}={step}")]).is_ok();
+        let (mut steps, initial) = match serde_json::from_str(&value.json()).unwrap_or_default() {
             Json::Object(fields) => {
                 for name in fields.keys() {
-                    let is_named = label.is_empty() || fields.len() > 1;
-                    let label =
-                        if is_named { format!("{label} {}", name.replace('_', " ")) } else { label.into() };
-                    self.add_all(&format!("{key}.{name}"), label.trim());
+                    let needs_field_name = label.is_empty() || fields.len() > 1;
+                    let field_name = if needs_field_name { name.replace('_', " ") } else { String::new() };
+                    self.add_sliders(&format!("{key}.{name}"), format!("{label} {field_name}").trim());
                 }
                 return;
             }
@@ -151,16 +151,16 @@ impl Settings {
         if initial == "null" || key.starts_with("protocol.") && is_valid("null") {
             steps.push("null".to_owned());
         }
-        self.add(key, label, (steps, initial));
+        self.add_slider(key, label, (steps, initial));
     }
 
-    fn add(&mut self, key: &str, label: &str, (steps, initial): Steps) {
+    fn add_slider(&mut self, key: &str, label: &str, (steps, initial): Steps) {
         self.sliders.push(Slider { key: key.to_owned(), label: label.to_owned(), steps, initial });
     }
 }
 
 /// Returns a scenario as a document, without its expectations: they describe the unchanged run.
-fn to_document(scenario: &Scenario) -> Document {
+fn to_document_without_expect(scenario: &Scenario) -> Document {
     let mut document = save::to_document(scenario).expect("a scenario can be written as JSON");
     document.remove_key("expect");
     document.remove_key("$schema");
@@ -180,12 +180,12 @@ fn number_steps<T: Copy + PartialOrd + ToString>(initial: T, mut steps: Vec<T>) 
 
 /// Returns durations from a twentieth to twenty times the initial one.
 fn duration_steps(initial: Span) -> Steps {
-    let centre = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
-    let mut steps_ns = round_numbers(centre / 20, centre.saturating_mul(20));
+    let centre_ns = if initial == Span::ZERO { Span::from_millis(20) } else { initial }.as_nanos();
+    let mut steps_ns = round_numbers(centre_ns / 20, centre_ns.saturating_mul(20));
     if let Err(index) = steps_ns.binary_search(&initial.as_nanos()) {
         steps_ns.insert(index, initial.as_nanos());
     }
-    // `Display` rounds, and the form in scenario files does not.
+    // `Display` rounds a duration, so use its JSON form, which is exact.
     let format_exactly =
         |nanos: &u64| json!(Span::from_nanos(*nanos)).as_str().unwrap_or_default().to_owned();
     (steps_ns.iter().map(format_exactly).collect(), format_exactly(&initial.as_nanos()))

@@ -86,15 +86,15 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         _ => Failure::io(name, &error),
     })?;
     // Cargo rejects a crate below a workspace that does not list it as a member.
-    let is_nested = folder
+    let is_below_cargo_project = folder
         .canonicalize()
-        .is_ok_and(|folder| folder.ancestors().skip(1).any(|outer| outer.join("Cargo.toml").exists()));
+        .is_ok_and(|folder| folder.ancestors().skip(1).any(|parent| parent.join("Cargo.toml").exists()));
     for (path, text) in SHARED_FILES.iter().chain(example.files()) {
         let path = folder.join(path);
         let text = rename_node_type(text, name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
         let mut text = text.replace(PUBLISHED_SOURCE, &dependency_source());
-        if path.ends_with("Cargo.toml") && is_nested {
+        if path.ends_with("Cargo.toml") && is_below_cargo_project {
             text.push_str(OWN_WORKSPACE);
         }
         let result =

@@ -1,4 +1,4 @@
-//! The result as JSON.
+//! The result of `spread` as JSON.
 
 use serde::Serialize;
 

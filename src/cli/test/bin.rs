@@ -47,8 +47,7 @@ pub(super) struct Bin {
     args: Vec<String>,
 }
 
-/// Default of `--grace`, in seconds.
-const DEFAULT_GRACE: f64 = 1.0;
+const DEFAULT_GRACE_SECONDS: f64 = 1.0;
 
 const DEFAULT_NODES: u32 = 5;
 
@@ -109,17 +108,17 @@ impl Bin {
 
     /// Rejects options that have no effect in virtual time, and logging options without `--bin`.
     pub(super) fn reject_unused_options(&self) -> Result<(), Failure> {
-        let for_programs = [
+        let program_options = [
             ("--log-stderr", self.log_stderr),
             ("--log-net-send", self.log_net_send),
             ("--log-net-recv", self.log_net_recv),
             ("--logs", self.logs.is_some()),
         ];
-        let for_real_time = [("--nodes", !self.nodes.is_empty()), ("--grace", self.grace.is_some())];
+        let real_time_options = [("--nodes", !self.nodes.is_empty()), ("--grace", self.grace.is_some())];
         let first_given = |options: &[(&'static str, bool)]| {
-            options.iter().find(|(_, given)| *given).map(|(name, _)| *name)
+            options.iter().find(|(_, is_given)| *is_given).map(|(name, _)| *name)
         };
-        if let Some(name) = first_given(&for_real_time) {
+        if let Some(name) = first_given(&real_time_options) {
             let text =
                 format!("{name}: this works only with real processes; use --bin PROGRAM without --virtual");
             return Err(Failure::usage(text));
@@ -127,21 +126,21 @@ impl Bin {
         if self.bin.is_some() {
             return Ok(());
         }
-        let Some(name) = first_given(&for_programs).or(self.args.first().map(String::as_str)) else {
+        let Some(name) = first_given(&program_options).or(self.args.first().map(String::as_str)) else {
             return Ok(());
         };
         Err(Failure::usage(format!("{name}: this works only with a program of your own; add --bin PROGRAM")))
     }
 
     pub(super) fn grace(&self) -> Span {
-        Span::from_nanos((self.grace.unwrap_or(DEFAULT_GRACE) * 1e9) as u64)
+        Span::from_nanos((self.grace.unwrap_or(DEFAULT_GRACE_SECONDS) * 1e9) as u64)
     }
 
     /// Returns an error if `--nodes` contains a name twice.
     pub(super) fn check_nodes(&self) -> Result<(), Failure> {
-        let repeated = (1..self.nodes.len()).find(|i| self.nodes[..*i].contains(&self.nodes[*i]));
-        repeated.map_or(Ok(()), |i| {
-            let text = format!("--nodes: {} is listed twice; give each node its own name", self.nodes[i]);
+        let repeated = (1..self.nodes.len()).find(|index| self.nodes[..*index].contains(&self.nodes[*index]));
+        repeated.map_or(Ok(()), |index| {
+            let text = format!("--nodes: {} is listed twice; give each node its own name", self.nodes[index]);
             Err(Failure::usage(text))
         })
     }

@@ -7,10 +7,10 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::{Args, replay_command, shrink};
+use super::{Args, replay_command, shrink_if_requested};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
-use crate::cli::load::{self, Loaded};
+use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::{Annotations, rerun_for_page};
 use crate::cli::progress::ProgressBar;
 use crate::cli::{CliResult, Failure, determinism, format_row, print, save};
@@ -24,43 +24,43 @@ use crate::scenario::Scenario;
 pub(super) fn test(
     built_in: &Protocols,
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     seeds: Range<u64>,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> CliResult {
-    let Loaded { named, scenario: base, .. } = loaded;
+    let (protocol, base) = (loaded.protocol(), &loaded.scenario);
     let columns = &load::table_columns(&args.figures, loaded, &[])?;
     let figures = &required_figures(base, columns);
     let with_seed = |seed| Scenario { seed, ..base.clone() };
     let run_seed = |seed| {
         let scenario = with_seed(seed);
-        let summary = named.protocol.run_for(&scenario, figures);
+        let summary = protocol.run_for(&scenario, figures);
         let report = Report::new(&scenario, &summary, Overridden::Yes, "");
         Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
     };
-    let requested = seeds.end - seeds.start;
+    let requested_runs = seeds.end - seeds.start;
     let counts = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
     let first_failing = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
-    let saved = first_failing.as_ref().map(|failing| save::save_failing_scenario(named.protocol, failing));
-    let saved = saved.transpose();
-    let path = saved.as_ref().ok().and_then(Option::as_deref);
-    print_summary(args.json, base, &counts, columns, requested, path, out)?;
-    if let Err(interrupted) = check_complete(&counts, requested) {
-        return saved.and(Err(interrupted));
+    let save_result = first_failing.as_ref().map(|failing| save::save_failing_scenario(protocol, failing));
+    let save_result = save_result.transpose();
+    let path = save_result.as_ref().ok().and_then(Option::as_deref);
+    print_summary(args.json, base, &counts, columns, requested_runs, path, out)?;
+    if let Err(interrupted) = check_complete(&counts, requested_runs) {
+        return save_result.and(Err(interrupted));
     }
     if let (Some(failing), Some(path)) = (&first_failing, path) {
         if !args.json {
-            print(out, &determinism::determinism_report(named.protocol, failing, interrupt)?)?;
+            print(out, &determinism::check_repeatability(protocol, failing, interrupt)?)?;
         }
-        shrink(built_in, args, loaded, failing, path, interrupt, out)?;
+        shrink_if_requested(built_in, args, loaded, failing, path, interrupt, out)?;
     }
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
     let unknown = counts.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
     let scenario = first_failing.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
     let replay = replay_command(scenario.seed);
-    rerun_for_page(named.protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
-    saved.map(|_| counts.exit_code())
+    rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
+    save_result.map(|_| counts.exit_code())
 }
 
 /// Returns the names of all figures that the outcome of a seed depends on.
@@ -96,33 +96,33 @@ pub(super) fn print_summary(
     scenario: &Scenario,
     counts: &SeedStats,
     columns: &[Column],
-    requested: u64,
-    saved: Option<&Path>,
+    requested_runs: u64,
+    saved_path: Option<&Path>,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     match (counts.runs, as_json) {
         (0, _) => Ok(()),
-        (_, true) => print(out, &json(scenario, counts, columns, requested)),
-        (_, false) => print(out, &format_summary(scenario, counts, columns, requested, saved)),
+        (_, true) => print(out, &format_json(scenario, counts, columns, requested_runs)),
+        (_, false) => print(out, &format_summary(scenario, counts, columns, requested_runs, saved_path)),
     }
 }
 
 /// Returns an error if not all requested seeds were run.
 pub(super) fn check_complete(
     SeedStats { runs, failures, .. }: &SeedStats,
-    requested: u64,
+    requested_runs: u64,
 ) -> Result<(), Failure> {
-    let text = || format!("interrupted: {runs} of {requested} seeds were run, {failures} failed");
-    if *runs < requested { Err(Failure::interrupted(text())) } else { Ok(()) }
+    let text = || format!("interrupted: {runs} of {requested_runs} seeds were run, {failures} failed");
+    if *runs < requested_runs { Err(Failure::interrupted(text())) } else { Ok(()) }
 }
 
 /// Returns the result of all seeds in a sentence.
-fn conclusion(counts: &SeedStats, requested: u64) -> String {
+fn format_conclusion(counts: &SeedStats, requested_runs: u64) -> String {
     let SeedStats { runs, failures, unknown, .. } = counts;
     match &counts.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
-        None if *runs < requested => {
-            format!("The test is not complete: {runs} of {requested} runs were made.")
+        None if *runs < requested_runs => {
+            format!("The test is not complete: {runs} of {requested_runs} runs were made.")
         }
         None if *unknown > 0 => format!("No run failed, but {unknown} of {runs} runs prove nothing."),
         None => describe_no_failure(*runs),
@@ -134,11 +134,11 @@ fn format_summary(
     scenario: &Scenario,
     counts: &SeedStats,
     columns: &[Column],
-    requested: u64,
-    saved: Option<&Path>,
+    requested_runs: u64,
+    saved_path: Option<&Path>,
 ) -> String {
     let verdict = match counts.exit_code() {
-        0 if counts.runs == requested => "PASS",
+        0 if counts.runs == requested_runs => "PASS",
         1 => "FAIL",
         _ => "UNKNOWN",
     };
@@ -152,7 +152,7 @@ fn format_summary(
         counts.runs,
         if counts.unknown > 0 { format!(", {} unknown", counts.unknown) } else { String::new() }
     );
-    let heading = [format!("{verdict}  {}", conclusion(counts, requested)), counts_line];
+    let heading = [format!("{verdict}  {}", format_conclusion(counts, requested_runs)), counts_line];
     let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
     if let (count, Some(warning)) = &counts.warned {
         let line = format!("WARN in {count} of {} seeds, first: {}", counts.runs, printable(warning));
@@ -178,7 +178,7 @@ fn format_summary(
     if let Some((seed, reason)) = &counts.first {
         row("first failure", format!("seed {seed}: {}", printable(reason)));
         // Paths and commands are not wrapped, so that users can copy them.
-        saved.into_iter().for_each(|path| text += &format_row("saved", &path.display().to_string()));
+        saved_path.into_iter().for_each(|path| text += &format_row("saved", &path.display().to_string()));
         text += &format_row("replay", &replay_command(*seed));
     } else if let Some((seed, reason)) = &counts.first_unknown {
         row("first unknown", format!("seed {seed}: {}", printable(reason)));
@@ -189,7 +189,7 @@ fn format_summary(
     if table.is_empty() { text } else { format!("{text}\n{table}") }
 }
 
-fn json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested: u64) -> String {
+fn format_json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested_runs: u64) -> String {
     let Rate { estimate, low, high } = counts.failure_rate();
     let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
     let mut json = json!({
@@ -198,7 +198,7 @@ fn json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested: 
         "protocol": scenario.protocol_or_program(),
         "workload": scenario.workload.name,
         "runs": counts.runs,
-        "complete": counts.runs == requested,
+        "complete": counts.runs == requested_runs,
         "failures": counts.failures,
         "unknown": counts.unknown,
         "failure_rate": { "estimate": estimate, "low": low, "high": high },

@@ -42,8 +42,8 @@ pub(super) enum Workers {
 
 /// Returns the scenario document for the options of `test`. Errors in it name the option instead of the key.
 pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, Failure> {
-    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|named| named.workload).collect();
-    let Some(default_protocol) = protocols.iter().find(|named| named.workload == args.workload) else {
+    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
+    let Some(default_protocol) = protocols.iter().find(|protocol| protocol.workload == args.workload) else {
         let error = ScenarioError::unknown_name("workload", &args.workload, &workloads);
         return Err(Failure::usage(error.with_position("--workload")));
     };
@@ -78,13 +78,13 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
         quote(&format!("{}-{}", args.workload, protocol.name)),
         args.cluster_size(),
         protocol.to_json(),
-        crate::cli::topology::json(&args.topology),
+        crate::cli::topology::to_json(&args.topology),
         args.loss,
         args.duplicate,
         quote(&args.workload),
         args.rate,
         seconds(args.time_limit),
-        optional_settings(args),
+        format_optional_settings(args),
         args.timeout.map_or_else(|| default_timeout(args), seconds),
         seconds(args.settle),
     );
@@ -138,7 +138,7 @@ fn default_timeout(args: &Args) -> String {
 }
 
 /// Returns the optional settings of the workload that were given, as JSON members that each begin with a comma.
-fn optional_settings(args: &Args) -> String {
+fn format_optional_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());
     [
@@ -165,8 +165,8 @@ pub(super) fn parse_share(text: &str) -> Result<String, String> {
 /// In the profile "maelstrom", `pause` is translated to `suspend`, the name that scenario files use for Maelstrom's pause fault. In the
 /// profile "ideal" it stays the simulator's own `pause` fault, so that a seed draws the same faults in every version.
 pub(super) fn nemesis_kinds(args: &Args) -> Vec<&str> {
-    let like_maelstrom = effective_profile(args) == ProfileName::Maelstrom;
-    let translate = |name| if like_maelstrom && name == "pause" { "suspend" } else { name };
+    let is_maelstrom = effective_profile(args) == ProfileName::Maelstrom;
+    let translate = |name| if is_maelstrom && name == "pause" { "suspend" } else { name };
     args.nemesis.iter().flat_map(|list| list.split_whitespace()).map(translate).collect()
 }
 

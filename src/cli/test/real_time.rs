@@ -7,7 +7,7 @@ use super::{Args, many_seeds, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::load::{self, Loaded};
+use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::RunPage;
 use crate::cli::program::spawn_failure;
 use crate::cli::tracing::{self, FileTracer};
@@ -36,7 +36,7 @@ const MAX_READ_BYTES: usize = 4_000_000;
 /// The settings that the runs of all seeds share.
 struct RealTimeTest<'a> {
     args: &'a Args,
-    loaded: &'a Loaded<'a>,
+    loaded: &'a LoadedScenario<'a>,
     nodes: Vec<NodeId>,
     interrupt: Interrupt,
 }
@@ -50,13 +50,13 @@ struct RecordedRun {
 /// other, each with a full report, until one fails.
 pub(super) fn test(
     args: &Args,
-    loaded: &Loaded<'_>,
+    loaded: &LoadedScenario<'_>,
     seeds: Range<u64>,
-    paint: ColourMode,
+    colours: ColourMode,
     out: &mut dyn Write,
 ) -> CliResult {
     args.bin.check_nodes()?;
-    let Loaded { named, scenario, document, .. } = loaded;
+    let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew =
         scenario.nemesis.as_ref().is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
             || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
@@ -75,7 +75,8 @@ pub(super) fn test(
     }
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
-    document.get::<()>(&format!("protocol.{}", named.name)).transpose().map_err(Failure::bad_scenario)?;
+    let protocol_key = format!("protocol.{}", registry_entry.name);
+    document.get::<()>(&protocol_key).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
     let nodes = args.bin.nodes(args.node_count);
     let test = RealTimeTest { args, loaded, nodes, interrupt };
@@ -84,10 +85,10 @@ pub(super) fn test(
     }
     // For the seed `u64::MAX` the range is empty, because its exclusive end saturates.
     if seeds.end - seeds.start <= 1 {
-        return test.test_one_seed(seeds.start, None, paint, out);
+        return test.test_one_seed(seeds.start, None, colours, out);
     }
     for seed in seeds {
-        let code = test.test_one_seed(seed, Some(seed), paint, out)?;
+        let code = test.test_one_seed(seed, Some(seed), colours, out)?;
         if code != 0 {
             return Ok(code);
         }
@@ -114,7 +115,7 @@ impl RealTimeTest<'_> {
         program: &Program,
         tracer: &mut Option<FileTracer>,
     ) -> Result<Option<RecordedRun>, Failure> {
-        let judge = self.loaded.named.judge;
+        let judge = self.loaded.registry_entry.judge;
         let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
         let value_sizes = judge.value_sizes(&scenario);
         if let Some(text) = size_problem(&value_sizes, MAX_READ_BYTES) {
@@ -126,10 +127,10 @@ impl RealTimeTest<'_> {
         let measures_bytes = self.loaded.scenario.measures_bytes();
         let mut traffic = measures_bytes
             .then(|| Traffic::new(setup.members.id_count(), setup.network.regions.clone(), None));
-        let mut observers = tracing::observers(tracer, &mut recorder);
+        let mut observers = tracing::combine_observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
-        let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
-        observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
+        let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
+        observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
         let result = run_with_errors(setup, judge, program, self.interrupt.flag(), observers.as_observer())
             .map_err(|error| spawn_failure(&program.path, &error))?;
         let (RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) =
@@ -142,14 +143,14 @@ impl RealTimeTest<'_> {
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
         let is_caused_by_slowness = |problem: &Problem| ["does not read", "late"].contains(&&*problem.kind);
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
-        let mut judged = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
-        if let Some(text) = overload_reason.filter(|_| judged.verdict == Verdict::Fail) {
-            judged.verdict = Verdict::Unknown;
-            judged.problems.insert(0, Problem { kind: "too busy".into(), text, value: None });
+        let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
+        if let Some(text) = overload_reason.filter(|_| judgement.verdict == Verdict::Fail) {
+            judgement.verdict = Verdict::Unknown;
+            judgement.problems.insert(0, Problem { kind: "too busy".into(), text, value: None });
         }
-        copies.iter().for_each(|copies| copies.add_figures(&mut judged));
-        let stories = stderr_excerpts(judged.verdict, last_words, errors);
-        let summary = Summary { storm_end, settled, warnings, stories, ..judged };
+        copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut judgement));
+        let stories = stderr_excerpts(judgement.verdict, last_words, errors);
+        let summary = Summary { storm_end, settled, warnings, stories, ..judgement };
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
@@ -163,18 +164,18 @@ impl RealTimeTest<'_> {
         &self,
         seed: u64,
         log_seed: Option<u64>,
-        paint: ColourMode,
+        colours: ColourMode,
         out: &mut dyn Write,
     ) -> CliResult {
         let Args { html, trace, .. } = self.args;
         let (trace, scenario) = (trace.as_deref(), &self.scenario(seed));
         let program = self.args.bin.program(log_seed)?;
-        let mut tracer = tracing::begin(trace, scenario)?;
+        let mut tracer = tracing::begin_trace(trace, scenario)?;
         let result = self.run(seed, &program, &mut tracer)?;
-        let out = &mut *tracing::report_writer(trace, out);
+        let out = &mut *tracing::choose_report_writer(trace, out);
         let Some(RecordedRun { mut summary, recording }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
-            tracing::end(tracer, trace, None)?;
+            tracing::end_trace(tracer, trace, None)?;
             return Err(Failure::interrupted("interrupted; all nodes were stopped"));
         };
         if scenario.profile == Profile::Ideal {
@@ -184,9 +185,9 @@ impl RealTimeTest<'_> {
         }
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
-        print(out, &self.args.format_report(&report, paint))?;
+        print(out, &self.args.format_report(&report, colours))?;
         let result = report.to_summary();
-        let trace_result = tracing::end(tracer, trace, Some((summary.ended, &result)));
+        let trace_result = tracing::end_trace(tracer, trace, Some((summary.ended, &result)));
         let page_result = RunPage::new(scenario, &recording, &result).write(html);
         trace_result.and(page_result).map(|()| report.exit_code())
     }
@@ -201,7 +202,8 @@ impl RealTimeTest<'_> {
             "stable_latency_p99",
             "stable_latency_max",
         ];
-        let has_figure = |name: &str| self.loaded.named.figures.iter().any(|figure| figure.name == name);
+        let has_figure =
+            |name: &str| self.loaded.registry_entry.figures.iter().any(|figure| figure.name == name);
         let figures = match self.args.figures.is_empty() && has_figure("stable_latency_max") {
             true => default_figures.map(str::to_owned).to_vec(),
             false => self.args.figures.clone(),

@@ -2,9 +2,9 @@
 
 use std::io::Write;
 
-use super::{Args, replay_command, shrink};
+use super::{Args, replay_command, shrink_if_requested};
 use crate::cli::interrupt::Interrupt;
-use crate::cli::load::{self, Loaded};
+use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::RunPage;
 use crate::cli::tracing::{self, RecordOptions, TracedRun};
 use crate::cli::{CliResult, determinism, print, save};
@@ -17,31 +17,32 @@ use crate::watch::transcript::Window;
 pub(super) fn test(
     built_in: &Protocols,
     args: &Args,
-    loaded: &Loaded<'_>,
-    paint: ColourMode,
+    loaded: &LoadedScenario<'_>,
+    colours: ColourMode,
     interrupt: &Interrupt,
     out: &mut dyn Write,
 ) -> CliResult {
-    let Loaded { named, scenario, .. } = loaded;
+    let (protocol, scenario) = (loaded.protocol(), &loaded.scenario);
     let columns = if args.figures.is_empty() { Vec::new() } else { load::columns(&args.figures, loaded)? };
-    let picture = args.html.html.as_ref().map(|_| Window::ALL);
-    let options = RecordOptions { trace: args.trace.as_deref(), result: Some(Overridden::Yes), picture };
+    let page_window = args.html.html.as_ref().map(|_| Window::ALL);
+    let options =
+        RecordOptions { trace: args.trace.as_deref(), final_report: Some(Overridden::Yes), page_window };
     let TracedRun { summary, trace_result, recording } =
-        tracing::run(named.protocol, scenario, options, interrupt)?;
-    let out = &mut *tracing::report_writer(args.trace.as_deref(), out);
+        tracing::run(protocol, scenario, options, interrupt)?;
+    let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     let replay = replay_command(scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
-    print(out, &args.format_report(&report, paint))?;
+    print(out, &args.format_report(&report, colours))?;
     if !args.json {
         print(out, &format_figures(&columns, &summary))?;
     }
     if report.exit_code() != 0 {
-        let path = save::save_failing_scenario(named.protocol, scenario)?;
+        let path = save::save_failing_scenario(protocol, scenario)?;
         if !args.json {
             print(out, &format!("saved           {}\n", path.display()))?;
-            print(out, &determinism::determinism_report(named.protocol, scenario, interrupt)?)?;
+            print(out, &determinism::check_repeatability(protocol, scenario, interrupt)?)?;
         }
-        shrink(built_in, args, loaded, scenario, &path, interrupt, out)?;
+        shrink_if_requested(built_in, args, loaded, scenario, &path, interrupt, out)?;
     }
     let page_result = recording.map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)
