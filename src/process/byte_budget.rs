@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
+use super::lock;
+
 /// Maximum number of queued bytes for each direction of a process: enough for two lines of the maximum length.
 pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 
@@ -35,9 +37,7 @@ pub(super) struct BytePermit {
 impl ByteBudget {
     /// Reserves bytes for a line of this length. Blocks until enough bytes are free, so another thread must consume the queued lines.
     pub(super) fn reserve(&self, length: usize) -> BytePermit {
-        let ByteBudget(budget) = self;
-        let usage = budget.usage.lock().unwrap_or_else(PoisonError::into_inner);
-        let usage = budget.bytes_freed.wait_while(usage, |usage| {
+        let usage = self.0.bytes_freed.wait_while(lock(&self.0.usage), |usage| {
             usage.has_waiter = !fits(usage.bytes, length);
             usage.has_waiter
         });
@@ -47,7 +47,7 @@ impl ByteBudget {
 
     /// Reserves bytes for a line of this length, or returns `None` if too few bytes are free.
     pub(super) fn try_reserve(&self, length: usize) -> Option<BytePermit> {
-        let mut usage = self.0.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = lock(&self.0.usage);
         fits(usage.bytes, length).then(|| {
             usage.bytes += length + LINE_OVERHEAD;
             BytePermit { budget: self.clone(), bytes: length + LINE_OVERHEAD }
@@ -63,7 +63,7 @@ fn fits(reserved: usize, length: usize) -> bool {
 impl Drop for BytePermit {
     fn drop(&mut self) {
         let SharedBudget { usage, bytes_freed } = &*self.budget.0;
-        let mut usage = usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = lock(usage);
         usage.bytes -= self.bytes;
         // Notify only if a sender waits, because the notification is the most expensive step of this function.
         if usage.has_waiter {

@@ -5,7 +5,7 @@
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
-use std::process::{ChildStdin, ExitStatus};
+use std::process::ChildStdin;
 use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -113,7 +113,7 @@ impl StdoutEvent {
 /// A running process. Dropping it kills the process and its children, and waits for its exit.
 #[derive(Debug)]
 pub(super) struct RealTimeProcess {
-    handle: ProcessHandle,
+    pub(super) handle: ProcessHandle,
     stdin_queue: SyncSender<(Vec<u8>, BytePermit)>,
     /// Limits the bytes that are queued for stdin.
     stdin_budget: ByteBudget,
@@ -167,23 +167,9 @@ impl RealTimeProcess {
         }
     }
 
-    /// Sends a signal to the process and its children: SIGSTOP, SIGCONT or SIGKILL.
-    pub(super) fn signal(&self, signal: rustix::process::Signal) -> io::Result<()> {
-        self.handle.signal(signal)
-    }
-
-    pub(super) fn handle(&self) -> &ProcessHandle {
-        &self.handle
-    }
-
-    /// Returns the exit status, if the process has exited.
-    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
-        self.handle.exit_status()
-    }
-
     /// Returns whether the process has exited and its stderr has been read to the end.
     pub(super) fn is_finished(&mut self) -> bool {
-        self.exit_status().is_some() && self.stderr_thread.as_ref().is_none_or(JoinHandle::is_finished)
+        self.handle.exit_status().is_some() && self.stderr_thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
     /// Kills the process. Returns the tail of its stderr if any line there looks like an error.
@@ -217,10 +203,12 @@ impl Drop for RealTimeProcess {
     }
 }
 
-/// Spawns a thread for blocking I/O on a pipe.
+/// Spawns a thread for work that blocks, such as reading a pipe.
 pub(super) fn spawn_io_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<JoinHandle<T>> {
+    // The box lets all closures share the code that starts a thread.
+    let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
     std::thread::Builder::new().spawn(work)
 }
 

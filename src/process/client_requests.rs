@@ -1,7 +1,7 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
 use super::line::{Address, in_reply_to, parse_response, with_msg_id};
-use super::open_requests::{ReplyMatch, RequestKind, SentRequest, describe_late_reply};
+use super::open_requests::{RequestKind, SentRequest, describe_late_reply};
 use super::routing::{InFlight, NodeInput};
 use super::{Runner, RunnerEvent};
 use crate::base::id::{ClientId, NodeId};
@@ -81,16 +81,18 @@ impl Runner<'_> {
     /// Handles a message from a node to a client.
     pub(super) fn handle_reply(&mut self, node: NodeId, client: ClientId, body: &str) {
         let in_reply_to = in_reply_to(body);
-        let (kind, text) = match self.open_requests.match_reply(client, in_reply_to) {
-            ReplyMatch::Matched(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
-                return self.handle_response(node, operation, sent_at, body);
+        match self.open_requests.match_reply(client, in_reply_to) {
+            Ok(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
+                self.handle_response(node, operation, sent_at, body)
             }
-            ReplyMatch::Matched(SentRequest { kind, .. }) => {
-                return self.handle_startup_reply(node, kind, client, body);
+            Ok(SentRequest { kind: RequestKind::Startup(round), .. }) => {
+                self.handle_startup_reply(node, round, client, body)
             }
-            ReplyMatch::Unmatched(reply) => reply.describe(client, in_reply_to, body),
-        };
-        self.report_violation(node, kind, text);
+            Err(mismatch) => {
+                let (kind, text) = mismatch.describe(client, in_reply_to, body);
+                self.report_violation(node, kind, text);
+            }
+        }
     }
 
     /// Handles the first response to an operation.

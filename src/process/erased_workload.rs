@@ -80,28 +80,32 @@ pub fn erase_workload<W: Workload>() -> &'static dyn ErasedWorkload {
 
 impl<W: Workload> ErasedWorkload for Typed<W> {
     fn setup(&self, scenario: &Scenario) -> Setup<ExternalNode> {
-        let ClientSchedule { mut operations, when_busy, storm_end } = scenario.client_schedule::<W>();
-        if let Some(sizes) = scenario.value_sizes() {
-            for operation in &mut operations {
-                if let Some(value) = W::added_value_mut(&mut operation.request) {
-                    *value = text_for(value, &sizes);
-                }
+        let ClientSchedule { operations: typed_operations, when_busy, storm_end } =
+            scenario.client_schedule::<W>();
+        let (sizes, mut operations) = (scenario.value_sizes(), Vec::with_capacity(typed_operations.len()));
+        for Operation { at, client, node, mut request, effect, phase } in typed_operations {
+            if let Some(sizes) = &sizes
+                && let Some(value) = W::added_value_mut(&mut request)
+            {
+                *value = text_for(value, sizes);
             }
+            operations.push(Operation {
+                at,
+                client,
+                node,
+                request: Body::new(request.body()),
+                effect,
+                phase,
+            });
         }
-        let serialize = |operation: Operation<W::Request>| Operation {
-            at: operation.at,
-            client: operation.client,
-            node: operation.node,
-            request: Body::new(operation.request.body()),
-            effect: operation.effect,
-            phase: operation.phase,
-        };
-        let operations = operations.into_iter().map(serialize).collect();
         let schedule = ClientSchedule { operations, when_busy, storm_end };
-        let setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
+        let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
+        setup.memory = body_sessions::<W>;
         // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
-        let end = if W::final_request().is_some() { setup.end } else { setup.storm_end };
-        Setup { end, memory: body_sessions::<W>, ..setup }
+        if W::final_request().is_none() {
+            setup.end = setup.storm_end;
+        }
+        setup
     }
 
     fn value_sizes(&self, scenario: &Scenario) -> Vec<ByteSize> {
@@ -138,11 +142,14 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     fn judged(
         &self,
         scenario: &Scenario,
-        observed: Observed,
+        mut observed: Observed,
         violations: Vec<Problem>,
         grace: Span,
     ) -> Summary {
-        let history: Vec<EntryOf<W>> = observed.history.into_iter().map(parse_entry::<W>).collect();
+        let mut history = Vec::with_capacity(observed.history.len());
+        for entry in std::mem::take(&mut observed.history) {
+            history.push(parse_entry::<W>(entry));
+        }
         let config = scenario.workload_config::<W>();
         let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&config);
         let run_context = RunContext {
@@ -158,30 +165,27 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let mut collector = W::witness(&observed.members);
         observed.observations.replay(&mut collector);
         let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
-        // In Maelstrom, a node that exits or does not start aborts the whole test.
-        let aborts = violations.iter().any(|problem| maelstrom_aborts(&problem.kind));
-        // Some violations make Maelstrom ignore all further output of the node, so its verdict cannot be predicted.
-        let mutes = !aborts && violations.iter().any(|problem| maelstrom_mutes(&problem.kind));
-        let maelstrom = if mutes { Verdict::Unknown } else { summary.maelstrom };
-        let verdict = match violations.as_slice() {
-            [] => summary.verdict,
-            violations if violations.iter().any(|problem| is_caused_by_node(&problem.kind)) => Verdict::Fail,
-            _ => Verdict::Unknown,
-        };
-        let problems = violations.into_iter().chain(summary.problems).collect();
-        Summary {
-            verdict,
-            maelstrom,
-            aborts,
-            mutes,
-            problems,
-            faults: observed.faults,
-            cut_by: observed.cut_by,
-            ended: observed.ended,
-            idle: observed.observations.idle(),
-            ..summary
-        }
+        complete_summary(summary, observed, violations)
     }
+}
+
+/// Adds the faults and the protocol violations of a run to the judge's summary, and adjusts the verdicts to the violations.
+fn complete_summary(mut summary: Summary, observed: Observed, mut violations: Vec<Problem>) -> Summary {
+    let has_violation =
+        |matches_kind: fn(&str) -> bool| violations.iter().any(|problem| matches_kind(&problem.kind));
+    // In Maelstrom, a node that exits or does not start aborts the whole test.
+    summary.aborts = has_violation(maelstrom_aborts);
+    // Some violations make Maelstrom ignore all further output of the node, so Maelstrom's verdict cannot be predicted.
+    summary.mutes = !summary.aborts && has_violation(maelstrom_mutes);
+    if summary.mutes {
+        summary.maelstrom = Verdict::Unknown;
+    }
+    if !violations.is_empty() {
+        summary.verdict = if has_violation(is_caused_by_node) { Verdict::Fail } else { Verdict::Unknown };
+    }
+    violations.append(&mut summary.problems);
+    let Observed { faults, cut_by, ended, observations, .. } = observed;
+    Summary { problems: violations, faults, cut_by, ended, idle: observations.idle(), ..summary }
 }
 
 /// Adds explanations of lost values to a summary. Uses the recorded events, because a real-time run cannot be replayed.
@@ -236,35 +240,20 @@ mod tests {
 
     #[test]
     fn clients_wait_after_a_timeout_as_in_maelstrom() {
-        fn waits<W: Workload>() -> (&'static str, [bool; 2]) {
+        fn assert_waits<W: Workload>(name: &str, after_read_and_write: [bool; 2]) {
             let waits = [ReadOrWrite::Reads, ReadOrWrite::Changes]
-                .map(|timed_out| erase_workload::<W>().waits_on(timed_out));
-            (W::NAME, waits)
+                .map(|effect| erase_workload::<W>().waits_on(effect));
+            assert_eq!((W::NAME, waits), (name, after_read_and_write));
         }
-        let expected = [
-            ("unique-ids", [true, true]),
-            ("lin-kv", [true, true]),
-            ("txn-list-append", [true, true]),
-            ("txn-rw-register", [true, true]),
-            ("echo", [false, false]),
-            ("g-set", [false, false]),
-            ("g-counter", [false, false]),
-            ("pn-counter", [false, false]),
-            ("broadcast", [true, false]),
-            ("kafka", [true, false]),
-        ];
-        let actual = [
-            waits::<UniqueIds>(),
-            waits::<LinKv>(),
-            waits::<Txn<Lists>>(),
-            waits::<Txn<Registers>>(),
-            waits::<Echo>(),
-            waits::<GSet>(),
-            waits::<GCounter>(),
-            waits::<PnCounter>(),
-            waits::<Broadcast>(),
-            waits::<Kafka>(),
-        ];
-        assert_eq!(actual, expected);
+        assert_waits::<UniqueIds>("unique-ids", [true, true]);
+        assert_waits::<LinKv>("lin-kv", [true, true]);
+        assert_waits::<Txn<Lists>>("txn-list-append", [true, true]);
+        assert_waits::<Txn<Registers>>("txn-rw-register", [true, true]);
+        assert_waits::<Echo>("echo", [false, false]);
+        assert_waits::<GSet>("g-set", [false, false]);
+        assert_waits::<GCounter>("g-counter", [false, false]);
+        assert_waits::<PnCounter>("pn-counter", [false, false]);
+        assert_waits::<Broadcast>("broadcast", [true, false]);
+        assert_waits::<Kafka>("kafka", [true, false]);
     }
 }

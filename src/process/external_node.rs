@@ -3,10 +3,9 @@
 //! In virtual time, the process is the node's state: each input is written to the process as a line, and the lines that it prints in
 //! response are the node's effects. In real time, the runner manages the processes and uses only the types of this module.
 
-use std::collections::BTreeMap;
-
 use super::startup::StartupStage;
 use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Span;
 use crate::node::service::{Answer, Reply};
@@ -20,9 +19,9 @@ pub struct ExternalNode {
     /// The node's process, and the pool to which the process returns after the run. `None` once the process has exited or hangs.
     pub(super) process: Option<(SteppedProcess, &'static ProgramPool)>,
     /// Pending service requests by id: the body and, for a forwarded client request, the client that gets the response.
-    pub(super) service_requests: BTreeMap<u64, (Body, Option<ClientId>)>,
+    pub(super) service_requests: IndexMap<u64, (Body, Option<ClientId>)>,
     /// Messages of the node to itself, by id.
-    pub(super) self_messages: BTreeMap<u64, Body>,
+    pub(super) self_messages: IndexMap<u64, Body>,
     /// Counter for the ids in `service_requests` and `self_messages`.
     pub(super) next_id: u64,
     pub(super) startup: StartupStage,
@@ -66,8 +65,8 @@ impl Node for ExternalNode {
     fn start(state: &SharedRunState, (): (), ctx: &mut Context<'_, Self>) -> Self {
         let mut node = ExternalNode {
             process: None,
-            service_requests: BTreeMap::new(),
-            self_messages: BTreeMap::new(),
+            service_requests: IndexMap::default(),
+            self_messages: IndexMap::default(),
             next_id: 0,
             startup: StartupStage::AwaitsInit,
             queued_requests: Vec::new(),
@@ -93,7 +92,7 @@ impl Node for ExternalNode {
             Timer::Own(id) => self.step(TIMER_SENDER, &format!("{{\"type\":\"timer\",\"timer\":{id}}}"), ctx),
             Timer::Tick => self.step(TIMER_SENDER, "", ctx),
             Timer::Note(id) => {
-                let Some(message) = self.self_messages.remove(&id) else { return };
+                let Some(message) = self.self_messages.swap_remove(&id) else { return };
                 self.on_message(ctx.me(), message, ctx);
             }
         }
@@ -101,7 +100,7 @@ impl Node for ExternalNode {
 
     fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
         let Source::Service(service) = ctx.source() else { unreachable!("only services send answers") };
-        let Some((request, client)) = self.service_requests.remove(&id) else { return };
+        let Some((request, client)) = self.service_requests.swap_remove(&id) else { return };
         let body = super::line::with_in_reply_to(&Reply::from(&answer).body(), &request.text);
         match client {
             Some(client) => ctx.config().handle_reply(client, &body, ctx),

@@ -132,7 +132,7 @@ impl Runner<'_> {
     pub(super) fn signal(&self, node: NodeId, signal: Signal) {
         // Errors are ignored: a process that has exited by itself is reported elsewhere.
         if let Some(process) = &self.host(node).process {
-            _ = process.signal(signal);
+            _ = process.handle.signal(signal);
         }
     }
 

@@ -11,7 +11,6 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::child::Program;
 use super::open_file_limit;
-use crate::base::text::file_names::{from_os, to_os};
 
 #[cfg(target_os = "linux")]
 mod supervisor;
@@ -25,13 +24,13 @@ const CURRENT_EXE: &str = "/proc/self/exe";
 /// Prefix of the line that a supervisor prints if it cannot spawn its node. The errno follows.
 const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
 
-/// Returns the command that starts a program under a supervisor, or `None` if the system does not support supervisors.
+/// Returns the command that starts a program under a supervisor, or `None` if the system does not support supervisors. The caller
+/// must append the program's arguments.
 pub(super) fn command(program: &Program) -> Option<Command> {
     let can_guard = cfg!(target_os = "linux") && Path::new(CURRENT_EXE).exists();
     let mut command = can_guard.then(|| Command::new(CURRENT_EXE))?;
     command.arg0("rumormill").arg("guard").args(file_limit_option());
     command.args([&std::process::id().to_string(), "--"]).arg(&program.path);
-    command.args(program.args.iter().map(|arg| to_os(arg)));
     Some(command)
 }
 
@@ -49,6 +48,8 @@ pub(super) enum Launch {
 /// Wraps a program so that its process stops before exec. A tracer can then attach before the program reads the clock.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) fn program_stopped_at_start(program: &Program, launch: Launch) -> Program {
+    use crate::base::text::file_names::from_os;
+
     let launch_option = match launch {
         Launch::Plain => None,
         Launch::SameAs(pid) => Some(format!("--like={pid}")),

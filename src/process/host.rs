@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::byte_budget::{BytePermit, MAX_QUEUED_BYTES};
 use super::child::{EXIT_TIMEOUT, MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
-use super::line::{Address, ParsedMessage, compact, parse_line, shorten_line};
+use super::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
 use super::process_tree::{CpuUsage, ProcessTimeout};
 use super::rate_limit::MAX_LINES_PER_SECOND;
 use super::startup::StartupStage;
@@ -77,16 +77,10 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Formats a message as a line. As in Maelstrom, the line has a unique `id`, and no spaces between the JSON tokens.
-    fn format_line(&mut self, src: Address, dest: NodeId, body: &str) -> Vec<u8> {
-        let (id, body) = (self.next_line_id, compact(body));
-        self.next_line_id += 1;
-        format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",\"body\":{body}}}\n").into_bytes()
-    }
-
     /// Queues a message for a node. Reports the node if its queue is full because it does not read, or if it has closed its stdin.
     pub(super) fn write(&mut self, src: Address, node: NodeId, body: &str) -> WriteOutcome {
-        let line = self.format_line(src, node, body);
+        let line = format_line(self.next_line_id, &src, node, "", body).into_bytes();
+        self.next_line_id += 1;
         self.sample_cpu(node);
         let Some(process) = &self.host(node).process else { return WriteOutcome::Refused };
         if self.program.wire.received {
@@ -169,7 +163,7 @@ impl Runner<'_> {
                 |process: &mut RealTimeProcess| process.is_finished() || closed_at.elapsed() >= EXIT_TIMEOUT;
             let Some(mut process) = host.process.take_if(can_reap) else { continue };
             host.stdout_closed = None;
-            let status = process.exit_status();
+            let status = process.handle.exit_status();
             let summary = status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
             let stderr_tail = status.map_or(Vec::new(), |_| process.stderr_tail());
             let cause =
@@ -186,26 +180,27 @@ impl Runner<'_> {
     /// At the end of a run, waits for nodes to finish their partial lines. Reports the nodes that exceed [`NEWLINE_TIMEOUT`].
     pub(super) fn wait_for_newlines(&mut self) {
         let nodes = self.members.iter().filter(|node| self.host(*node).partial_line.is_some());
-        let mut nodes: Vec<_> = nodes.map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
-        while !nodes.is_empty() {
+        let mut timeouts: Vec<_> = nodes.map(|node| (node, ProcessTimeout::start(NEWLINE_TIMEOUT))).collect();
+        while !timeouts.is_empty() {
             // The run is over, so the content of the lines that complete during this wait is ignored.
-            if let Ok(NodeOutput {
-                node,
-                event: StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood,
-                ..
-            }) = self.output_receiver.recv_timeout(Duration::from_millis(5))
+            if let Ok(output) = self.output_receiver.recv_timeout(Duration::from_millis(5))
+                && let StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood = output.event
             {
-                nodes.retain(|(other, _)| *other != node);
+                timeouts.retain(|(node, _)| *node != output.node);
             }
-            let timed_out: Vec<_> =
-                nodes.extract_if(.., |(node, timeout)| self.has_timed_out(*node, timeout)).collect();
-            timed_out.into_iter().for_each(|(node, _)| self.report_missing_newline(node));
+            timeouts.retain_mut(|(node, timeout)| {
+                let has_timed_out = self.has_timed_out(*node, timeout);
+                if has_timed_out {
+                    self.report_missing_newline(*node);
+                }
+                !has_timed_out
+            });
         }
     }
 
     /// Returns whether a node's process has used up a time limit, or has ended.
     pub(super) fn has_timed_out(&self, node: NodeId, timeout: &mut ProcessTimeout) -> bool {
-        self.host(node).process.as_ref().is_none_or(|process| timeout.is_expired(process.handle()))
+        self.host(node).process.as_ref().is_none_or(|process| timeout.is_expired(&process.handle))
     }
 
     /// Reports a node whose last line has no newline.
@@ -225,7 +220,7 @@ impl Runner<'_> {
         if host.cpu_samples.last().is_none_or(|(last, _)| now.since(*last) > CPU_SAMPLE_INTERVAL)
             && let Some(process) = &host.process
         {
-            host.cpu_samples.push((now, CpuUsage::sample(process.handle())));
+            host.cpu_samples.push((now, CpuUsage::sample(&process.handle)));
         }
     }
 
@@ -233,21 +228,22 @@ impl Runner<'_> {
     fn cpu_usage_since(&self, node: NodeId, start: Time) -> Option<CpuUsage> {
         let NodeHost { process, cpu_samples, .. } = self.host(node);
         let (_, earlier) = cpu_samples.iter().rfind(|(time, _)| *time <= start).or(cpu_samples.first())?;
-        Some(CpuUsage::sample(process.as_ref()?.handle()).since(earlier))
+        Some(CpuUsage::sample(&process.as_ref()?.handle).since(earlier))
     }
 
     /// Returns a warning if a node or the runner spent a large part of the run waiting for a CPU.
     pub(super) fn overload_warning(&self, now: Time) -> Option<String> {
-        let cpu_waits = |node: NodeId| {
-            let usage = self.cpu_usage_since(node, Time::ZERO)?;
-            Some([(usage.max_cpu_wait, node.to_string()), (usage.runner_cpu_wait, "rumormill".to_owned())])
-        };
-        let waits = self.members.iter().filter_map(cpu_waits).flatten();
-        let (waited, name) = waits.max_by_key(|(waited, _)| *waited)?;
-        (waited.as_nanos() * OVERLOAD_DIVISOR > u128::from(now.as_nanos())).then(|| {
-            let waited = Span::from_millis(waited.as_millis() as u64);
+        let mut cpu_waits = Vec::new();
+        for node in self.members.iter() {
+            let Some(usage) = self.cpu_usage_since(node, Time::ZERO) else { continue };
+            cpu_waits.push((usage.max_cpu_wait, node.to_string()));
+            cpu_waits.push((usage.runner_cpu_wait, "rumormill".to_owned()));
+        }
+        let (cpu_wait, process_name) = cpu_waits.iter().max_by_key(|(cpu_wait, _)| *cpu_wait)?;
+        (cpu_wait.as_nanos() * OVERLOAD_DIVISOR > u128::from(now.as_nanos())).then(|| {
+            let cpu_wait = Span::from_millis(cpu_wait.as_millis() as u64);
             format!(
-                "this machine was too busy for a reliable verdict: {name} waited for a CPU for {waited} of {now}; run fewer nodes, lower --rate, \
+                "this machine was too busy for a reliable verdict: {process_name} waited for a CPU for {cpu_wait} of {now}; run fewer nodes, lower --rate, \
                  stop other programs, or add --virtual"
             )
         })
@@ -279,12 +275,8 @@ impl Runner<'_> {
             Err((kind, text)) => return self.report_violation(node, kind, text),
         };
         warnings.into_iter().for_each(|(kind, text)| self.report_violation(node, kind, text));
-        if let Address::Client(client) = src
-            && !self.open_requests.is_connected(client)
-        {
-            let excerpt = shorten_line(line);
-            let text = format!("sends a message with src {client}, but there is no such client: {excerpt}");
-            return self.report_violation(node, "wrong src", text);
+        if let Err((kind, text)) = self.open_requests.check_sender(src, line) {
+            return self.report_violation(node, kind, text);
         }
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),

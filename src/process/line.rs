@@ -4,11 +4,10 @@
 
 use std::fmt;
 
-use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
 use super::{Body, ErasedWorkload};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::node::service::Service;
 use crate::node::wire::DecodeError;
@@ -46,7 +45,7 @@ impl fmt::Display for Address {
 /// A protocol violation as `(kind, text)`. Reports put the node's name before the text, such as "printed a blank line".
 pub(super) type Violation = (&'static str, String);
 
-type RawJsonFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
+type RawJsonFields<'a> = IndexMap<String, &'a RawValue>;
 
 /// Parses a line that `node` printed.
 pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result<ParsedMessage, Violation> {
@@ -219,8 +218,20 @@ pub(super) fn with_in_reply_to(answer: &str, request: &str) -> String {
     )
 }
 
+/// Formats a message to a node as a line, with a unique `id` as in Maelstrom. Each of the `extra_fields` must end with a comma.
+pub(super) fn format_line(
+    id: u64,
+    src: &dyn fmt::Display,
+    dest: NodeId,
+    extra_fields: &str,
+    body: &str,
+) -> String {
+    let body = compact_json(body);
+    format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",{extra_fields}\"body\":{body}}}\n")
+}
+
 /// Removes the spaces between JSON tokens, because Maelstrom prints none.
-pub(super) fn compact(json: &str) -> String {
+fn compact_json(json: &str) -> String {
     let mut compact = String::with_capacity(json.len());
     let (mut in_string, mut escaped) = (false, false);
     for c in json.chars() {

@@ -9,14 +9,16 @@
 //! end with the run, even if the run fails. [`Guard`] decides what happens to the processes that the nodes have started.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BinaryHeap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 
+use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
@@ -181,7 +183,7 @@ pub(crate) fn run_with_errors<'a>(
         run_began: None,
         queue: BinaryHeap::new(),
         sequence: 0,
-        in_flight: BTreeMap::new(),
+        in_flight: IndexMap::default(),
         last_slot: 0,
         next_line_id: 0,
         counters: Counters::default(),
@@ -263,7 +265,7 @@ struct Runner<'a> {
     /// Min-heap of `(time, sequence number, event)`. Times count from `startup_began`, because the run's clock stays at 0 during startup.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     sequence: u64,
-    in_flight: BTreeMap<u32, InFlight>,
+    in_flight: IndexMap<u32, InFlight>,
     last_slot: u32,
     services: Services,
     service_rng: Stream,
@@ -282,6 +284,11 @@ struct Runner<'a> {
 #[expect(clippy::disallowed_methods, reason = "real processes need the real clock")]
 fn read_clock() -> Instant {
     Instant::now()
+}
+
+/// Locks a mutex, even if a thread has panicked while it held the lock.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Runner<'_> {

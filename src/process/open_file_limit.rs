@@ -8,6 +8,8 @@ use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+use super::lock;
+
 /// Number of open files that are reserved for the rest of the program.
 const RESERVED_FILES: u64 = 64;
 
@@ -77,7 +79,7 @@ pub(super) const EXCLUSIVE: u64 = 1 << 40;
 impl FileSemaphore {
     /// Reserves `files` out of `limit` file descriptors. Blocks until that many are free, or until no other run is active.
     pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
-        let usage = self.usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let usage = lock(&self.usage);
         let is_full = |usage: &mut FileUsage| usage.runs > 0 && usage.files + files > limit;
         let mut usage = self.freed.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
         usage.runs += 1;
@@ -89,7 +91,7 @@ impl FileSemaphore {
 impl Drop for FilePermit<'_> {
     fn drop(&mut self) {
         let FileSemaphore { usage, freed } = self.semaphore;
-        let mut usage = usage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = lock(usage);
         usage.runs -= 1;
         usage.files -= self.files;
         freed.notify_all();

@@ -3,16 +3,16 @@
 //!
 //! This module knows neither the nodes nor the outcomes of operations.
 
-use std::collections::BTreeMap;
-
-use super::line::{Violation, shorten_line};
+use super::line::{Address, Violation, shorten_line};
+use super::startup::StartupRound;
+use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
+use crate::base::sort;
 use crate::base::time::{Span, Time};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RequestKind {
-    Init,
-    Topology,
+    Startup(StartupRound),
     /// An operation of the workload, by its index.
     Operation(usize),
 }
@@ -22,15 +22,6 @@ pub(super) enum RequestKind {
 pub(super) struct SentRequest {
     pub(super) kind: RequestKind,
     pub(super) sent_at: Time,
-}
-
-/// The result of looking up the request that a response belongs to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ReplyMatch {
-    /// The response belongs to this request.
-    Matched(SentRequest),
-    /// The response belongs to no open request.
-    Unmatched(UnmatchedReply),
 }
 
 /// Why a response belongs to no open request.
@@ -103,14 +94,14 @@ pub(super) fn describe_late_reply(
 
 /// The open requests of all clients.
 #[derive(Debug, Default)]
-pub(super) struct OpenRequests(BTreeMap<ClientId, ClientRequests>);
+pub(super) struct OpenRequests(IndexMap<ClientId, ClientRequests>);
 
 #[derive(Debug, Default)]
 struct ClientRequests {
     /// The `msg_id` of the client's last request.
     last_msg_id: u64,
     /// Requests without a response, by `msg_id`. They include those that have timed out.
-    open: BTreeMap<u64, SentRequest>,
+    open: IndexMap<u64, SentRequest>,
     is_disconnected: bool,
 }
 
@@ -125,7 +116,7 @@ impl OpenRequests {
 
     /// Forgets a client, so that a new client can reuse its id.
     pub(super) fn reset_client(&mut self, client: ClientId) {
-        self.0.remove(&client);
+        self.0.swap_remove(&client);
     }
 
     pub(super) fn disconnect(&mut self, client: ClientId) {
@@ -133,31 +124,46 @@ impl OpenRequests {
     }
 
     /// Finds the request that a response belongs to, and removes it from the open requests.
-    pub(super) fn match_reply(&mut self, client: ClientId, in_reply_to: Option<u64>) -> ReplyMatch {
-        let Some(requests) = self.0.get_mut(&client) else {
-            return ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient);
-        };
-        match in_reply_to.and_then(|msg_id| requests.open.remove(&msg_id)) {
+    pub(super) fn match_reply(
+        &mut self,
+        client: ClientId,
+        in_reply_to: Option<u64>,
+    ) -> Result<SentRequest, UnmatchedReply> {
+        let requests = self.0.get_mut(&client).ok_or(UnmatchedReply::NoSuchClient)?;
+        match in_reply_to.and_then(|msg_id| requests.open.swap_remove(&msg_id)) {
             // An open request matches even if its client has disconnected.
-            Some(request) => ReplyMatch::Matched(request),
-            None if requests.is_disconnected => ReplyMatch::Unmatched(UnmatchedReply::Disconnected),
+            Some(request) => Ok(request),
+            None if requests.is_disconnected => Err(UnmatchedReply::Disconnected),
             None if in_reply_to.is_some_and(|msg_id| (1..=requests.last_msg_id).contains(&msg_id)) => {
-                ReplyMatch::Unmatched(UnmatchedReply::Answered)
+                Err(UnmatchedReply::Answered)
             }
-            None => ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest),
+            None => Err(UnmatchedReply::NoSuchRequest),
         }
     }
 
-    /// Returns the clients that have an open request of this kind.
-    pub(super) fn waiting_for(&self, kind: RequestKind) -> impl Iterator<Item = ClientId> {
-        let is_waiting =
-            move |requests: &ClientRequests| requests.open.values().any(|request| request.kind == kind);
-        self.0.iter().filter(move |(_, requests)| is_waiting(requests)).map(|(client, _)| *client)
+    /// Returns the clients that have an open request of this kind, in ascending order.
+    pub(super) fn clients_waiting_for(&self, kind: RequestKind) -> Vec<ClientId> {
+        let mut clients = Vec::new();
+        for (client, requests) in &self.0 {
+            if requests.open.values().any(|request| request.kind == kind) {
+                clients.push(*client);
+            }
+        }
+        sort::by_key(&mut clients, |client| *client);
+        clients
     }
 
-    /// Returns whether a client exists and is connected.
-    pub(super) fn is_connected(&self, client: ClientId) -> bool {
-        self.0.get(&client).is_some_and(|requests| !requests.is_disconnected)
+    /// Checks the `src` of a line that a node has printed. If `src` names a client, that client must exist and be connected.
+    pub(super) fn check_sender(&self, src: Address, line: &[u8]) -> Result<(), Violation> {
+        let Address::Client(client) = src else { return Ok(()) };
+        if self.0.get(&client).is_some_and(|requests| !requests.is_disconnected) {
+            return Ok(());
+        }
+        let excerpt = shorten_line(line);
+        Err((
+            "wrong src",
+            format!("sends a message with src {client}, but there is no such client: {excerpt}"),
+        ))
     }
 
     pub(super) fn is_disconnected(&self, client: ClientId) -> bool {
@@ -177,16 +183,15 @@ mod tests {
         assert_eq!(requests.add_request(a, RequestKind::Operation(0), Time::ZERO), 1);
         assert_eq!(requests.add_request(b, RequestKind::Operation(1), Time::ZERO), 1);
         assert_eq!(requests.add_request(a, RequestKind::Operation(2), Time::ZERO), 2);
-        assert_eq!(requests.match_reply(a, Some(2)), ReplyMatch::Matched(request(2)));
-        assert_eq!(requests.match_reply(a, Some(2)), ReplyMatch::Unmatched(UnmatchedReply::Answered));
-        assert_eq!(requests.match_reply(a, Some(3)), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
-        assert_eq!(requests.match_reply(a, None), ReplyMatch::Unmatched(UnmatchedReply::NoSuchRequest));
-        let matched = requests.match_reply(ClientId(9), Some(1));
-        assert_eq!(matched, ReplyMatch::Unmatched(UnmatchedReply::NoSuchClient));
+        assert_eq!(requests.match_reply(a, Some(2)), Ok(request(2)));
+        assert_eq!(requests.match_reply(a, Some(2)), Err(UnmatchedReply::Answered));
+        assert_eq!(requests.match_reply(a, Some(3)), Err(UnmatchedReply::NoSuchRequest));
+        assert_eq!(requests.match_reply(a, None), Err(UnmatchedReply::NoSuchRequest));
+        assert_eq!(requests.match_reply(ClientId(9), Some(1)), Err(UnmatchedReply::NoSuchClient));
         requests.disconnect(a);
-        assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Matched(request(0)));
-        assert_eq!(requests.match_reply(a, Some(1)), ReplyMatch::Unmatched(UnmatchedReply::Disconnected));
+        assert_eq!(requests.match_reply(a, Some(1)), Ok(request(0)));
+        assert_eq!(requests.match_reply(a, Some(1)), Err(UnmatchedReply::Disconnected));
         requests.reset_client(a);
-        assert_eq!(requests.add_request(a, RequestKind::Init, Time::ZERO), 1);
+        assert_eq!(requests.add_request(a, RequestKind::Startup(StartupRound::Init), Time::ZERO), 1);
     }
 }

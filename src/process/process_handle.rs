@@ -6,6 +6,7 @@ use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitSta
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use super::child::{Guard, Program};
+use super::process_tree::read_proc;
 use super::{guard, java};
 use crate::base::text::file_names::to_os;
 
@@ -25,27 +26,16 @@ pub(super) enum ProcessHandle {
 /// The runner's ends of a process's pipes: stdin, stdout and stderr.
 pub(super) type Pipes = (ChildStdin, ChildStdout, ChildStderr);
 
-impl Program {
-    fn plain_command(&self) -> Command {
-        let mut command = Command::new(&self.path);
-        command.args(self.args.iter().map(|arg| to_os(arg)));
-        command
-    }
-
-    fn guarded_command(&self) -> Option<Command> {
-        match self.guard {
-            Guard::Nobody => None,
-            Guard::ThisProgram => guard::command(self),
-        }
-    }
-}
-
 impl ProcessHandle {
     /// Starts a program with additional environment variables.
     pub(super) fn spawn(program: &Program, variables: &[(&str, &str)]) -> io::Result<(ProcessHandle, Pipes)> {
-        let guarded = program.guarded_command();
-        let is_guarded = guarded.is_some();
-        let mut command = guarded.unwrap_or_else(|| program.plain_command());
+        let guarded_command = match program.guard {
+            Guard::Nobody => None,
+            Guard::ThisProgram => guard::command(program),
+        };
+        let is_guarded = guarded_command.is_some();
+        let mut command = guarded_command.unwrap_or_else(|| Command::new(&program.path));
+        command.args(program.args.iter().map(|arg| to_os(arg)));
         command.env(java::OPTIONS_VARIABLE, java::options("")).envs(variables.iter().copied());
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // The process gets its own group, so that Ctrl-C reaches only the runner, which then ends all nodes.
@@ -78,8 +68,7 @@ impl ProcessHandle {
             ProcessHandle::Child { child, is_guarded: true } => {
                 // The program is the supervisor's first child.
                 let supervisor = child.id();
-                let children =
-                    std::fs::read_to_string(format!("/proc/{supervisor}/task/{supervisor}/children")).ok()?;
+                let children = read_proc(&format!("{supervisor}/task/{supervisor}/children"));
                 children.split_ascii_whitespace().next()?.parse().ok()
             }
             ProcessHandle::Child { child, .. } => i32::try_from(child.id()).ok(),

@@ -1,30 +1,42 @@
 //! Process trees and their CPU use, read from /proc. On systems other than Linux all results are empty.
 
+use std::io;
 use std::time::{Duration, Instant};
 
 use super::process_handle::ProcessHandle;
 use super::read_clock;
 
-/// Returns a process and all its descendants.
-pub(super) fn with_descendants(pid: i32) -> Vec<i32> {
-    let children = |parent: i32| {
-        let lists = threads(parent).into_iter().filter_map(move |thread| {
-            std::fs::read_to_string(format!("/proc/{parent}/task/{thread}/children")).ok()
-        });
-        lists.flat_map(|list| list.split_whitespace().filter_map(|id| id.parse().ok()).collect::<Vec<i32>>())
-    };
+/// Returns the text of a file below /proc, or an empty text if the file cannot be read.
+pub(super) fn read_proc(path: &str) -> String {
+    std::fs::read_to_string(format!("/proc/{path}")).unwrap_or_default()
+}
+
+/// Returns the value in the first line that begins with `key`, for a file such as /proc/PID/status.
+pub(super) fn find_field<'a>(text: &'a str, key: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.strip_prefix(key)).map(str::trim)
+}
+
+/// Returns the numbers that are file names in a folder of /proc: process ids, thread ids or file descriptors.
+pub(super) fn list_ids(folder: &str) -> io::Result<Vec<i32>> {
+    Ok(std::fs::read_dir(folder)?.filter_map(|file| file.ok()?.file_name().to_str()?.parse().ok()).collect())
+}
+
+/// Returns the ids of a process and of all its descendants.
+fn list_process_tree(pid: i32) -> Vec<i32> {
     let (mut tree, mut index) = (vec![pid], 0);
     while let Some(parent) = tree.get(index).copied() {
         index += 1;
-        tree.extend(children(parent));
+        for thread in list_threads(parent) {
+            let children = read_proc(&format!("{parent}/task/{thread}/children"));
+            tree.extend(children.split_whitespace().filter_map(|id| id.parse::<i32>().ok()));
+        }
     }
     tree
 }
 
-/// Returns the threads of a process.
-pub(super) fn threads(pid: i32) -> Vec<i32> {
-    let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten();
-    tasks.filter_map(|task| task.ok()?.file_name().to_str()?.parse().ok()).collect()
+/// Returns the thread ids of a process.
+pub(super) fn list_threads(pid: i32) -> Vec<i32> {
+    list_ids(&format!("/proc/{pid}/task")).unwrap_or_default()
 }
 
 /// CPU use of a node: the total of all its threads since each of them started.
@@ -44,18 +56,12 @@ pub(super) struct CpuUsage {
 impl CpuUsage {
     /// Reads the CPU usage of a process and its descendants from /proc.
     pub(super) fn sample(process: &ProcessHandle) -> CpuUsage {
-        let mut usage = CpuUsage { runner_cpu_wait: current_thread_cpu_wait(), ..CpuUsage::default() };
-        for pid in process.pid().map(with_descendants).unwrap_or_default() {
-            for thread in threads(pid) {
-                let read_proc = |name: &str| {
-                    std::fs::read_to_string(format!("/proc/{pid}/task/{thread}/{name}")).unwrap_or_default()
-                };
-                // The first two fields are the nanoseconds spent running, and spent waiting for a CPU.
-                let schedstat = read_proc("schedstat");
-                let mut schedstat =
-                    schedstat.split_whitespace().map(|count| count.parse().unwrap_or_default());
-                usage.cpu_time += Duration::from_nanos(schedstat.next().unwrap_or_default());
-                let cpu_wait = Duration::from_nanos(schedstat.next().unwrap_or_default());
+        let (_, runner_cpu_wait) = read_cpu_time_and_wait("thread-self");
+        let mut usage = CpuUsage { runner_cpu_wait, ..CpuUsage::default() };
+        for pid in process.pid().map(list_process_tree).unwrap_or_default() {
+            for thread in list_threads(pid) {
+                let (cpu_time, cpu_wait) = read_cpu_time_and_wait(&format!("{pid}/task/{thread}"));
+                usage.cpu_time += cpu_time;
                 usage.cpu_wait += cpu_wait;
                 usage.max_cpu_wait = usage.max_cpu_wait.max(cpu_wait);
                 usage.is_busy |= ['R', 'D'].contains(&state_of(thread));
@@ -76,25 +82,19 @@ impl CpuUsage {
     }
 }
 
-/// Returns the time for which the current thread has waited for a CPU since it started.
-fn current_thread_cpu_wait() -> Duration {
-    let schedstat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    let waited = schedstat.split_whitespace().nth(1).and_then(|nanos| nanos.parse().ok());
-    Duration::from_nanos(waited.unwrap_or_default())
-}
-
-/// Returns the CPU time that a thread has used.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn cpu_time(thread: i32) -> Duration {
-    let schedstat = std::fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
-    Duration::from_nanos(schedstat.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default())
+/// Returns how long a thread has run, and how long it has waited for a CPU. `thread_folder` is a path below /proc.
+pub(super) fn read_cpu_time_and_wait(thread_folder: &str) -> (Duration, Duration) {
+    let schedstat = read_proc(&format!("{thread_folder}/schedstat"));
+    let mut durations =
+        schedstat.split_whitespace().map(|nanos| Duration::from_nanos(nanos.parse().unwrap_or(0)));
+    (durations.next().unwrap_or_default(), durations.next().unwrap_or_default())
 }
 
 /// Returns a thread's state from /proc: `R` (running), `D` (disk wait), `T` (stopped), `Z` (zombie) and so on, or a space on failure.
 pub(super) fn state_of(thread: i32) -> char {
-    let stat = std::fs::read_to_string(format!("/proc/{thread}/task/{thread}/stat")).unwrap_or_default();
+    let stat = read_proc(&format!("{thread}/task/{thread}/stat"));
     // The state follows the thread's name, which may contain any character and ends at the last parenthesis.
-    stat.rsplit(')').next().and_then(|rest| rest.trim_start().chars().next()).unwrap_or(' ')
+    stat.rsplit(')').next().and_then(|fields| fields.trim_start().chars().next()).unwrap_or(' ')
 }
 
 /// A time limit for a process, in real time. Time spent waiting for a CPU does not count, so that a busy machine causes no false reports.

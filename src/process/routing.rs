@@ -129,7 +129,7 @@ impl Runner<'_> {
         if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[&slot]
             && let Address::Node(src) = message.sender
             && let Some(fault) = self.network.cut(src, message.envelope.dst)
-            && let Some(InFlight::Input(input)) = self.in_flight.remove(&slot)
+            && let Some(InFlight::Input(input)) = self.in_flight.swap_remove(&slot)
         {
             self.cut_by[fault] += 1;
             self.drop_input(&input, Cause::Cut(fault));
@@ -139,7 +139,7 @@ impl Runner<'_> {
     }
 
     fn deliver(&mut self, slot: u32) {
-        match self.in_flight.remove(&slot).expect("an item is stored until it arrives") {
+        match self.in_flight.swap_remove(&slot).expect("an item is stored until it arrives") {
             InFlight::Input(input) => self.deliver_input(input),
             InFlight::ServiceRequest(request) => self.answer_service_request(request),
             InFlight::ServiceResponse(response) => self.deliver_service_response(response),
@@ -197,17 +197,19 @@ impl Runner<'_> {
 
     /// Reports the messages that have not arrived at the end of the run, in the order of sending.
     pub(super) fn report_in_flight(&mut self, now: Time) {
-        let in_flight = self.in_flight.values().filter_map(|item| match item {
-            InFlight::Input(input) => Some(input),
-            InFlight::ServiceRequest(_) | InFlight::ServiceResponse(_) => None,
-        });
-        let (mut inputs, mut messages): (Vec<_>, _) = (in_flight.collect(), Vec::new());
-        self.backlogs.for_each(&mut |_, input| inputs.push(input));
-        for input in inputs {
-            if let NodeInput::Message(message) = input {
+        let mut slots: Vec<u32> = self.in_flight.keys().copied().collect();
+        slots.sort_unstable();
+        let mut messages = Vec::new();
+        for slot in &slots {
+            if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[slot] {
                 messages.push((message.envelope, &message.body));
             }
         }
+        self.backlogs.for_each(&mut |_, input| {
+            if let NodeInput::Message(message) = input {
+                messages.push((message.envelope, &message.body));
+            }
+        });
         sort::by_key(&mut messages, |(envelope, _)| (envelope.sent, envelope.src, envelope.dst));
         for (envelope, body) in messages {
             self.observer.see(now, &TraceEvent::Drop(envelope, Cause::UnderWay, body));

@@ -3,13 +3,11 @@
 //! A text is the value's number, a `~`, and random letters, so it cannot be compressed much, and it cannot occur in a message by chance. That is
 //! why redundant copies can be counted without help from the program.
 
-use indexmap::{IndexMap, IndexSet};
-
 use super::Body;
 use super::external_node::PACKET_SENDER;
 use crate::base::byte_size::ByteSize;
 use crate::base::figure::Metric;
-use crate::base::hash::{BuildWordHasher, stable_hash};
+use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::rng::Key;
@@ -70,13 +68,13 @@ pub(crate) fn size_problem(sizes: &[ByteSize], max_read_bytes: usize) -> Option<
 #[derive(Debug, Default)]
 pub(crate) struct CopyCounter {
     /// The letters of each value, by the first [`MIN_LETTERS`] of them.
-    letters: IndexMap<String, String, BuildWordHasher>,
+    letters: IndexMap<String, String>,
     /// For each operation that adds a value, the index of the value in `letters`.
-    operations: IndexMap<usize, usize, BuildWordHasher>,
+    operations: IndexMap<usize, usize>,
     /// The values that each node has had since its last start, as (node, index in `letters`).
-    present: IndexSet<(NodeId, usize), BuildWordHasher>,
+    present: IndexSet<(NodeId, usize)>,
     /// Like `present`, but since the start of the run.
-    ever_present: IndexSet<(NodeId, usize), BuildWordHasher>,
+    ever_present: IndexSet<(NodeId, usize)>,
     first_copies: u64,
     redundant_copies: u64,
     /// Whether nodes have used sockets, whose packets may hold only a part of a value.

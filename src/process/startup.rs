@@ -21,10 +21,20 @@ use crate::base::topology::{Adjacency, Topology};
 const MAX_INIT_STAGGER: Span = Span::from_millis(50);
 
 /// The two startup requests. In each round, every node gets its request from a separate client.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StartupRound {
     Init = 0,
     Topology = 1,
+}
+
+impl StartupRound {
+    /// Returns the type of the round's request, and the kind of violation for a node that does not answer the request.
+    pub(super) fn request_and_violation(self) -> (&'static str, &'static str) {
+        match self {
+            StartupRound::Init => ("init", "hangs at init"),
+            StartupRound::Topology => ("topology", "hangs at topology"),
+        }
+    }
 }
 
 /// Startup state of a node.
@@ -58,12 +68,12 @@ impl Runner<'_> {
                 self.poll_for(Duration::from_nanos(delay), interrupt)?;
                 self.send_init(*node);
             }
-            self.wait_for_stage(nodes, StartupStage::AwaitsTopology, interrupt)?;
+            self.wait_for_answers(nodes, StartupRound::Init, interrupt)?;
         }
         if self.judge.tells_topology() {
             order.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
             order.iter().for_each(|node| self.send_topology(*node));
-            self.wait_for_stage(&order, StartupStage::Ready, interrupt)?;
+            self.wait_for_answers(&order, StartupRound::Topology, interrupt)?;
         }
         self.run_began = Some(read_clock());
         for host in &mut self.hosts {
@@ -73,36 +83,35 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Waits until the nodes have reached a startup stage. Reports nodes that take too long.
-    fn wait_for_stage(
+    /// Waits until the nodes have answered the request of a startup round. Reports nodes that take too long.
+    fn wait_for_answers(
         &mut self,
         nodes: &[NodeId],
-        stage: StartupStage,
+        round: StartupRound,
         interrupt: &AtomicBool,
     ) -> io::Result<()> {
+        let next_stage = match round {
+            StartupRound::Init => StartupStage::AwaitsTopology,
+            StartupRound::Topology => StartupStage::Ready,
+        };
         // The time limit for an answer to `init` or `topology` is twice the timeout of a client's request.
         let timeout = self.timeout + self.timeout;
         let limit = Duration::from_nanos(timeout.as_nanos());
         let mut timeouts: Vec<_> = nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
         let is_starting = |runner: &Self, node: NodeId| {
             let host = runner.host(node);
-            host.stage < stage && host.process.is_some() && host.stdout_closed.is_none()
+            host.stage < next_stage && host.process.is_some() && host.stdout_closed.is_none()
         };
-        let is_awaited = |runner: &Self, (node, limit): &mut (NodeId, ProcessTimeout)| {
-            is_starting(runner, *node) && !runner.has_timed_out(*node, limit)
-        };
-        while timeouts.iter_mut().any(|entry| is_awaited(self, entry)) {
+        while timeouts
+            .iter_mut()
+            .any(|(node, limit)| is_starting(self, *node) && !self.has_timed_out(*node, limit))
+        {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }
             self.poll_for(Duration::from_millis(5), interrupt)?;
         }
-        let (kind, request) = match stage {
-            StartupStage::AwaitsTopology => ("hangs at init", "init"),
-            StartupStage::AwaitsInit | StartupStage::Ready | StartupStage::Failed => {
-                ("hangs at topology", "topology")
-            }
-        };
+        let (request, kind) = round.request_and_violation();
         for node in nodes.iter().copied() {
             if is_starting(self, node) {
                 let text = format!(
@@ -134,26 +143,19 @@ impl Runner<'_> {
 
     /// Sends `init` to a node. For each node, a separate client sends `init` and disconnects after the answer.
     pub(super) fn send_init(&mut self, node: NodeId) {
-        let fields = init_fields(node, &self.members);
-        let client = self.startup_client(node, StartupRound::Init);
-        self.send_startup_request(client, node, RequestKind::Init, &fields);
+        self.send_startup_request(node, StartupRound::Init, &init_fields(node, &self.members));
     }
 
-    pub(super) fn send_topology(&mut self, node: NodeId) {
-        let fields = self.topology.clone();
-        let client = self.startup_client(node, StartupRound::Topology);
-        self.send_startup_request(client, node, RequestKind::Topology, &fields);
+    fn send_topology(&mut self, node: NodeId) {
+        self.send_startup_request(node, StartupRound::Topology, &self.topology.clone());
     }
 
-    /// Returns the client that sends `init` or `topology` to a node.
-    fn startup_client(&self, node: NodeId, round: StartupRound) -> ClientId {
-        let index = self.members.iter().position(|other| other == node).unwrap_or_default();
-        ClientId(round as u32 * self.members.present_count() + index as u32)
-    }
-
-    fn send_startup_request(&mut self, client: ClientId, node: NodeId, kind: RequestKind, fields: &str) {
+    /// Sends `init` or `topology` with these JSON fields, from the client that is reserved for this node and round.
+    fn send_startup_request(&mut self, node: NodeId, round: StartupRound, fields: &str) {
+        let index = self.members.iter().position(|member| member == node).unwrap_or_default();
+        let client = ClientId(round as u32 * self.members.present_count() + index as u32);
         self.open_requests.reset_client(client);
-        let msg_id = self.open_requests.add_request(client, kind, self.now());
+        let msg_id = self.open_requests.add_request(client, RequestKind::Startup(round), self.now());
         _ = self.write(Address::Client(client), node, &format!("{{{fields},\"msg_id\":{msg_id}}}"));
     }
 
@@ -161,18 +163,18 @@ impl Runner<'_> {
     pub(super) fn handle_startup_reply(
         &mut self,
         node: NodeId,
-        kind: RequestKind,
+        round: StartupRound,
         client: ClientId,
         body: &str,
     ) {
         // As in Maelstrom, a node that was killed gets no new `topology`.
         let sends_topology = self.judge.tells_topology() && !self.backlogs.is_killed(node);
-        if kind == RequestKind::Init {
+        if round == StartupRound::Init {
             self.open_requests.disconnect(client);
             // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init`.
             self.backlogs.close_queue(node).into_iter().for_each(|input| self.deliver_input(input));
         }
-        let stage = stage_after_reply(kind, sends_topology, body).unwrap_or_else(|text| {
+        let stage = stage_after_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(node, "refuses to start", text);
             StartupStage::Failed
         });
@@ -189,54 +191,47 @@ impl Runner<'_> {
 /// # Errors
 /// A description of the wrong answer, as a sentence without its subject: the node's name goes before it.
 pub(super) fn stage_after_reply(
-    kind: RequestKind,
+    round: StartupRound,
     sends_topology: bool,
     body: &str,
 ) -> Result<StartupStage, String> {
-    let (request, next_stage) = match kind {
-        RequestKind::Init if sends_topology => ("init", StartupStage::AwaitsTopology),
-        RequestKind::Init => ("init", StartupStage::Ready),
-        RequestKind::Topology | RequestKind::Operation(_) => ("topology", StartupStage::Ready),
-    };
-    let expected = format!("{request}_ok");
-    if type_tag(body) != expected {
-        return Err(format!(
-            "answers {request} with {}; answer it with {expected}",
-            shorten_line(body.as_bytes())
-        ));
+    let (request, _) = round.request_and_violation();
+    let expected_type = format!("{request}_ok");
+    if type_tag(body) != expected_type {
+        let excerpt = shorten_line(body.as_bytes());
+        return Err(format!("answers {request} with {excerpt}; answer it with {expected_type}"));
     }
-    // Maelstrom has a schema for `topology_ok`, but none for `init_ok`.
-    match kind {
-        RequestKind::Topology => {
-            check_keys(&expected, body, &[]).map(|()| next_stage).map_err(|(_, text)| text)
-        }
-        RequestKind::Init | RequestKind::Operation(_) => Ok(next_stage),
+    match round {
+        StartupRound::Init if sends_topology => return Ok(StartupStage::AwaitsTopology),
+        // Maelstrom has a schema for `topology_ok`, but none for `init_ok`.
+        StartupRound::Init => {}
+        StartupRound::Topology => check_keys(&expected_type, body, &[]).map_err(|(_, text)| text)?,
     }
+    Ok(StartupStage::Ready)
 }
 
 /// Formats the fields of `init`: the node's name and the names of all nodes.
 pub(super) fn init_fields(node: NodeId, members: &Members) -> String {
-    format!("\"type\":\"init\",\"node_id\":\"{node}\",\"node_ids\":{}", json_list(members.iter()))
+    format!("\"type\":\"init\",\"node_id\":\"{node}\",\"node_ids\":{}", json_list(&mut members.iter()))
 }
 
 /// Formats the fields of `topology`: the neighbours of each node.
 pub(super) fn topology_fields(members: &Members, topology: Topology, links: Option<&Adjacency>) -> String {
     let nodes: Vec<NodeId> = members.iter().collect();
-    let neighbours: Vec<String> = match links {
-        Some(links) => {
-            nodes.iter().map(|node| json_list(links.of(*node).unwrap_or_default().iter().copied())).collect()
-        }
-        None => {
-            let by_index = topology.all_neighbours(nodes.len() as u32);
-            by_index.iter().map(|peers| json_list(peers.iter().map(|peer| nodes[peer.index()]))).collect()
-        }
-    };
-    let entries: Vec<String> =
-        nodes.iter().zip(neighbours).map(|(node, peers)| format!("\"{node}\":{peers}")).collect();
+    let peers_by_index =
+        if links.is_none() { topology.all_neighbours(nodes.len() as u32) } else { Vec::new() };
+    let mut entries = Vec::new();
+    for (index, node) in nodes.iter().enumerate() {
+        let peers = match links {
+            Some(links) => json_list(&mut links.of(*node).unwrap_or_default().iter().copied()),
+            None => json_list(&mut peers_by_index[index].iter().map(|peer| nodes[peer.index()])),
+        };
+        entries.push(format!("\"{node}\":{peers}"));
+    }
     format!("\"type\":\"topology\",\"topology\":{{{}}}", entries.join(","))
 }
 
-fn json_list(nodes: impl Iterator<Item = NodeId>) -> String {
+fn json_list(nodes: &mut dyn Iterator<Item = NodeId>) -> String {
     let names: Vec<String> = nodes.map(|node| format!("\"{node}\"")).collect();
     format!("[{}]", names.join(","))
 }

@@ -1,6 +1,5 @@
 //! What a node's process writes to stderr: the log files, the last lines for reports, and the line that names an error.
 
-use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, Read, Write};
 
@@ -65,7 +64,7 @@ pub(super) struct StderrLog {
     unassigned: Vec<u8>,
     /// Text of the current line that has not been written yet.
     partial_line: Vec<u8>,
-    tail: VecDeque<Vec<u8>>,
+    tail: Vec<Vec<u8>>,
     /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked: usize,
     /// Whether the last chunk that was written to the log ended in the middle of a line.
@@ -106,14 +105,14 @@ impl StderrLog {
             return;
         }
         self.write(&chunk);
-        match self.tail.back_mut() {
+        match self.tail.last_mut() {
             Some(line) if self.continues_line => {
                 line.extend_from_slice(&chunk);
                 line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
             _ if chunk.trim_ascii().is_empty() => {}
             _ => {
-                self.tail.push_back(chunk.clone());
+                self.tail.push(chunk.clone());
                 self.unchecked += 1;
                 self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
             }

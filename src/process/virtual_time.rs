@@ -12,18 +12,16 @@
 //!
 //! `probe` checks whether a program may speak the lockstep protocol. The program's answer to `init` then shows whether it does.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::sync::mpsc::{Sender, channel};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 
-use super::child::spawn_io_thread;
 use super::erased_workload::ErasedWorkload;
 use super::guard::Launch;
 use super::open_file_limit::{self, FileSemaphore};
-use super::{Logs, Program, Wire};
+use super::{Logs, Program, Wire, lock};
+use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::Span;
@@ -60,10 +58,12 @@ mod processor;
 #[path = "virtual_time/unpinned.rs"]
 mod processor;
 mod scenarios;
+mod worker;
 
 use lockstep::Lockstep;
 use scenarios::ExternalProtocol;
 use traced::{ForkServer, TracedProcess};
+use worker::Worker;
 
 pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
@@ -104,7 +104,7 @@ const TEMPLATES_PER_NODE: u64 = 3;
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
 /// A node's process from its start to its next crash. These fields determine the random numbers that the process sees.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Incarnation {
     seed: u64,
     node: NodeId,
@@ -136,15 +136,15 @@ pub struct ProgramPool {
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
     idle_processes: Mutex<Vec<Lockstep>>,
-    /// Asks the thread of `start_spawner` for a process. Each request is the channel for its reply.
-    spawner: Sender<Sender<io::Result<Lockstep>>>,
+    /// The thread that starts lockstep processes.
+    spawner: Worker<(), io::Result<Lockstep>>,
     /// Number of open files needed for each node.
     files_per_node: u64,
     file_semaphore: FileSemaphore,
     /// The resource exhaustion error (processes, files or memory) that made a run fail.
     shortage: OnceLock<io::Error>,
     /// Seeds that have been run. Only the first run of a seed writes logs.
-    logged_seeds: Mutex<BTreeSet<u64>>,
+    logged_seeds: Mutex<IndexSet<u64>>,
 }
 
 /// How the program shows that it has handled an input.
@@ -177,7 +177,7 @@ impl ProgramPool {
     /// Every process is traced.
     ///
     /// # Errors
-    /// The errors of `gather`, or if the system cannot simulate sockets.
+    /// As for `spawn_and_probe`, and also if the system cannot simulate sockets.
     pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
             return Err(UnsupportedProgram::Unready(
@@ -206,7 +206,9 @@ impl ProgramPool {
         let pids = probe_process.as_ref().map(TracedProcess::pids).unwrap_or_default();
         let may_speak_lockstep =
             launch != Launch::WithSockets && (probe_process.is_err() || probe::may_speak_lockstep(&pids));
-        let spawner = start_spawner(program.clone()).map_err(UnsupportedProgram::NotStarted)?;
+        let lockstep_program = program.clone();
+        let spawner = Worker::start(move |()| Lockstep::start(&lockstep_program))
+            .map_err(UnsupportedProgram::NotStarted)?;
         let pool = ProgramPool {
             program,
             mode: OnceLock::new(),
@@ -224,7 +226,7 @@ impl ProgramPool {
         };
         // If the program may speak lockstep, `mode` decides later, because it needs the cluster to send `init`.
         if may_speak_lockstep {
-            *pool.lock_probe() = Some(probe_process);
+            *lock(&pool.probe) = Some(probe_process);
         } else if launch == Launch::WithSockets {
             probe_process?;
             _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server: None });
@@ -239,7 +241,7 @@ impl ProgramPool {
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
     fn mode(&self, members: &Members) -> Result<&StepMode, UnsupportedProgram> {
-        let mut traced_probe = self.lock_probe();
+        let mut traced_probe = lock(&self.probe);
         if let Some(mode) = self.mode.get() {
             return Ok(mode);
         }
@@ -259,7 +261,7 @@ impl ProgramPool {
 
     /// Returns the program with its log settings for a run with this seed. Repeated runs of a seed write no logs.
     fn program_for_seed(&self, seed: u64) -> Program {
-        let is_first_run = self.logged_seeds.lock().unwrap_or_else(PoisonError::into_inner).insert(seed);
+        let is_first_run = lock(&self.logged_seeds).insert(seed);
         match &self.program.logs {
             Logs::FolderForEachSeed(folder) if is_first_run => {
                 Program { logs: Logs::Folder(folder.join(format!("seed-{seed}"))), ..self.program.clone() }
@@ -267,10 +269,6 @@ impl ProgramPool {
             _ if is_first_run => self.program.clone(),
             _ => Program { logs: Logs::Nowhere, wire: Wire::default(), ..self.program.clone() },
         }
-    }
-
-    fn lock_probe(&self) -> MutexGuard<'_, Option<Result<TracedProcess, UnsupportedProgram>>> {
-        self.probe.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
@@ -296,20 +294,9 @@ impl ProgramPool {
         self.shortage.get()
     }
 
-    /// Returns the server that forks processes, if the program is traced and can be forked.
-    fn fork_server(&self) -> Option<&ForkServer> {
-        match self.mode.get()? {
-            StepMode::Traced { fork_server, .. } => fork_server.as_ref(),
-            StepMode::Lockstep { .. } => None,
-        }
-    }
-
-    /// Starts a traced process.
-    fn spawn_traced(&self, incarnation: Incarnation) -> Result<TracedProcess, UnsupportedProgram> {
-        let Some(StepMode::Traced { launch, .. }) = self.mode.get() else {
-            unreachable!("the program is known to be traced")
-        };
-        TracedProcess::spawn(&self.program, *launch, incarnation)
+    /// Returns whether the program is traced and can be forked.
+    fn has_fork_server(&self) -> bool {
+        matches!(self.mode.get(), Some(StepMode::Traced { fork_server: Some(_), .. }))
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
@@ -322,29 +309,25 @@ impl ProgramPool {
         Box::leak(Box::new(ExternalProtocol { pool: self, protocol, judge }))
     }
 
-    fn idle_processes(&self) -> MutexGuard<'_, Vec<Lockstep>> {
-        self.idle_processes.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
     fn acquire_lockstep(&self) -> Result<Lockstep, UnsupportedProgram> {
-        let idle = self.idle_processes().pop();
+        let idle = lock(&self.idle_processes).pop();
         idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(UnsupportedProgram::NotStarted)
     }
 
     /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
     fn prespawn(&self, count: usize) {
-        while self.idle_processes().len() < count
+        while lock(&self.idle_processes).len() < count
             && let Ok(process) = self.spawn_lockstep()
         {
-            self.idle_processes().push(process);
+            lock(&self.idle_processes).push(process);
         }
     }
 
     fn spawn_lockstep(&self) -> io::Result<Lockstep> {
-        let (reply, receiver) = channel();
-        let result = self.spawner.send(reply).ok().and_then(|()| receiver.recv().ok());
-        result.unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
+        self.spawner
+            .call(())
+            .unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
     }
 
     /// Returns the process of a stopped node to the idle pool, if the program can drop its state.
@@ -361,7 +344,7 @@ impl ProgramPool {
         // Drain the output first: it belongs in the log of the node that last used this process.
         if can_reset && lockstep.process.read_output().is_ok() {
             lockstep.process.stderr_log.reset();
-            self.idle_processes().push(lockstep);
+            lock(&self.idle_processes).push(lockstep);
         }
     }
 }
@@ -372,18 +355,6 @@ fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, Unsup
     let mut process =
         TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;
     process.run_until_reading().map(|()| process)
-}
-
-/// Spawns a long-lived thread that starts lockstep processes on request. Simulation threads cannot do this: they are short-lived, and a
-/// process is killed when the thread that started it ends.
-fn start_spawner(program: Program) -> io::Result<Sender<Sender<io::Result<Lockstep>>>> {
-    let (spawner, requests) = channel::<Sender<_>>();
-    spawn_io_thread(move || {
-        for reply in requests {
-            _ = reply.send(Lockstep::start(&program));
-        }
-    })?;
-    Ok(spawner)
 }
 
 /// How the processes of a run are created.

@@ -3,7 +3,6 @@
 //! The supervisor is a subreaper (PR_SET_CHILD_SUBREAPER): it adopts all orphaned descendants of the node, whatever their group or session. It
 //! gets SIGTERM when the runner exits (PR_SET_PDEATHSIG).
 
-use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -21,6 +20,8 @@ use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
 use super::SPAWN_ERROR_PREFIX;
+use crate::base::hash::IndexMap;
+use crate::process::process_tree::list_ids;
 use crate::process::read_clock;
 
 /// Time within which a killed process usually exits.
@@ -136,19 +137,19 @@ fn pad_environment(node: &mut Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total length is rounded up to a multiple of this.
     const ALIGNMENT: usize = 1 << 14;
-    let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
+    let mut variables: IndexMap<OsString, OsString> = std::env::vars_os().collect();
     for (name, value) in node.get_envs() {
         match value {
             Some(value) => _ = variables.insert(name.to_owned(), value.to_owned()),
-            None => _ = variables.remove(name),
+            None => _ = variables.swap_remove(name),
         }
     }
-    variables.remove(OsStr::new(PADDING));
+    variables.swap_remove(OsStr::new(PADDING));
     // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.
     let stack_size = |length: usize| length + 1 + size_of::<usize>();
-    let arguments = node.get_args().chain([node.get_program()]).map(|argument| stack_size(argument.len()));
-    let variables = variables.iter().map(|(name, value)| stack_size(name.len() + 1 + value.len()));
-    let length = arguments.chain(variables).sum::<usize>() + node.get_program().len();
+    let mut length = stack_size(node.get_program().len()) + node.get_program().len();
+    node.get_args().for_each(|argument| length += stack_size(argument.len()));
+    variables.iter().for_each(|(name, value)| length += stack_size(name.len() + 1 + value.len()));
     node.env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));
 }
 
@@ -195,15 +196,15 @@ fn signal_all(node: Pid, signal: Signal) {
 
 /// Returns all descendants of this process, as listed in /proc.
 fn descendants() -> Vec<Pid> {
-    let parents_by_pid = std::fs::read_dir("/proc").into_iter().flatten().filter_map(|entry| {
-        let pid: i32 = entry.ok()?.file_name().to_str()?.parse().ok()?;
+    let read_pid_and_parent = |pid: i32| {
         let stat = std::fs::read(format!("/proc/{pid}/stat")).ok()?;
         // In `/proc/<pid>/stat`, the name may contain any character and ends at the last parenthesis. The state and the parent's id follow.
-        let rest = stat.rsplit(|byte| *byte == b')').next()?;
-        let parent = std::str::from_utf8(rest).ok()?.split_whitespace().nth(1)?.parse().ok()?;
+        let fields = stat.rsplit(|byte| *byte == b')').next()?;
+        let parent = std::str::from_utf8(fields).ok()?.split_whitespace().nth(1)?.parse().ok()?;
         Some((Pid::from_raw(pid)?, Pid::from_raw(parent)?))
-    });
-    let parents_by_pid: Vec<(Pid, Pid)> = parents_by_pid.collect();
+    };
+    let pids = list_ids("/proc").unwrap_or_default();
+    let parents_by_pid: Vec<(Pid, Pid)> = pids.iter().filter_map(|pid| read_pid_and_parent(*pid)).collect();
     let mut tree = vec![process::getpid()];
     let mut index = 0;
     while let Some(parent) = tree.get(index).copied() {

@@ -1,6 +1,6 @@
 //! A process that speaks the lockstep protocol: after each input it reports that it is done, and which timers it sets and cancels.
 
-use std::io::{self, ErrorKind, Write as _};
+use std::io;
 use std::sync::LazyLock;
 use std::time::Duration;
 
@@ -117,13 +117,9 @@ impl Lockstep {
         // Set if stdin is closed. Output is still read then, because it may show why the program closed stdin.
         let mut is_stdin_closed = false;
         loop {
-            while !input.is_empty() {
-                match self.process.stdin.write(input) {
-                    Ok(count) => input = &input[count..],
-                    Err(error) if error.kind() == ErrorKind::WouldBlock => break,
-                    Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                    Err(_) => (is_stdin_closed, input) = (true, &[]),
-                }
+            match self.process.write_input(input) {
+                Some(written_bytes) => input = &input[written_bytes..],
+                None => (is_stdin_closed, input) = (true, &[]),
             }
             let (buffer, mut line_start) = (&mut self.process.output, 0);
             while let Some(end) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {

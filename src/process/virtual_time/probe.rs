@@ -9,6 +9,8 @@ use std::os::unix::fs::FileExt as _;
 
 use memchr::memmem;
 
+use super::traced::{Mapping, read_mappings};
+
 const LOCKSTEP_WORD: &[u8; 8] = b"lockstep";
 
 /// Maximum size of a memory mapping that is searched, in bytes. Some runtimes reserve far more than they use.
@@ -41,25 +43,22 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
 
 /// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot be read.
 fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
-    let maps = std::fs::read_to_string(format!("/proc/{pid}/maps")).ok()?;
+    let mappings = read_mappings(pid).ok()?;
     let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
     let pagemap = File::open(format!("/proc/{pid}/pagemap")).ok();
-    let mut budget = MAX_SCANNED_BYTES;
+    let mut remaining_bytes = MAX_SCANNED_BYTES;
     // Chunks overlap, so that a word on a boundary is found.
     let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
-    for map in maps.lines() {
-        let fields: Vec<&str> = map.split_whitespace().collect();
-        let [range, permissions, _, _, inode, path @ ..] = fields.as_slice() else { continue };
-        let Some((begin, end)) = range.split_once('-') else { continue };
-        let [Ok(begin), Ok(end)] = [begin, end].map(|hex| u64::from_str_radix(hex, 16)) else { continue };
+    for Mapping { start, end, permissions, is_file_backed, name } in mappings {
         // Skip the stack: it holds the arguments and environment variables, and a path there may contain the word by accident.
-        if !permissions.starts_with('r') || path == ["[stack]"] || end - begin > MAX_MAPPING_BYTES.min(budget)
+        if !permissions.starts_with('r')
+            || name == "[stack]"
+            || end - start > MAX_MAPPING_BYTES.min(remaining_bytes)
         {
             continue;
         }
-        budget -= end - begin;
-        let is_file_backed = *inode != "0";
-        for address in (begin..end).step_by(CHUNK_BYTES) {
+        remaining_bytes -= end - start;
+        for address in (start..end).step_by(CHUNK_BYTES) {
             let length = usize::try_from(end - address).unwrap_or(usize::MAX).min(chunk.len());
             // Large parts of a heap are often unused, and reading them would take most of the time.
             if !is_file_backed && pagemap.as_ref().is_some_and(|pagemap| is_unused(pagemap, address, length))
@@ -77,13 +76,13 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
 }
 
 /// Returns whether no page in this range of anonymous memory is present or swapped. `pagemap` is /proc/PID/pagemap.
-fn is_unused(pagemap: &File, begin: u64, length: usize) -> bool {
+fn is_unused(pagemap: &File, start: u64, length: usize) -> bool {
     /// The "present" and "swapped" bits of a pagemap entry.
     const ALLOCATED: u64 = 3 << 62;
     const ENTRY_BYTES: usize = size_of::<u64>();
     const PAGE_BYTES: usize = 4_096;
     let mut entries = vec![0; length.div_ceil(PAGE_BYTES) * ENTRY_BYTES];
-    let offset = begin / PAGE_BYTES as u64 * ENTRY_BYTES as u64;
+    let offset = start / PAGE_BYTES as u64 * ENTRY_BYTES as u64;
     let is_unallocated = |entry: &[u8; ENTRY_BYTES]| u64::from_le_bytes(*entry) & ALLOCATED == 0;
     pagemap.read_exact_at(&mut entries, offset).is_ok() && entries.as_chunks().0.iter().all(is_unallocated)
 }

@@ -1,29 +1,30 @@
 //! State that the external programs of one run share.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use super::caveat::Caveat;
 use super::processor::PinnedCpu;
+use super::stepped_process::ProcessFailure;
+use super::traced::TracedProcess;
 use super::{Incarnation, ProgramPool, SpawnMode, StepMode, SteppedProcess, UnsupportedProgram};
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context};
-use crate::process::Logs;
-use crate::process::Program;
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode};
-use crate::process::line::{compact, with_msg_id};
+use crate::process::line::{format_line, with_msg_id};
 use crate::process::open_requests::{OpenRequests, RequestKind};
 use crate::process::startup::{self, StartupRound, StartupStage};
-use crate::process::stderr::{NodeErrors, open_log};
+use crate::process::stderr::{NodeErrors, format_stderr_tail, open_log};
 use crate::process::violations::ViolationLog;
+use crate::process::{Logs, Program, lock};
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::Problem;
@@ -49,14 +50,10 @@ struct ProgramRunState {
     judge: &'static dyn ErasedWorkload,
     seed: u64,
     members: Members,
-    /// Number of starts of each node.
-    start_counts: BTreeMap<NodeId, u32>,
-    stages: BTreeMap<NodeId, StartupStage>,
-    /// The last, incomplete output line of each node that has not finished its startup.
-    partial_lines: BTreeMap<NodeId, Vec<u8>>,
-    /// The `kill` faults, and the time of each node's last start. Together they show whether a node restarts because of a `kill`.
+    /// The startup state of each node, by index.
+    nodes: Vec<NodeStartup>,
+    /// The `kill` faults of the run.
     kills: Vec<Fault>,
-    last_starts: BTreeMap<NodeId, Time>,
     /// Whether processes may be forked from templates.
     may_fork: bool,
     /// Caveats of this run, each with the first node that it affected.
@@ -64,7 +61,7 @@ struct ProgramRunState {
     topology: String,
     open_requests: OpenRequests,
     /// Unanswered client calls with their requests, by operation number.
-    calls: BTreeMap<usize, (Call, Body)>,
+    calls: IndexMap<usize, (Call, Body)>,
     violations: ViolationLog,
     /// The clients' timeout, for reporting late responses. `None` if the scenario pauses nodes, because then a node is not to blame.
     client_timeout: Option<Span>,
@@ -78,6 +75,17 @@ struct ProgramRunState {
     next_line_id: u64,
     /// The processor that the simulator and its programs share until the end of the run.
     processor: Option<PinnedCpu>,
+}
+
+/// How often a node has started, and how far its latest startup has progressed.
+#[derive(Clone, Default)]
+struct NodeStartup {
+    start_count: u32,
+    stage: StartupStage,
+    /// The node's last output during startup, if that output does not end with a newline.
+    partial_line: Vec<u8>,
+    /// When the node last answered `init`.
+    last_started_at: Option<Time>,
 }
 
 /// Problems, warnings and stderr excerpts from the programs of a run.
@@ -122,18 +130,15 @@ impl SharedRunState {
             judge,
             seed: setup.seed,
             members: setup.members.clone(),
-            start_counts: BTreeMap::new(),
-            stages: BTreeMap::new(),
-            partial_lines: BTreeMap::new(),
+            nodes: vec![NodeStartup::default(); setup.members.id_count() as usize],
             caveats: Vec::new(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
-            last_starts: BTreeMap::new(),
             // A fork's log would lack what its template wrote to stderr, so fork only if logs are discarded.
             may_fork: spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
             program,
             topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
             open_requests: OpenRequests::default(),
-            calls: BTreeMap::new(),
+            calls: IndexMap::default(),
             violations: ViolationLog::default(),
             client_timeout: (!setup.faults.iter().any(is_pause)).then_some(setup.timeout),
             stderr_tails: Vec::new(),
@@ -152,8 +157,7 @@ impl SharedRunState {
 
     /// Locks the shared state. The lock is never contended, because one thread drives the run.
     fn lock(&self) -> MutexGuard<'_, ProgramRunState> {
-        let shared = self.shared.as_ref().expect("this state is set whenever programs run in virtual time");
-        shared.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(self.shared.as_ref().expect("this state is set whenever programs run in virtual time"))
     }
 
     /// Handles a message to a client, from a node or from a service that answers on behalf of the node.
@@ -194,19 +198,19 @@ impl ProgramRunState {
             let errno = shortage.raw_os_error().unwrap_or_default();
             return Err(UnsupportedProgram::NotStarted(io::Error::from_raw_os_error(errno)));
         }
-        let count = self.start_counts.entry(node).or_default();
+        let count = &mut self.nodes[node.index()].start_count;
         let incarnation = Incarnation { seed: self.seed, node, number: *count };
         *count += 1;
         let log =
             open_log(&self.program.logs, node, incarnation.number).map_err(UnsupportedProgram::NotStarted)?;
-        if let StepMode::Lockstep { .. } = self.pool.mode(&self.members)? {
+        let StepMode::Traced { launch, fork_server, .. } = self.pool.mode(&self.members)? else {
             let mut lockstep = self.pool.acquire_lockstep()?;
             lockstep.process.stderr_log.assign_to(node, log);
             return Ok(SteppedProcess::Lockstep(lockstep));
-        }
-        let fork =
-            self.pool.fork_server().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
-        let mut traced = fork.map_or_else(|| self.pool.spawn_traced(incarnation), Ok)?;
+        };
+        let fork = fork_server.as_ref().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
+        let mut traced =
+            fork.map_or_else(|| TracedProcess::spawn(&self.pool.program, *launch, incarnation), Ok)?;
         traced.process.stderr_log.assign_to(node, log);
         traced.run_until_reading()?;
         if self.pool.has_rdrand && self.caveats.is_empty() {
@@ -218,7 +222,9 @@ impl ProgramRunState {
     /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send
     /// `topology` again after a `kill`.
     fn record_start_and_check_kill(&mut self, node: NodeId, now: Time) -> bool {
-        let Some(previous_start) = self.last_starts.insert(node, now) else { return false };
+        let Some(previous_start) = self.nodes[node.index()].last_started_at.replace(now) else {
+            return false;
+        };
         let hits = |fault: &Fault| fault.hosts().is_some_and(|nodes| nodes.contains(node));
         self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && hits(fault))
     }
@@ -231,28 +237,22 @@ impl ProgramRunState {
         time_and_seed: Option<(Time, u64)>,
         body: &str,
     ) -> String {
-        let (id, body) = (self.next_line_id, compact(body));
-        self.next_line_id += 1;
         let lockstep_fields = time_and_seed.map_or(String::new(), |(time, seed)| {
             let (millis, nanos) = (time.as_nanos() / 1_000_000, time.as_nanos() % 1_000_000);
             format!("\"at\":{millis}.{nanos:06},\"seed\":{seed},")
         });
-        format!("{{\"id\":{id},\"src\":\"{src}\",\"dest\":\"{dest}\",{lockstep_fields}\"body\":{body}}}\n")
+        let line = format_line(self.next_line_id, &src, dest, &lockstep_fields, body);
+        self.next_line_id += 1;
+        line
     }
 
-    /// Registers a client's request. Returns the client's name, and the body with its `msg_id`.
-    fn register_request(
-        &mut self,
-        client: ClientId,
-        request: Body,
-        call: Call,
-        now: Time,
-    ) -> (String, String) {
+    /// Registers a client's request. Returns its body with the `msg_id`.
+    fn register_request(&mut self, client: ClientId, request: Body, call: Call, now: Time) -> String {
         let operation = call.number() as usize;
         let msg_id = self.open_requests.add_request(client, RequestKind::Operation(operation), now);
         let body = with_msg_id(&request.text, msg_id);
         self.calls.insert(operation, (call, request));
-        (client.to_string(), body)
+        body
     }
 
     /// Records that a process could not be created for lack of resources. This is not a problem of the program.
@@ -261,9 +261,32 @@ impl ProgramRunState {
         self.shortage.get_or_insert(error);
     }
 
+    /// Reports a process that has failed to handle an input, with the end of its stderr.
+    fn report_failure(
+        &mut self,
+        node: NodeId,
+        time: Time,
+        process: &mut SteppedProcess,
+        failure: ProcessFailure,
+    ) {
+        if let Some(error) = process.process().spawn_error() {
+            return self.report_spawn_failure(node, time, error);
+        }
+        let text = process.describe_failure(failure);
+        let kind = match failure {
+            ProcessFailure::Ended => "ended",
+            ProcessFailure::Hangs | ProcessFailure::Polls => "hangs",
+            ProcessFailure::Floods => "floods",
+            ProcessFailure::OutOfMemory => "takes memory",
+        };
+        let tail = process.process().stderr_log.last_lines();
+        self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &tail));
+        self.report_violation(node, time, kind, text);
+    }
+
     /// Registers an `init` or `topology` request with these JSON fields. Returns its body with the `msg_id`.
-    fn register_startup_request(&mut self, client: ClientId, kind: RequestKind, fields: &str) -> String {
-        let msg_id = self.open_requests.add_request(client, kind, Time::ZERO);
+    fn register_startup_request(&mut self, client: ClientId, round: StartupRound, fields: &str) -> String {
+        let msg_id = self.open_requests.add_request(client, RequestKind::Startup(round), Time::ZERO);
         with_msg_id(&format!("{{{fields}}}"), msg_id)
     }
 }

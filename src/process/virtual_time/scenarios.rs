@@ -6,8 +6,8 @@ use std::ops::Range;
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
 use super::{GRACE, LIVELOCK_CHECK_EVENTS, MAX_EVENTS_AFTER_RUN, ProgramPool, SpawnMode, TEMPLATES_PER_NODE};
-use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
+use crate::base::sort;
 use crate::base::time::Time;
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_problem};
@@ -122,10 +122,8 @@ impl ExternalProtocol {
         let (spawn_mode, available_files) = match observer {
             _ if files > limit => (SpawnMode::None, limit),
             None if template_files + files <= limit => (SpawnMode::Fork, limit - template_files),
-            _ => (
-                SpawnMode::New,
-                limit.saturating_sub(if pool.fork_server().is_some() { template_files } else { 0 }),
-            ),
+            _ if pool.has_fork_server() => (SpawnMode::New, limit.saturating_sub(template_files)),
+            _ => (SpawnMode::New, limit),
         };
         let permit = pool.file_semaphore.acquire(files, available_files);
         let can_retry = observer.is_none();
@@ -180,9 +178,9 @@ impl ExternalProtocol {
             run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
         let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
         // A crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk.
-        let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
-        let mut wipes: Vec<(NodeId, _)> = sim.wipes().iter().chain(crashes).copied().collect();
-        wipes.sort_unstable_by_key(|(node, time)| (*time, *node));
+        let mut wipes = sim.wipes().to_vec();
+        wipes.extend(sim.crashes().iter().filter(|crash| !sim.kills().contains(crash)));
+        sort::by_key(&mut wipes, |(node, time)| (*time, *node));
         let mut observed = Observed {
             history: sim.history().to_vec(),
             counters: sim.counters(),
@@ -195,7 +193,7 @@ impl ExternalProtocol {
             crashes: sim.kills().to_vec(),
         };
         let digest = sim.final_digest();
-        let ProgramDiagnostics { problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
+        let ProgramDiagnostics { mut problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = abort.is_none()
@@ -205,10 +203,12 @@ impl ExternalProtocol {
         let recording = recorder.finish();
         observed.observations = Observations::of(&recording);
         // If the run was aborted, report the reason, but not the unfinished operations, which are only a consequence.
-        let abort_problems = abort.is_some().then(|| abort.iter().chain(&problems).cloned().collect());
-        let mut summary =
-            self.judge.judged(scenario, observed, abort.into_iter().chain(problems).collect(), GRACE);
-        summary.problems = abort_problems.unwrap_or(summary.problems);
+        let is_aborted = abort.is_some();
+        abort.into_iter().for_each(|reason| problems.insert(0, reason));
+        let mut summary = self.judge.judged(scenario, observed, problems.clone(), GRACE);
+        if is_aborted {
+            summary.problems = problems;
+        }
         caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
         copies.iter().for_each(|copies| copies.add_figures(&mut summary));

@@ -1,6 +1,6 @@
 //! The process of a node in virtual time, whether it speaks the lockstep protocol or is traced.
 
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind, Read, Write as _};
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ use crate::process::child::EXIT_TIMEOUT;
 use crate::process::external_node::Body;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{Pipes, ProcessHandle};
+use crate::process::process_tree::{find_field, read_proc};
 use crate::process::stderr::{StderrLog, exit_cause};
 use crate::process::{Program, guard, read_clock};
 
@@ -124,11 +125,6 @@ impl SteppedProcess {
         }
     }
 
-    /// Returns the output that has been read but not handled yet, such as an incomplete line.
-    pub(super) fn pending_output(&mut self) -> &[u8] {
-        &self.process().output
-    }
-
     /// Pins the process to the processor that the simulator uses for this run.
     pub(super) fn pin_to(&mut self, processor: usize) {
         let process = self.process();
@@ -144,12 +140,7 @@ impl SteppedProcess {
         }
     }
 
-    /// Returns why the program could not be started, if its supervisor reported an error.
-    pub(super) fn spawn_error(&mut self) -> Option<io::Error> {
-        self.process().spawn_error()
-    }
-
-    fn process(&mut self) -> &mut Process {
+    pub(super) fn process(&mut self) -> &mut Process {
         match self {
             SteppedProcess::Lockstep(lockstep) => &mut lockstep.process,
             SteppedProcess::Traced(traced) => &mut traced.process,
@@ -162,10 +153,6 @@ impl SteppedProcess {
             SteppedProcess::Lockstep(lockstep) => lockstep.process.describe_failure(failure),
             SteppedProcess::Traced(traced) => traced.describe_failure(failure),
         }
-    }
-
-    pub(super) fn stderr_log(&mut self) -> &mut StderrLog {
-        &mut self.process().stderr_log
     }
 }
 
@@ -221,20 +208,30 @@ impl Process {
         if !self.memory_checks.is_multiple_of(MEMORY_CHECK_PERIOD) {
             return Ok(());
         }
-        let status = self.handle.pid().map(|pid| std::fs::read_to_string(format!("/proc/{pid}/status")));
-        let status = status.and_then(Result::ok).unwrap_or_default();
-        let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-        let resident = resident.and_then(|text| text.trim().strip_suffix(" kB")?.parse::<u64>().ok());
-        if resident.is_some_and(|kib| kib > MAX_RESIDENT_KIB) {
-            Err(ProcessFailure::OutOfMemory)
-        } else {
-            Ok(())
+        let status = self.handle.pid().map(|pid| read_proc(&format!("{pid}/status"))).unwrap_or_default();
+        match find_field(&status, "VmRSS:").and_then(|size| size.strip_suffix(" kB")?.parse::<u64>().ok()) {
+            Some(resident_kib) if resident_kib > MAX_RESIDENT_KIB => Err(ProcessFailure::OutOfMemory),
+            _ => Ok(()),
         }
     }
 
     /// Returns why the program could not be started, if its supervisor reported an error.
     pub(super) fn spawn_error(&self) -> Option<io::Error> {
         self.output.split(|byte| *byte == b'\n').find_map(guard::parse_spawn_error)
+    }
+
+    /// Writes to stdin as much of `input` as fits without blocking. Returns the number of bytes, or `None` if stdin is closed.
+    pub(super) fn write_input(&mut self, input: &[u8]) -> Option<usize> {
+        let mut written_bytes = 0;
+        while written_bytes < input.len() {
+            match self.stdin.write(&input[written_bytes..]) {
+                Ok(count) => written_bytes += count,
+                Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(_) => return None,
+            }
+        }
+        Some(written_bytes)
     }
 
     /// Reads all available output without blocking.
@@ -315,7 +312,7 @@ impl Process {
 }
 
 /// Reads from a non-blocking pipe. Returns the number of bytes (0 at EOF), or `None` if the read would block.
-fn try_read(pipe: &mut impl Read, chunk: &mut [u8]) -> Option<usize> {
+fn try_read(pipe: &mut dyn Read, chunk: &mut [u8]) -> Option<usize> {
     loop {
         match pipe.read(chunk) {
             Ok(count) => return Some(count),

@@ -6,8 +6,6 @@
 //!
 //! This file passes lines in and out, and enforces the limits.
 
-use std::io::{ErrorKind, Write as _};
-
 use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepInput, StepOutput,
     TimerUpdates,
@@ -37,8 +35,10 @@ mod watchdog;
 pub(in crate::process) use filter::trap_environment_calls;
 pub(crate) use filter::trap_socket_calls;
 pub(super) use fork_server::ForkServer;
+pub(super) use memory::{Mapping, read_mappings};
 
 use fork_server::KeepAlive;
+use time::NANOS_PER_SECOND;
 use tracer::{Progress, Ptracer};
 
 /// The program's clock is ahead of the node's clock by 1 to `CLOCK_OFFSET_COUNT` steps of `CLOCK_OFFSET_STEP` nanoseconds.
@@ -133,7 +133,8 @@ impl TracedProcess {
             }
             None => timer_updates.cancel.push(0),
         }
-        let packets = self.tracer.sockets.iter_mut().flat_map(|sockets| sockets.outgoing.drain(..)).collect();
+        let packets =
+            self.tracer.sockets.as_mut().map_or(Vec::new(), |sockets| std::mem::take(&mut sockets.outgoing));
         let lines = self.take_lines()?;
         let caveats = self.tracer.take_caveats();
         Ok(StepOutput { stray_output: None, packets, lines, timer_updates, caveats })
@@ -141,11 +142,10 @@ impl TracedProcess {
 
     /// Ends the waits and fires the timers that are due, one at a time.
     fn expire_deadlines(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
-        const SECOND: u64 = 1_000_000_000;
         while self.tracer.expire_next() {
             self.run_until_idle(timeout)?;
             let now = self.tracer.scheduler.now;
-            if now - self.window_start > SECOND {
+            if now - self.window_start > NANOS_PER_SECOND {
                 (self.window_start, self.wakeups_in_window) = (now, 0);
             }
             self.wakeups_in_window += 1;
@@ -191,16 +191,9 @@ impl TracedProcess {
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.
     fn flush_input(&mut self) -> Result<bool, ProcessFailure> {
-        let initial_length = self.pending_input.len();
-        while !self.pending_input.is_empty() {
-            match self.process.stdin.write(&self.pending_input) {
-                Ok(count) => _ = self.pending_input.drain(..count),
-                Err(error) if error.kind() == ErrorKind::WouldBlock => break,
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(_) => return Err(ProcessFailure::Ended),
-            }
-        }
-        Ok(self.pending_input.len() < initial_length)
+        let written_bytes = self.process.write_input(&self.pending_input).ok_or(ProcessFailure::Ended)?;
+        self.pending_input.drain(..written_bytes);
+        Ok(written_bytes > 0)
     }
 
     fn line_count(&self) -> usize {

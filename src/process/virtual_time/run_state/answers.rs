@@ -1,20 +1,20 @@
 //! Answers of external programs to clients, and to `init` and `topology`.
 
-use super::{FIRST_STARTUP_CLIENT, ProgramRunState};
+use super::{FIRST_STARTUP_CLIENT, NodeStartup, ProgramRunState};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::{Context, ErrorCode};
 use crate::process::external_node::ExternalNode;
 use crate::process::line::{in_reply_to, parse_response, shorten_line};
-use crate::process::open_requests::{ReplyMatch, RequestKind, SentRequest, describe_late_reply};
-use crate::process::startup::{self, StartupStage};
+use crate::process::open_requests::{RequestKind, SentRequest, describe_late_reply};
+use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::violations::kind_during_startup;
 
 impl ProgramRunState {
     /// Records a problem of a node. `text` continues a sentence that begins with the node's name.
     pub(super) fn report_violation(&mut self, node: NodeId, time: Time, kind: &'static str, text: String) {
-        let stage = self.stages.get(&node).copied().unwrap_or_default();
-        let is_starting = stage < StartupStage::Ready && self.start_counts.get(&node) == Some(&1);
+        let NodeStartup { stage, start_count, .. } = self.nodes[node.index()];
+        let is_starting = stage < StartupStage::Ready && start_count == 1;
         self.violations.add(node, time, if is_starting { kind_during_startup(kind) } else { kind }, text);
     }
 
@@ -24,20 +24,17 @@ impl ProgramRunState {
         if !self.violations.problems().is_empty() {
             return;
         }
-        for (request_kind, request, kind) in [
-            (RequestKind::Init, "init", "hangs at init"),
-            (RequestKind::Topology, "topology", "hangs at topology"),
-        ] {
-            for ClientId(client) in self.open_requests.waiting_for(request_kind) {
+        for round in [StartupRound::Init, StartupRound::Topology] {
+            let (request, kind) = round.request_and_violation();
+            for ClientId(client) in self.open_requests.clients_waiting_for(RequestKind::Startup(round)) {
                 // This inverts `startup_client`.
                 let node = NodeId((client - FIRST_STARTUP_CLIENT) / 2);
-                let detail =
-                    self.partial_lines.get(&node).filter(|partial| !partial.is_empty()).map(|partial| {
-                        format!("; it printed this without an end of line: {}", shorten_line(partial))
-                    });
+                let detail = match &self.nodes[node.index()].partial_line[..] {
+                    [] => String::new(),
+                    line => format!("; it printed this without an end of line: {}", shorten_line(line)),
+                };
                 let text = format!(
-                    "never answered {request}; answer it with {request}_ok, set in_reply_to to its msg_id, and flush stdout after each line{}",
-                    detail.unwrap_or_default()
+                    "never answered {request}; answer it with {request}_ok, set in_reply_to to its msg_id, and flush stdout after each line{detail}"
                 );
                 self.violations.add(node, Time::ZERO, kind, text);
             }
@@ -48,7 +45,7 @@ impl ProgramRunState {
     pub(super) fn handle_reply(&mut self, client: ClientId, body: &str, ctx: &mut Context<'_, ExternalNode>) {
         let (me, now, in_reply_to) = (ctx.me(), ctx.host_time(), in_reply_to(body));
         let operation = match self.open_requests.match_reply(client, in_reply_to) {
-            ReplyMatch::Matched(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
+            Ok(SentRequest { kind: RequestKind::Operation(operation), sent_at }) => {
                 if let Some(timeout) = self.client_timeout.filter(|timeout| now.since(sent_at) > *timeout) {
                     let request = self.calls.get(&operation).map(|(_, request)| request);
                     let is_disconnected =
@@ -59,15 +56,15 @@ impl ProgramRunState {
                 }
                 operation
             }
-            ReplyMatch::Matched(SentRequest { kind, .. }) => {
-                return self.handle_startup_reply(kind, body, ctx);
+            Ok(SentRequest { kind: RequestKind::Startup(round), .. }) => {
+                return self.handle_startup_reply(round, body, ctx);
             }
-            ReplyMatch::Unmatched(reply) => {
-                let (kind, text) = reply.describe(client, in_reply_to, body);
+            Err(mismatch) => {
+                let (kind, text) = mismatch.describe(client, in_reply_to, body);
                 return self.report_violation(me, now, kind, text);
             }
         };
-        let Some((call, _)) = self.calls.remove(&operation) else { return };
+        let Some((call, _)) = self.calls.swap_remove(&operation) else { return };
         match parse_response(self.judge, body) {
             Ok(Ok(response)) => ctx.reply(call, response),
             Ok(Err(rejection)) => ctx.reject(call, rejection.code, rejection.text),
@@ -79,14 +76,14 @@ impl ProgramRunState {
     }
 
     /// Handles a node's answer to `init` or `topology`.
-    fn handle_startup_reply(&mut self, kind: RequestKind, body: &str, ctx: &Context<'_, ExternalNode>) {
+    fn handle_startup_reply(&mut self, round: StartupRound, body: &str, ctx: &Context<'_, ExternalNode>) {
         let was_killed =
-            kind == RequestKind::Init && self.record_start_and_check_kill(ctx.me(), ctx.host_time());
+            round == StartupRound::Init && self.record_start_and_check_kill(ctx.me(), ctx.host_time());
         let sends_topology = self.judge.tells_topology() && !was_killed;
-        let stage = startup::stage_after_reply(kind, sends_topology, body).unwrap_or_else(|text| {
+        let stage = startup::stage_after_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(ctx.me(), ctx.host_time(), "refuses to start", text);
             StartupStage::Failed
         });
-        self.stages.insert(ctx.me(), stage);
+        self.nodes[ctx.me().index()].stage = stage;
     }
 }

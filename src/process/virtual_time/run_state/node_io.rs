@@ -3,16 +3,14 @@
 use super::{ProgramRunState, SharedRunState, TIMER_SENDER, startup_client};
 use crate::base::id::ClientId;
 use crate::base::time::Span;
-use crate::node::service::{Service, parse_request};
+use crate::node::service::parse_request;
 use crate::node::{Call, Context};
 use crate::process::external_node::{Body, ExternalNode, PACKET_SENDER, SELF_SEND_LATENCY, Timer};
 use crate::process::host::log_message;
 use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
-use crate::process::open_requests::RequestKind;
 use crate::process::startup::{self, StartupRound, StartupStage};
-use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::UnsupportedProgram;
-use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput, StepOutput, TimerUpdates};
+use crate::process::virtual_time::stepped_process::{StepInput, StepOutput, TimerUpdates};
 use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
 
@@ -38,11 +36,11 @@ impl ExternalNode {
             }
             shared.open_requests.reset_client(init_client);
             shared.open_requests.reset_client(startup_client(me, StartupRound::Topology));
-            shared.stages.insert(me, StartupStage::AwaitsInit);
+            shared.nodes[me.index()].stage = StartupStage::AwaitsInit;
             let is_lockstep = self.process.as_ref().is_some_and(|(process, _)| process.is_lockstep());
             let lockstep_field = if is_lockstep { ",\"lockstep\":1" } else { "" };
             let fields = format!("{}{lockstep_field}", startup::init_fields(me, &shared.members));
-            shared.register_startup_request(init_client, RequestKind::Init, &fields)
+            shared.register_startup_request(init_client, StartupRound::Init, &fields)
         };
         self.step(&init_client.to_string(), &init, ctx);
     }
@@ -55,18 +53,18 @@ impl ExternalNode {
         call: Call,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        if self.startup != StartupStage::Ready && ctx.config().lock().start_counts.get(&ctx.me()) == Some(&1)
+        if self.startup != StartupStage::Ready && ctx.config().lock().nodes[ctx.me().index()].start_count == 1
         {
             return self.queued_requests.push((client, request, call));
         }
-        let (src, body) = ctx.config().lock().register_request(client, request, call, ctx.host_time());
-        self.step(&src, &body, ctx);
+        let body = ctx.config().lock().register_request(client, request, call, ctx.host_time());
+        self.step(&client.to_string(), &body, ctx);
     }
 
     /// Continues the startup of a node according to its answers: first sends `topology`, then the queued requests.
     fn continue_startup(&mut self, ctx: &mut Context<'_, ExternalNode>) {
         let me = ctx.me();
-        let stage = ctx.config().lock().stages.get(&me).copied().unwrap_or_default();
+        let stage = ctx.config().lock().nodes[me.index()].stage;
         match (self.startup, stage) {
             (StartupStage::AwaitsInit, StartupStage::AwaitsTopology) => {
                 self.startup = StartupStage::AwaitsTopology;
@@ -74,7 +72,7 @@ impl ExternalNode {
                 let topology = {
                     let shared = &mut *ctx.config().lock();
                     let fields = shared.topology.clone();
-                    shared.register_startup_request(client, RequestKind::Topology, &fields)
+                    shared.register_startup_request(client, StartupRound::Topology, &fields)
                 };
                 self.step(&client.to_string(), &topology, ctx);
             }
@@ -95,12 +93,9 @@ impl ExternalNode {
         let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().next_word() >> 11);
         let mut shared = ctx.config().lock();
         let is_lockstep = process.is_lockstep();
-        let line = match is_lockstep {
-            true => Some(shared.format_line(src, me, Some((now, seed)), body)),
-            // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
-            false if src == TIMER_SENDER || src == PACKET_SENDER => None,
-            false => Some(shared.format_line(src, me, None, body)),
-        };
+        // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
+        let needs_line = is_lockstep || (src != TIMER_SENDER && src != PACKET_SENDER);
+        let line = needs_line.then(|| shared.format_line(src, me, is_lockstep.then_some((now, seed)), body));
         if let Some(line) = line.as_deref().or((src == PACKET_SENDER).then_some(body))
             && shared.program.wire.received
         {
@@ -116,64 +111,49 @@ impl ExternalNode {
         };
         let result = process.step(now, input);
         if self.startup != StartupStage::Ready {
-            shared.partial_lines.insert(me, process.pending_output().to_vec());
+            shared.nodes[me.index()].partial_line.clone_from(&process.process().output);
         }
-        match result {
-            Ok(StepOutput { stray_output, lines, packets, timer_updates, caveats }) => {
-                if let Some(error) = process.stderr_log().take_error() {
-                    shared
-                        .errors
-                        .add(&format!("{me} wrote to stderr at {}", seconds(ctx.host_time())), error);
-                }
-                if let Some(stray_output) = stray_output {
-                    let text = format!(
-                        "printed output while it had no input to handle: {}; use the library's timers instead of your own threads",
-                        shorten_line(&stray_output)
-                    );
-                    shared.report_violation(me, ctx.host_time(), "prints between steps", text);
-                }
-                lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
-                for (receiver, packet) in packets {
-                    if shared.program.wire.sent {
-                        log_message(now, "send", me, packet.text.as_bytes());
-                    }
-                    // Drop packets to addresses outside the cluster.
-                    if receiver.0 < shared.members.id_count() {
-                        ctx.send(receiver, packet);
-                    }
-                }
-                for caveat in caveats {
-                    if shared.caveats.iter().all(|(_, known)| *known != caveat) {
-                        shared.caveats.push((me, caveat));
-                    }
-                }
-                if let Some(error) = &timer_updates.error {
-                    shared.report_violation(me, ctx.host_time(), "wrong timers", error.clone());
-                }
-                ExternalNode::set_timers(is_lockstep, &timer_updates, ctx);
-                drop(shared);
-                if self.startup != StartupStage::Ready {
-                    self.continue_startup(ctx);
-                }
-            }
+        let host_time = ctx.host_time();
+        let StepOutput { stray_output, lines, packets, timer_updates, caveats } = match result {
+            Ok(output) => output,
             Err(failure) => {
-                if let Some(error) = process.spawn_error() {
-                    shared.report_spawn_failure(me, ctx.host_time(), error);
-                    self.process = None;
-                    return;
-                }
-                let text = process.describe_failure(failure);
-                let kind = match failure {
-                    ProcessFailure::Ended => "ended",
-                    ProcessFailure::Hangs | ProcessFailure::Polls => "hangs",
-                    ProcessFailure::Floods => "floods",
-                    ProcessFailure::OutOfMemory => "takes memory",
-                };
-                let tail = process.stderr_log().last_lines();
-                shared.stderr_tails.extend(format_stderr_tail(&format!("{me}'s"), &tail));
-                shared.report_violation(me, ctx.host_time(), kind, text);
+                shared.report_failure(me, host_time, process, failure);
                 self.process = None;
+                return;
             }
+        };
+        if let Some(error) = process.process().stderr_log.take_error() {
+            shared.errors.add(&format!("{me} wrote to stderr at {}", seconds(host_time)), error);
+        }
+        if let Some(stray_output) = stray_output {
+            let text = format!(
+                "printed output while it had no input to handle: {}; use the library's timers instead of your own threads",
+                shorten_line(&stray_output)
+            );
+            shared.report_violation(me, host_time, "prints between steps", text);
+        }
+        lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
+        for (receiver, packet) in packets {
+            if shared.program.wire.sent {
+                log_message(now, "send", me, packet.text.as_bytes());
+            }
+            // Drop packets to addresses outside the cluster.
+            if receiver.0 < shared.members.id_count() {
+                ctx.send(receiver, packet);
+            }
+        }
+        for caveat in caveats {
+            if shared.caveats.iter().all(|(_, known_caveat)| *known_caveat != caveat) {
+                shared.caveats.push((me, caveat));
+            }
+        }
+        if let Some(error) = &timer_updates.error {
+            shared.report_violation(me, host_time, "wrong timers", error.clone());
+        }
+        ExternalNode::set_timers(is_lockstep, &timer_updates, ctx);
+        drop(shared);
+        if self.startup != StartupStage::Ready {
+            self.continue_startup(ctx);
         }
     }
 
@@ -206,11 +186,8 @@ impl ExternalNode {
             Err((kind, text)) => return shared.report_violation(me, now, kind, text),
         };
         warnings.into_iter().for_each(|(kind, text)| shared.report_violation(me, now, kind, text));
-        let client = if let Address::Client(client) = src { Some(client) } else { None };
-        if let Some(client) = client.filter(|client| !shared.open_requests.is_connected(*client)) {
-            let excerpt = shorten_line(line);
-            let text = format!("sends a message with src {client}, but there is no such client: {excerpt}");
-            return shared.report_violation(me, now, "wrong src", text);
+        if let Err((kind, text)) = shared.open_requests.check_sender(src, line) {
+            return shared.report_violation(me, now, kind, text);
         }
         match dest {
             Address::Node(dst) => {
@@ -223,23 +200,18 @@ impl ExternalNode {
                 self.self_messages.insert(id, message);
                 ctx.set_timer(Timer::Note(id), SELF_SEND_LATENCY);
             }
-            Address::Service(service) => self.ask_service(service, body, client, ctx),
+            // If the node forwards a client's request, the service's response goes to that client. Unsupported requests are dropped.
+            Address::Service(service) => {
+                let Some(request) = parse_request(&body.text).filter(|request| service.answers(request))
+                else {
+                    return;
+                };
+                let client = if let Address::Client(client) = src { Some(client) } else { None };
+                let id = self.allocate_id();
+                self.service_requests.insert(id, (body, client));
+                ctx.ask(service, id, request);
+            }
             Address::Client(client) => shared.handle_reply(client, &body.text, ctx),
-        }
-    }
-
-    /// Sends a request to a service, or drops it if unsupported. The response goes to `client` if given, and otherwise to the node.
-    fn ask_service(
-        &mut self,
-        service: Service,
-        body: Body,
-        client: Option<ClientId>,
-        ctx: &mut Context<'_, ExternalNode>,
-    ) {
-        if let Some(request) = parse_request(&body.text).filter(|request| service.answers(request)) {
-            let id = self.allocate_id();
-            self.service_requests.insert(id, (body, client));
-            ctx.ask(service, id, request);
         }
     }
 

@@ -3,25 +3,24 @@
 //! These timers expire in virtual time, so none of them is ever armed in the kernel. Nothing in this module stops a thread or makes a
 //! system call: the [tracer](super::tracer) carries out each [Expiry].
 
-use std::collections::BTreeMap;
-
 use nix::libc;
 
 use super::memory::Memory;
 use super::signals::Recipient;
-use super::time::{ClockKind, VdsoClock};
+use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
+use crate::base::hash::IndexMap;
 
 /// All timers of a process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KernelTimers {
-    armed: BTreeMap<KernelTimer, ArmedTimer>,
+    armed: IndexMap<KernelTimer, ArmedTimer>,
     /// POSIX timers (timer_create(2)) by id, whether armed or not.
-    posix_timers: BTreeMap<i32, PosixTimer>,
+    posix_timers: IndexMap<i32, PosixTimer>,
     /// Id of the next POSIX timer.
     next_id: i32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum KernelTimer {
     /// An interval timer of setitimer(2): ITIMER_REAL (0), ITIMER_VIRTUAL (1) or ITIMER_PROF (2).
     Itimer(u64),
@@ -56,25 +55,12 @@ pub(super) enum TimerCall {
     Alarm(u64),
     /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new` points to the new setting, and `old` receives the previous one; either
     /// may be null. `unit` is 1 for a `timespec` and 1,000 for a `timeval`.
-    Set {
-        timer: KernelTimer,
-        is_absolute: bool,
-        new: u64,
-        old: u64,
-        unit: u64,
-    },
+    Set { timer: KernelTimer, is_absolute: bool, new: u64, old: u64, unit: u64 },
     /// Writes the remaining time of a timer to `address`.
-    Get {
-        timer: KernelTimer,
-        address: u64,
-        unit: u64,
-    },
+    Get { timer: KernelTimer, address: u64, unit: u64 },
     /// Creates a timer from the `struct sigevent` at `event`, and writes its id to `id`.
-    Create {
-        clock: ClockKind,
-        event: u64,
-        id: u64,
-    },
+    Create { clock: ClockKind, event: u64, id: u64 },
+    /// timer_delete(2) for the POSIX timer with this id.
     Delete(i32),
     /// timer_getoverrun(2) for the POSIX timer with this id. The emulation always reports 0 overruns.
     GetOverrun(i32),
@@ -92,17 +78,12 @@ pub(super) enum TimerCallResult {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Expiry {
     /// The process or a thread receives a signal with this `siginfo_t`.
-    Signal {
-        signal: i32,
-        recipient: Recipient,
-        info: Vec<u8>,
-    },
+    Signal { signal: i32, recipient: Recipient, info: Vec<u8> },
     /// The file with this descriptor becomes readable.
     File(i32),
+    /// The program is not notified (SIGEV_NONE).
     Nothing,
 }
-
-const SECOND: u64 = 1_000_000_000;
 
 /// Negated errno values, as raw system calls return them.
 const EFAULT: i64 = -14;
@@ -110,18 +91,10 @@ const EINVAL: i64 = -22;
 
 impl KernelTimers {
     /// Emulates a timer system call. `timerfd_clock` returns the clock of a timerfd, given its file descriptor.
+    ///
+    /// # Errors
+    /// The negated errno for the program.
     pub(super) fn emulate(
-        &mut self,
-        call: &TimerCall,
-        memory: &Memory,
-        clock: &VdsoClock,
-        timerfd_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> TimerCallResult {
-        self.try_emulate(call, memory, clock, timerfd_clock).unwrap_or_else(TimerCallResult::Returns)
-    }
-
-    /// Emulates a timer system call. An `Err` holds the negated errno for the program.
-    fn try_emulate(
         &mut self,
         call: &TimerCall,
         memory: &Memory,
@@ -132,9 +105,11 @@ impl KernelTimers {
         let result = match *call {
             TimerCall::Alarm(seconds) => {
                 let previous = self.remaining(ITIMER_REAL, now).value;
-                self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * SECOND, interval: 0 });
+                self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * NANOS_PER_SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
-                ((previous + SECOND / 2) / SECOND).max(u64::from(previous > 0)).cast_signed()
+                ((previous + NANOS_PER_SECOND / 2) / NANOS_PER_SECOND)
+                    .max(u64::from(previous > 0))
+                    .cast_signed()
             }
             TimerCall::Set { timer, is_absolute, new, old, unit } => {
                 let mut spec = TimerSpec::read(memory, new, unit)?;
@@ -167,8 +142,8 @@ impl KernelTimers {
                 0
             }
             TimerCall::Delete(id) => {
-                self.armed.remove(&KernelTimer::Posix(id));
-                self.posix_timers.remove(&id).map(|_| 0).ok_or(EINVAL)?
+                self.armed.swap_remove(&KernelTimer::Posix(id));
+                self.posix_timers.swap_remove(&id).map(|_| 0).ok_or(EINVAL)?
             }
             TimerCall::GetOverrun(id) => self.posix_timers.get(&id).map(|_| 0).ok_or(EINVAL)?,
         };
@@ -192,7 +167,7 @@ impl KernelTimers {
 
     /// Expires a timer, and arms it again if it has an interval.
     pub(super) fn expire(&mut self, timer: KernelTimer) -> Expiry {
-        if let Some(ArmedTimer { deadline, interval }) = self.armed.remove(&timer)
+        if let Some(ArmedTimer { deadline, interval }) = self.armed.swap_remove(&timer)
             && interval > 0
         {
             self.armed.insert(timer, ArmedTimer { deadline: deadline + interval, interval });
@@ -235,7 +210,7 @@ impl KernelTimers {
     /// Arms a timer to expire `value` nanoseconds after `now`. A `value` of 0 disarms it, as in setitimer(2).
     fn arm(&mut self, timer: KernelTimer, now: u64, TimerSpec { value, interval }: TimerSpec) {
         if value == 0 {
-            self.armed.remove(&timer);
+            self.armed.swap_remove(&timer);
         } else {
             self.armed.insert(timer, ArmedTimer { deadline: now.saturating_add(value), interval });
         }
@@ -273,8 +248,8 @@ impl TimerSpec {
         if address == 0 {
             return Ok(());
         }
-        let [interval, value] =
-            [self.interval, self.value].map(|nanos| [nanos / SECOND, nanos % SECOND / unit]);
+        let [interval, value] = [self.interval, self.value]
+            .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit]);
         memory.write_words(address, &[interval, value].concat()).map_err(|_| EFAULT)
     }
 }
@@ -303,9 +278,8 @@ impl PosixTimer {
 fn siginfo(signal: i32, code: i32, timer: i32, value: u64) -> Vec<u8> {
     const SIGINFO_BYTES: usize = 128;
     // `si_signo`, `si_errno`, `si_code`, padding, `si_timerid`, `si_overrun`; then `si_value`.
-    let mut info: Vec<u8> =
-        [signal, 0, code, 0, timer, 0].iter().flat_map(|word| word.to_le_bytes()).collect();
-    info.extend(value.to_le_bytes());
+    let mut info = [signal, 0, code, 0, timer, 0].map(i32::to_le_bytes).as_flattened().to_vec();
+    info.extend_from_slice(&value.to_le_bytes());
     info.resize(SIGINFO_BYTES, 0);
     info
 }

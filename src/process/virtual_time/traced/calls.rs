@@ -30,32 +30,17 @@ pub(super) enum SyscallTimeout {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EnvironmentRequest {
     /// Random bytes. If `is_for_malloc`, only the allocator of the C library uses them.
-    Random {
-        address: u64,
-        length: u64,
-        is_for_malloc: bool,
-    },
+    Random { address: u64, length: u64, is_for_malloc: bool },
     /// The time of a clock: seconds, and a fraction in units of `unit` nanoseconds.
-    Time {
-        clock: ClockKind,
-        address: u64,
-        unit: u64,
-    },
-    /// The time of a clock in seconds, which is also the result of the call.
-    Seconds {
-        clock: ClockKind,
-        address: u64,
-    },
+    Time { clock: ClockKind, address: u64, unit: u64 },
+    /// The time of the wall clock in seconds, which time(2) also returns as its result.
+    Seconds { address: u64 },
+    /// The id of the process.
     Pid,
     /// The CPU time of the process, in the format of times(2).
-    CpuTime {
-        address: u64,
-    },
-    /// The resource usage, in the format of getrusage(2). Unless `is_own`, the call asks for the usage of child processes.
-    Rusage {
-        address: u64,
-        is_own: bool,
-    },
+    CpuTime { address: u64 },
+    /// The resource usage, in the format of getrusage(2). If `is_for_children`, the call asks for the usage of child processes.
+    Rusage { address: u64, is_for_children: bool },
 }
 
 /// Calls that the simulator emulates or must observe.
@@ -190,28 +175,23 @@ impl Syscall {
 
     /// Decodes a query for the time, the pid, random bytes or resource usage. Returns `None` for any other call.
     pub(super) fn environment_request(&self) -> Option<EnvironmentRequest> {
+        use EnvironmentRequest::{CpuTime, Pid, Random, Rusage, Seconds, Time};
+        const RUSAGE_CHILDREN: i32 = -1;
         let [first, second, ..] = self.arguments;
-        match self.number {
-            libc::SYS_getpid => Some(EnvironmentRequest::Pid),
-            libc::SYS_getrandom => Some(EnvironmentRequest::Random {
-                address: first,
-                length: second,
-                is_for_malloc: self.is_for_malloc(),
-            }),
-            libc::SYS_clock_gettime => {
-                Some(EnvironmentRequest::Time { clock: ClockKind::from_id(first), address: second, unit: 1 })
+        Some(match self.number {
+            libc::SYS_getpid => Pid,
+            libc::SYS_getrandom => {
+                Random { address: first, length: second, is_for_malloc: self.is_for_malloc() }
             }
-            libc::SYS_gettimeofday => {
-                Some(EnvironmentRequest::Time { clock: ClockKind::Wall, address: first, unit: 1_000 })
-            }
-            libc::SYS_time => Some(EnvironmentRequest::Seconds { clock: ClockKind::Wall, address: first }),
-            libc::SYS_times => Some(EnvironmentRequest::CpuTime { address: first }),
+            libc::SYS_clock_gettime => Time { clock: ClockKind::from_id(first), address: second, unit: 1 },
+            libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: first, unit: 1_000 },
+            libc::SYS_time => Seconds { address: first },
+            libc::SYS_times => CpuTime { address: first },
             libc::SYS_getrusage => {
-                const RUSAGE_CHILDREN: i32 = -1;
-                Some(EnvironmentRequest::Rusage { address: second, is_own: first as i32 != RUSAGE_CHILDREN })
+                Rusage { address: second, is_for_children: first as i32 == RUSAGE_CHILDREN }
             }
-            _ => None,
-        }
+            _ => return None,
+        })
     }
 
     /// If the first argument is the process id `from`, returns this call with the process id `to` instead.
@@ -224,12 +204,9 @@ impl Syscall {
     pub(super) fn queue_signal(pid: i32, recipient: Recipient, signal: i32, info: u64) -> Syscall {
         let [pid, signal] = [pid, signal].map(|number| u64::from(number.cast_unsigned()));
         match recipient {
-            Recipient::Process => {
-                Syscall { number: libc::SYS_rt_sigqueueinfo, arguments: [pid, signal, info, 0, 0, 0] }
-            }
+            Recipient::Process => Syscall::new(libc::SYS_rt_sigqueueinfo, &[pid, signal, info]),
             Recipient::Thread(thread) => {
-                let thread = u64::from(thread.cast_unsigned());
-                Syscall { number: libc::SYS_rt_tgsigqueueinfo, arguments: [pid, thread, signal, info, 0, 0] }
+                Syscall::new(libc::SYS_rt_tgsigqueueinfo, &[pid, thread.cast_unsigned().into(), signal, info])
             }
         }
     }

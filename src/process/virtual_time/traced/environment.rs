@@ -12,9 +12,10 @@ use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
 use super::elf::ElfImage;
 use super::memory::Memory;
 use super::python_random::{Generators, random_bytes};
-use super::time::{ClockKind, VdsoClock};
+use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
 use super::tracee::Tracee;
 use crate::base::rng::Stream;
+use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::Incarnation;
 
 /// The environment that one process sees.
@@ -36,7 +37,7 @@ pub(super) struct VirtualEnvironment {
     libc_rng: Stream,
     /// Python's random number generators, if the process is a template for several seeds.
     pub(super) generators: Option<Generators>,
-    is_go: bool,
+    pub(super) is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
     /// Number of random bytes that the process has requested as hash salt. A process that is forked for another seed discards this many bytes
@@ -147,10 +148,6 @@ impl VirtualEnvironment {
         self.init_program()
     }
 
-    pub(super) fn is_go(&self) -> bool {
-        self.is_go
-    }
-
     /// Prepares a newly loaded executable: detects Go and Ruby, sets the clock, and makes the AT_RANDOM bytes deterministic.
     fn init_program(&mut self) -> io::Result<()> {
         self.is_go = is_go_binary(self.pid)?;
@@ -194,17 +191,18 @@ impl VirtualEnvironment {
 
     /// Emulates a timer system call. Returns `None` for any other call.
     pub(super) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<TimerCallResult> {
-        if call.creates_timerfd() {
-            let is_timer = |fd| {
+        if call.number == libc::SYS_timerfd_create {
+            let is_timerfd = |fd| {
                 let path = std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
                 path.is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]")
             };
-            self.timers.remove_closed_timerfds(is_timer);
+            self.timers.remove_closed_timerfds(is_timerfd);
         }
         let clock_of = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
         let call = call.to_timer_call()?;
         self.clock.charge_for_vdso_reads(&self.memory);
-        Some(self.timers.emulate(&call, &self.memory, &self.clock, clock_of))
+        let result = self.timers.emulate(&call, &self.memory, &self.clock, clock_of);
+        Some(result.unwrap_or_else(TimerCallResult::Returns))
     }
 
     /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
@@ -309,22 +307,23 @@ impl VirtualEnvironment {
 
     /// Emulates a query for the time, the pid, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
     pub(super) fn emulate(&mut self, call: &Syscall) -> Option<i64> {
-        let request = call.environment_request();
+        let Some(request) = call.environment_request() else {
+            self.may_compute_seed = false;
+            return None;
+        };
         // Ruby, for example, computes its seed from random bytes and the process id.
         self.may_compute_seed = match request {
-            Some(EnvironmentRequest::Random { is_for_malloc, .. }) => !is_for_malloc,
-            Some(
-                EnvironmentRequest::Pid
-                | EnvironmentRequest::CpuTime { .. }
-                | EnvironmentRequest::Rusage { .. },
-            ) => self.may_compute_seed,
-            _ => false,
+            EnvironmentRequest::Random { is_for_malloc, .. } => !is_for_malloc,
+            EnvironmentRequest::Time { .. } | EnvironmentRequest::Seconds { .. } => false,
+            EnvironmentRequest::Pid
+            | EnvironmentRequest::CpuTime { .. }
+            | EnvironmentRequest::Rusage { .. } => self.may_compute_seed,
         };
-        let reads_clock = !matches!(request?, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
+        let reads_clock = !matches!(request, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
         if reads_clock {
             self.clock.charge_for_emulated_read(&self.memory);
         }
-        let result = match request? {
+        let result = match request {
             EnvironmentRequest::Pid if !self.may_compute_seed && !self.hides_pid => return None,
             EnvironmentRequest::Pid => Ok(self.virtual_pid().cast_signed()),
             EnvironmentRequest::Random { address, length, is_for_malloc } => {
@@ -350,8 +349,8 @@ impl VirtualEnvironment {
             EnvironmentRequest::Time { clock, address, unit } => {
                 self.memory.write_nanos(address, self.clock.read(clock), unit).map(|()| 0)
             }
-            EnvironmentRequest::Seconds { clock, address } => {
-                let seconds = self.clock.read(clock) / 1_000_000_000;
+            EnvironmentRequest::Seconds { address } => {
+                let seconds = self.clock.read(ClockKind::Wall) / NANOS_PER_SECOND;
                 let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &[seconds]) };
                 result.map(|()| seconds.cast_signed())
             }
@@ -362,12 +361,12 @@ impl VirtualEnvironment {
                 let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &cpu_time) };
                 result.map(|()| (self.clock.read(ClockKind::Monotonic) / NANOS_PER_TICK).cast_signed())
             }
-            EnvironmentRequest::Rusage { address, is_own } => {
+            EnvironmentRequest::Rusage { address, is_for_children } => {
                 const RUSAGE_WORDS: usize = 18;
-                let cpu_time = if is_own { self.clock.read(ClockKind::Cpu) } else { 0 };
+                let cpu_time = if is_for_children { 0 } else { self.clock.read(ClockKind::Cpu) };
                 // Memory, page faults and context switches are reported as 0, because their real values differ from run to run.
                 let mut rusage = [0; RUSAGE_WORDS];
-                (rusage[0], rusage[1]) = (cpu_time / 1_000_000_000, cpu_time % 1_000_000_000 / 1_000);
+                (rusage[0], rusage[1]) = (cpu_time / NANOS_PER_SECOND, cpu_time % NANOS_PER_SECOND / 1_000);
                 self.memory.write_words(address, &rusage).map(|()| 0)
             }
         };
@@ -377,9 +376,8 @@ impl VirtualEnvironment {
 
 /// Parses the numeric field `key` of /proc/PID/fdinfo/FD. Returns 0 on failure.
 pub(super) fn read_fdinfo(pid: i32, fd: i32, key: &str, radix: u32) -> u64 {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/fdinfo/{fd}")).unwrap_or_default();
-    let value = text.lines().find_map(|line| line.strip_prefix(key));
-    value.and_then(|value| u64::from_str_radix(value.trim(), radix).ok()).unwrap_or(0)
+    let fdinfo = read_proc(&format!("{pid}/fdinfo/{fd}"));
+    find_field(&fdinfo, key).and_then(|value| u64::from_str_radix(value, radix).ok()).unwrap_or(0)
 }
 
 /// Returns whether the executable of a process was built by Go: its first 64 KiB contain the ELF note with Go's build id.

@@ -16,6 +16,7 @@ use seccompiler::{
 use super::calls::{ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, PID_CALLS};
 use super::environment::FIRST_VIRTUAL_PID;
 use super::sockets::SOCKET_CALLS;
+use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::caveat::Caveat;
 
 /// Makes this process stop for its tracer at system calls that wait, or ask for the time or random numbers, and at the instruction RDTSC.
@@ -65,18 +66,12 @@ fn install_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), sec
 
 /// Returns a caveat if the process runs without the seccomp filter, or with address space randomization (ASLR).
 pub(super) fn sandbox_caveat(pid: i32) -> Option<Caveat> {
-    let read_proc = |process: &str, name: &str| std::fs::read_to_string(format!("/proc/{process}/{name}"));
-    let pid = pid.to_string();
     // The number of filters includes those of a container. Older kernels do not report this number.
-    let filter_count = |process: &str| {
-        let status = read_proc(process, "status").ok()?;
-        let count = status.lines().find_map(|line| line.strip_prefix("Seccomp_filters:"))?;
-        count.trim().parse::<u32>().ok()
-    };
-    if filter_count(&pid).is_some_and(|count| Some(count) == filter_count("self")) {
+    let filter_count = |status: &str| find_field(&read_proc(status), "Seccomp_filters:")?.parse::<u32>().ok();
+    if filter_count(&format!("{pid}/status")).is_some_and(|count| Some(count) == filter_count("self/status"))
+    {
         return Some(Caveat::NoSeccomp);
     }
-    let persona = read_proc(&pid, "personality").ok()?;
-    let persona = u32::from_str_radix(persona.trim(), 16).ok()?;
+    let persona = u32::from_str_radix(read_proc(&format!("{pid}/personality")).trim(), 16).ok()?;
     (persona & Persona::ADDR_NO_RANDOMIZE.bits().cast_unsigned() == 0).then_some(Caveat::RandomAddresses)
 }

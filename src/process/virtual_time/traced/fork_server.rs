@@ -8,12 +8,10 @@
 //!
 //! Until the template is stopped, nothing in it depends on the run, so a fork behaves like a process that was started separately.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::fd::{AsRawFd as _, OwnedFd};
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
 
 use nix::libc;
 use rustix::process::Pid;
@@ -21,18 +19,20 @@ use rustix::process::Pid;
 use super::TracedProcess;
 use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
+use super::memory::read_mappings;
 use super::python_random::Generators;
 use super::tracee::{StoppedBeforeCall, Tracee};
 use super::tracer::ForkPoint;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::process::Program;
-use crate::process::child::spawn_io_thread;
 use crate::process::guard::Launch;
 use crate::process::process_handle::ProcessHandle;
-use crate::process::process_tree::ProcessTimeout;
+use crate::process::process_tree::{ProcessTimeout, list_ids};
 use crate::process::virtual_time::Incarnation;
 use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, STARTUP_TIMEOUT};
+use crate::process::virtual_time::worker::Worker;
 
 mod open_file;
 
@@ -52,10 +52,7 @@ const MAX_TEMPLATE_ADVANCES: usize = 8;
 
 /// A handle to the fork server. A single thread traces all templates, as ptrace requires.
 #[derive(Debug)]
-pub(in crate::process) struct ForkServer(Sender<ForkRequest>);
-
-/// A request for a forked process, with the channel for the answer. The answer is `None` if the program cannot be forked.
-type ForkRequest = (Incarnation, Sender<Option<ForkedProcess>>);
+pub(in crate::process) struct ForkServer(Worker<Incarnation, Option<ForkedProcess>>);
 
 /// A forked process, which is stopped.
 #[derive(Debug)]
@@ -72,17 +69,20 @@ pub(super) type KeepAlive = Arc<()>;
 impl ForkServer {
     /// Starts the fork server for a program. Returns `None` if the system refuses to start a thread.
     pub(in crate::process::virtual_time) fn start(program: &Program, launch: Launch) -> Option<ForkServer> {
-        let (sender, requests) = channel();
-        let program = program.clone();
-        spawn_io_thread(move || serve(program, launch, &requests)).ok()?;
-        Some(ForkServer(sender))
+        let mut server = ForkServerState {
+            program: program.clone(),
+            launch,
+            templates: IndexMap::default(),
+            requested: IndexSet::default(),
+            retired: Vec::new(),
+            request_count: 0,
+        };
+        Worker::start(move |incarnation| server.fork(incarnation)).ok().map(ForkServer)
     }
 
     /// Forks a process for this incarnation. Returns `None` if the program cannot be forked.
     pub(in crate::process::virtual_time) fn fork(&self, incarnation: Incarnation) -> Option<TracedProcess> {
-        let (reply, receiver) = channel();
-        self.0.send((incarnation, reply)).ok()?;
-        TracedProcess::from_fork(receiver.recv().ok()??).ok()
+        TracedProcess::from_fork(self.0.call(incarnation)??).ok()
     }
 }
 
@@ -100,31 +100,20 @@ struct TemplateEntry {
 struct ForkServerState {
     program: Program,
     launch: Launch,
-    templates: BTreeMap<TemplateKey, TemplateEntry>,
+    templates: IndexMap<TemplateKey, TemplateEntry>,
     /// Incarnations that have been requested, of programs whose startup depends on the seed.
-    requested: BTreeSet<Incarnation>,
+    requested: IndexSet<Incarnation>,
     /// Replaced templates whose forks are still running.
     retired: Vec<ForkTemplate>,
     request_count: u64,
 }
 
-/// Runs the fork server: answers requests until the channel closes.
-fn serve(program: Program, launch: Launch, requests: &Receiver<ForkRequest>) {
-    let (templates, requested) = (BTreeMap::new(), BTreeSet::new());
-    let mut server =
-        ForkServerState { program, launch, templates, requested, retired: Vec::new(), request_count: 0 };
-    for (incarnation, reply) in requests {
-        let _pinned = PinnedCpu::pin();
-        server.request_count += 1;
-        server.retired.retain(ForkTemplate::has_forks);
-        // The requester may have ended.
-        _ = reply.send(server.fork(incarnation));
-    }
-}
-
 impl ForkServerState {
     /// Forks a process for this incarnation. Returns `None` if the program cannot be forked.
     fn fork(&mut self, incarnation: Incarnation) -> Option<ForkedProcess> {
+        let _pinned = PinnedCpu::pin();
+        self.request_count += 1;
+        self.retired.retain(ForkTemplate::has_forks);
         let Incarnation { node, number, seed } = incarnation;
         let (shared_key, seed_key) = ((node, number, None), (node, number, Some(seed)));
         if !self.templates.contains_key(&shared_key) && self.try_make_room() {
@@ -180,20 +169,20 @@ impl ForkServerState {
         if self.templates.len() < MAX_TEMPLATES {
             return true;
         }
-        let oldest = self.templates.iter().min_by_key(|(_, entry)| entry.last_used);
-        let oldest = oldest.filter(|(_, entry)| entry.last_used + EVICTION_AGE < self.request_count);
-        let oldest = oldest.map(|(key, _)| *key);
-        let evicted = oldest.and_then(|oldest| self.templates.remove(&oldest));
-        let has_evicted = evicted.is_some();
-        self.retired.extend(evicted.and_then(|entry| entry.template));
-        has_evicted
+        let oldest = self.templates.iter().map(|(key, entry)| (entry.last_used, *key)).min();
+        let Some((_, key)) = oldest.filter(|(last_used, _)| last_used + EVICTION_AGE < self.request_count)
+        else {
+            return false;
+        };
+        self.retired.extend(self.templates.swap_remove(&key).and_then(|entry| entry.template));
+        true
     }
 }
 
 impl TracedProcess {
     /// Returns whether the program can be forked. Go programs cannot, because they seed their runtime from AT_RANDOM at exec.
     pub(in crate::process::virtual_time) fn can_fork(&mut self) -> bool {
-        !self.tracer.root_environment().is_go()
+        !self.tracer.root_environment().is_go
     }
 }
 
@@ -220,21 +209,20 @@ impl ForkTemplate {
         if generators.as_mut().is_some_and(|generators| !generators.are_unused(*pid, memory)) {
             return None;
         }
-        let stopped = StoppedBeforeCall::new(Tracee(*pid))?;
-        let proc_path = |name: &str| format!("/proc/{}/{name}", stopped.tracee.0);
-        let maps = std::fs::read_to_string(proc_path("maps")).ok()?;
-        let shares_memory = maps.lines().any(|line| line.split(' ').nth(1) == Some("rw-s"));
+        let pid = *pid;
+        let stopped = StoppedBeforeCall::new(Tracee(pid))?;
+        let shares_memory = read_mappings(pid).ok()?.iter().any(|mapping| mapping.permissions == "rw-s");
         if shares_memory || !process.can_fork() {
             return None;
         }
-        let fds = std::fs::read_dir(proc_path("fd")).ok()?;
-        let fds = fds.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        // Ignore stdin, stdout, stderr, and the file descriptors inherited from the simulator.
-        let fd_target = |process: &str, fd| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
-        let pid = stopped.tracee.0.to_string();
-        let is_own = |fd: &u64| *fd > 2 && fd_target(&pid, *fd) != fd_target("self", *fd);
-        let files = fds.filter(is_own).map(|fd| OpenFile::from_proc(stopped.tracee.0, fd));
-        let files = files.collect::<Option<_>>()?;
+        let mut files = Vec::new();
+        for fd in list_ids(&format!("/proc/{pid}/fd")).ok()? {
+            let target_in = |process: &str| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
+            // Ignore stdin, stdout, stderr, and the file descriptors inherited from the simulator.
+            if fd > 2 && target_in(&pid.to_string()) != target_in("self") {
+                files.push(OpenFile::from_proc(pid, fd as u64)?);
+            }
+        }
         Some(ForkTemplate { traced: process, stopped, files, keep_alive: KeepAlive::default() })
     }
 

@@ -3,14 +3,15 @@
 //! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are left to the kernel. This module does not stop or
 //! resume threads.
 
-use std::collections::{BTreeMap, VecDeque};
-
 use nix::libc;
 
 use super::calls::Syscall;
+use super::scheduler::ThreadId;
+use crate::base::hash::IndexMap;
+use crate::base::sort;
 
 /// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Futex {
     pub(super) pid: i32,
     pub(super) address: u64,
@@ -101,47 +102,47 @@ impl WakeOp {
 /// A FIFO queue of waiting threads for each futex.
 #[derive(Debug, Default)]
 pub(super) struct Futexes {
-    queues: BTreeMap<Futex, VecDeque<Waiter>>,
+    queues: IndexMap<Futex, Vec<Waiter>>,
     /// The futex of each waiting thread.
-    by_thread: BTreeMap<i32, Futex>,
+    by_thread: IndexMap<ThreadId, Futex>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Waiter {
-    thread: i32,
+    thread: ThreadId,
     value: u32,
     mask: u32,
 }
 
 impl Futexes {
-    pub(super) fn add(&mut self, thread: i32, futex: Futex, value: u32, mask: u32) {
+    pub(super) fn add(&mut self, thread: ThreadId, futex: Futex, value: u32, mask: u32) {
         self.by_thread.insert(thread, futex);
-        self.queues.entry(futex).or_default().push_back(Waiter { thread, value, mask });
+        self.queues.entry(futex).or_default().push(Waiter { thread, value, mask });
     }
 
-    pub(super) fn remove(&mut self, thread: i32) {
-        if let Some(futex) = self.by_thread.remove(&thread) {
-            self.retain(futex, |waiter| waiter.thread != thread);
+    pub(super) fn remove(&mut self, thread: ThreadId) {
+        if let Some(futex) = self.by_thread.swap_remove(&thread) {
+            self.retain(futex, &mut |waiter| waiter.thread != thread);
         }
     }
 
     /// Removes up to `count` waiting threads whose mask matches, and returns them.
-    pub(super) fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> Vec<i32> {
+    pub(super) fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> Vec<ThreadId> {
         let mut woken = Vec::new();
-        self.retain(futex, |waiter| {
+        self.retain(futex, &mut |waiter| {
             let is_woken = woken.len() < count as usize && waiter.mask & mask != 0;
             if is_woken {
                 woken.push(waiter.thread);
             }
             !is_woken
         });
-        woken.iter().for_each(|thread| _ = self.by_thread.remove(thread));
+        woken.iter().for_each(|thread| _ = self.by_thread.swap_remove(thread));
         woken
     }
 
     /// Moves up to `count` waiting threads to another futex. Returns the number of moved threads.
     pub(super) fn requeue(&mut self, from: Futex, count: u32, to: Futex) -> usize {
-        let mut moved = self.queues.remove(&from).unwrap_or_default();
+        let mut moved = self.queues.swap_remove(&from).unwrap_or_default();
         let remaining = moved.split_off(moved.len().min(count as usize));
         if !remaining.is_empty() {
             self.queues.insert(from, remaining);
@@ -154,23 +155,27 @@ impl Futexes {
         count
     }
 
-    /// Removes and returns the threads that wait at a shared futex whose word has changed.
+    /// Removes and returns the threads that wait at a shared futex whose word has changed, ordered by futex and then by arrival.
     ///
     /// When a thread ends, the kernel changes such words without a system call: for threads that join it, and for its robust mutexes.
-    pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<i32> {
-        let shared = self.queues.iter().filter(|(futex, _)| futex.is_shared);
-        let waiters = shared.flat_map(|(futex, queue)| queue.iter().map(move |waiter| (futex, waiter)));
-        let changed = waiters.filter(|(futex, waiter)| read_word(futex) != Some(waiter.value));
-        let woken: Vec<i32> = changed.map(|(_, waiter)| waiter.thread).collect();
+    pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<ThreadId> {
+        let mut waiters = Vec::new();
+        for (futex, queue) in self.queues.iter().filter(|(futex, _)| futex.is_shared) {
+            for waiter in queue.iter().filter(|waiter| read_word(futex) != Some(waiter.value)) {
+                waiters.push((futex, waiter.thread));
+            }
+        }
+        sort::by_key(&mut waiters, |(futex, _)| *futex);
+        let woken: Vec<ThreadId> = waiters.iter().map(|(_, thread)| *thread).collect();
         woken.iter().for_each(|thread| self.remove(*thread));
         woken
     }
 
-    fn retain(&mut self, futex: Futex, keep: impl FnMut(&Waiter) -> bool) {
+    fn retain(&mut self, futex: Futex, keep: &mut dyn FnMut(&Waiter) -> bool) {
         if let Some(queue) = self.queues.get_mut(&futex) {
             queue.retain(keep);
             if queue.is_empty() {
-                self.queues.remove(&futex);
+                self.queues.swap_remove(&futex);
             }
         }
     }
@@ -183,7 +188,7 @@ mod tests {
     const FIRST: Futex = Futex { pid: 1, address: 64, is_shared: false };
     const SECOND: Futex = Futex { pid: 1, address: 128, is_shared: false };
 
-    fn futexes(threads: &[i32]) -> Futexes {
+    fn futexes(threads: &[ThreadId]) -> Futexes {
         let mut futexes = Futexes::default();
         threads.iter().for_each(|thread| futexes.add(*thread, FIRST, 0, MATCH_ANY));
         futexes

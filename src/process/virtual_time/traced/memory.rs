@@ -4,6 +4,34 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
 
+use super::time::NANOS_PER_SECOND;
+
+/// A range of a process's address space: a line of /proc/PID/maps.
+pub(in super::super) struct Mapping {
+    pub(in super::super) start: u64,
+    pub(in super::super) end: u64,
+    /// Four characters such as `rw-p`: read, write, execute, and private or shared.
+    pub(in super::super) permissions: String,
+    pub(in super::super) is_file_backed: bool,
+    /// The path of the file, a name such as `[stack]`, or empty.
+    pub(in super::super) name: String,
+}
+
+/// Returns the memory mappings of a process, by ascending address.
+pub(in super::super) fn read_mappings(pid: i32) -> io::Result<Vec<Mapping>> {
+    let mut mappings = Vec::new();
+    for line in std::fs::read_to_string(format!("/proc/{pid}/maps"))?.lines() {
+        let fields: Vec<&str> = line.split_whitespace().collect();
+        let [range, permissions, _, _, inode, name @ ..] = fields.as_slice() else { continue };
+        let Some((start, end)) = range.split_once('-') else { continue };
+        let [Ok(start), Ok(end)] = [start, end].map(|hex| u64::from_str_radix(hex, 16)) else { continue };
+        let (permissions, name) = (permissions.to_string(), name.join(" "));
+        mappings.push(Mapping { start, end, permissions, is_file_backed: *inode != "0", name });
+    }
+    Ok(mappings)
+}
+
+/// The open file /proc/PID/mem of a process.
 #[derive(Debug)]
 pub(super) struct Memory(File);
 
@@ -29,8 +57,8 @@ impl Memory {
     }
 
     pub(super) fn write_words(&self, address: u64, words: &[u64]) -> io::Result<()> {
-        let bytes: Vec<u8> = words.iter().flat_map(|word| word.to_le_bytes()).collect();
-        self.write(address, &bytes)
+        let words: Vec<[u8; 8]> = words.iter().map(|word| word.to_le_bytes()).collect();
+        self.write(address, words.as_flattened())
     }
 
     pub(super) fn read_words(&self, address: u64, count: usize) -> io::Result<Vec<u64>> {
@@ -46,7 +74,7 @@ impl Memory {
 
     /// Writes `nanos` as a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000).
     pub(super) fn write_nanos(&self, address: u64, nanos: u64, unit: u64) -> io::Result<()> {
-        self.write_words(address, &[nanos / 1_000_000_000, nanos % 1_000_000_000 / unit])
+        self.write_words(address, &[nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit])
     }
 
     /// Reads a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000), and returns it in nanoseconds.
@@ -54,6 +82,6 @@ impl Memory {
         let [seconds, fraction] = self.read_words(address, 2).ok()?[..] else { return None };
         // The fields are signed. Negative values count as 0.
         let [seconds, fraction] = [seconds, fraction].map(|word| word.cast_signed().max(0).cast_unsigned());
-        Some(seconds.saturating_mul(1_000_000_000).saturating_add(fraction.saturating_mul(unit)))
+        Some(seconds.saturating_mul(NANOS_PER_SECOND).saturating_add(fraction.saturating_mul(unit)))
     }
 }

@@ -9,7 +9,7 @@
 
 use std::io;
 
-use super::memory::Memory;
+use super::memory::{Mapping, Memory, read_mappings};
 use crate::base::rng::Stream;
 
 /// Number of 32-bit words in the state of a generator.
@@ -59,7 +59,7 @@ impl Generator {
     }
 
     fn to_bytes(&self) -> Vec<u8> {
-        self.0.iter().flat_map(|word| word.to_le_bytes()).collect()
+        self.0.map(u32::to_le_bytes).as_flattened().to_vec()
     }
 }
 
@@ -121,23 +121,19 @@ impl Generators {
 }
 
 pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
-    let words = (0..length.div_ceil(8)).flat_map(|_| rng.next_word().to_le_bytes());
-    words.take(length as usize).collect()
+    let words: Vec<[u8; 8]> = (0..length.div_ceil(8)).map(|_| rng.next_word().to_le_bytes()).collect();
+    let mut bytes = words.into_flattened();
+    bytes.truncate(length as usize);
+    bytes
 }
 
 /// Returns the address of a generator, if it is in the memory of the process exactly once.
 fn find_in_memory(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u64>> {
-    let maps = std::fs::read_to_string(format!("/proc/{pid}/maps"))?;
-    let writable = maps.lines().filter_map(|line| {
-        let (range, rest) = line.split_once(' ')?;
-        let (start, end) = range.split_once('-')?;
-        let address = |text| u64::from_str_radix(text, 16).ok();
-        rest.starts_with("rw-p").then_some((address(start)?, address(end)?))
-    });
+    let mappings = read_mappings(pid)?;
     let (needle, mut address, mut searched) = (generator.to_bytes(), None, 0);
     // Search for the third word, because the first two are the same for all seeds.
     let distinctive_word: [u8; 4] = needle[8..12].try_into().expect("the range has four bytes");
-    for (start, end) in writable {
+    for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
         searched += end - start;
         if searched > MAX_SEARCHED_BYTES {
             return Ok(None);

@@ -9,16 +9,17 @@ use super::calls::Syscall;
 use super::futex::Futexes;
 use super::polling::PollHistory;
 use super::tracee::Tracee;
+use crate::base::hash::IndexMap;
 
 /// A thread's sequence number in order of creation. Unlike the kernel's thread id, it is the same in every run.
-pub(super) type ThreadId = i32;
+pub(super) type ThreadId = u32;
 
 /// The threads of all processes of a node.
 #[derive(Debug, Default)]
 pub(super) struct Scheduler {
     /// The node's time, in nanoseconds.
     pub(super) now: u64,
-    pub(super) threads: BTreeMap<ThreadId, Thread>,
+    pub(super) threads: IndexMap<ThreadId, Thread>,
     pub(super) futexes: Futexes,
     next_id: ThreadId,
     ready: VecDeque<(ThreadId, Action)>,
@@ -28,7 +29,7 @@ pub(super) struct Scheduler {
     /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
     epoch: u64,
     /// The original deadline of each polling thread whose sleep was extended.
-    original_deadlines: BTreeMap<ThreadId, u64>,
+    original_deadlines: IndexMap<ThreadId, u64>,
     last_input_at: u64,
     /// Whether any thread has overslept.
     pub(super) has_overslept: bool,
@@ -100,7 +101,7 @@ impl Scheduler {
 
     pub(super) fn remove(&mut self, id: ThreadId) {
         self.end_wait(id);
-        self.threads.remove(&id);
+        self.threads.swap_remove(&id);
         self.ready.retain(|(other, _)| *other != id);
         self.retry_blocked();
     }
@@ -109,9 +110,12 @@ impl Scheduler {
         self.threads.get_mut(&id).expect("threads that have ended are in no queue")
     }
 
-    /// Returns the threads that match, the oldest first.
-    pub(super) fn threads_where(&self, matches: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
-        self.threads.iter().filter(|(_, thread)| matches(thread)).map(|(id, _)| *id).collect()
+    /// Returns the threads that satisfy a predicate, the oldest first.
+    pub(super) fn threads_where(&self, predicate: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
+        let threads = self.threads.iter().filter(|(_, thread)| predicate(thread));
+        let mut ids: Vec<ThreadId> = threads.map(|(id, _)| *id).collect();
+        ids.sort_unstable();
+        ids
     }
 
     pub(super) fn has_ready(&self) -> bool {
@@ -128,8 +132,9 @@ impl Scheduler {
 
     /// Wakes the oldest blocked thread whose call `matches` and is due for a retry. Returns whether a thread was woken.
     pub(super) fn queue_retry(&mut self, matches: fn(&Syscall) -> bool) -> bool {
-        let call_matches = |id| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
-        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && call_matches(*id))
+        let call_matches =
+            |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
+        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && call_matches(id))
         else {
             return false;
         };
@@ -186,7 +191,7 @@ impl Scheduler {
         let Some((kind, deadline)) = self.thread(id).wait.take() else { return };
         if let Some(deadline) = deadline {
             self.deadlines.remove(&(deadline, id));
-            self.original_deadlines.remove(&id);
+            self.original_deadlines.swap_remove(&id);
         }
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
@@ -204,7 +209,7 @@ impl Scheduler {
     pub(super) fn on_input(&mut self) {
         self.retry_blocked();
         self.last_input_at = self.now;
-        while let Some((id, original)) = self.original_deadlines.pop_first() {
+        while let Some((id, original)) = self.original_deadlines.pop() {
             if let Some((_, Some(deadline))) = &mut self.thread(id).wait {
                 let extended = std::mem::replace(deadline, original);
                 self.deadlines.remove(&(extended, id));

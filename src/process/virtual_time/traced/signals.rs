@@ -2,6 +2,8 @@
 
 use nix::libc::{SIGCHLD, SIGCONT, SIGSTOP, SIGURG, SIGWINCH};
 
+use crate::process::process_tree::read_proc;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recipient {
     /// Any thread that does not block the signal, preferably the main thread.
@@ -28,7 +30,7 @@ pub(super) struct Signals {
 
 impl Signals {
     pub(super) fn of_thread(thread: i32) -> Signals {
-        Signals::parse(&std::fs::read_to_string(format!("/proc/{thread}/status")).unwrap_or_default())
+        Signals::parse(&read_proc(&format!("{thread}/status")))
     }
 
     /// Parses the content of /proc/PID/task/TID/status (proc_pid_status(5)).

@@ -11,6 +11,7 @@ use std::os::unix::net::UnixStream;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::process::external_node::Body;
 use crate::process::virtual_time::Incarnation;
@@ -57,9 +58,9 @@ pub(super) struct SocketTable {
     /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
-    by_name: BTreeMap<String, SocketId>,
-    /// The simulator's end of each open socket pair. For a TCP connection, the `Connection` owns it instead.
-    simulator_ends: BTreeMap<SocketId, UnixStream>,
+    by_name: IndexMap<String, SocketId>,
+    /// The simulator's end of each open socket pair, sorted by id. For a TCP connection, the `Connection` owns the end instead.
+    simulator_ends: IndexMap<SocketId, UnixStream>,
     connections: BTreeMap<Endpoints, Connection>,
     /// Counter from which ephemeral ports are taken.
     next_port: u32,
@@ -79,7 +80,7 @@ struct Socket {
     /// The pending errno (SO_ERROR), which the next call reports.
     error: Option<i32>,
     /// Values set with setsockopt(2), by `(level, name)`.
-    options: BTreeMap<(i32, i32), Vec<u8>>,
+    options: IndexMap<(i32, i32), Vec<u8>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,8 +100,8 @@ impl SocketTable {
         SocketTable {
             node: incarnation.node,
             sockets: Vec::new(),
-            by_name: BTreeMap::new(),
-            simulator_ends: BTreeMap::new(),
+            by_name: IndexMap::default(),
+            simulator_ends: IndexMap::default(),
             connections: BTreeMap::new(),
             next_port: incarnation.number.wrapping_mul(PORTS_PER_INCARNATION),
             routing_queue: VecDeque::new(),
@@ -160,10 +161,8 @@ impl SocketTable {
             }
             let is_closed = events.contains(PollFlags::HUP);
             // Reset the connections that a closed listener has not accepted.
-            if is_closed {
-                for packet in
-                    std::mem::take(&mut socket.queue).iter().filter(|packet| packet.kind != PacketType::Udp)
-                {
+            while is_closed && let Some(packet) = socket.queue.pop_front() {
+                if packet.kind != PacketType::Udp {
                     self.connections.remove(&(packet.to, packet.from));
                     self.routing_queue.push_back(packet.reply(PacketType::Reset));
                 }
@@ -208,8 +207,10 @@ impl SocketTable {
                 }
             }
             (PacketType::Open, None, Some(_)) => {
-                self.connections
-                    .insert(endpoints, Connection::accept(endpoints, now, &mut self.routing_queue));
+                self.connections.insert(
+                    endpoints,
+                    Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue),
+                );
             }
             // This side has closed first, and has nothing left to send.
             (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),

@@ -7,14 +7,16 @@
 use std::io;
 
 use super::elf::ElfImage;
-use super::memory::Memory;
+use super::memory::{Mapping, Memory, read_mappings};
+
+pub(super) const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so absolute deadlines do
 /// not expire on the kernel's real clock.
-const MONOTONIC_START: u64 = 100_000_000 * 1_000_000_000;
+const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
 
 /// CLOCK_REALTIME at virtual time 0, in nanoseconds: 2037-01-01, which is in the future but still fits a 32-bit `time_t`.
-const WALL_START: u64 = 2_114_380_800 * 1_000_000_000;
+const WALL_START: u64 = 2_114_380_800 * NANOS_PER_SECOND;
 
 /// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const READ_TIME: u32 = 2_000;
@@ -91,15 +93,10 @@ impl VdsoClock {
     /// If the memory of the process cannot be accessed, or contains no functions that read the clock.
     pub(super) fn install(pid: i32, memory: &Memory, skew: u64) -> io::Result<VdsoClock> {
         let missing = |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
-        let maps = std::fs::read_to_string(format!("/proc/{pid}/maps"))?;
-        let range_of = |name: &str| {
-            let line = maps.lines().find(|line| line.ends_with(name))?;
-            let (start, end) = line.split(' ').next()?.split_once('-')?;
-            let address = |text: &str| u64::from_str_radix(text, 16).ok();
-            Some((address(start)?, address(end)?))
-        };
-        let (start, end) = range_of("[vdso]").ok_or_else(|| missing("vDSO"))?;
-        let (_, stack_end) = range_of("[stack]").ok_or_else(|| missing("stack"))?;
+        let mappings = read_mappings(pid)?;
+        let find_mapping = |name: &str| mappings.iter().find(|mapping| mapping.name.ends_with(name));
+        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| missing("vDSO"))?;
+        let stack_end = find_mapping("[stack]").ok_or_else(|| missing("stack"))?.end;
         let vdso = ElfImage(memory.read(start, (end - start) as usize)?);
         let clock_gettime =
             vdso.find_function(VdsoFunction::SYMBOLS[0].0).ok_or_else(|| missing("clock functions"))?;

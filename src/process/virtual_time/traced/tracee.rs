@@ -32,11 +32,10 @@ pub(super) enum TraceStop {
     /// Before the delivery of this signal.
     Signal(i32),
     /// After the thread has started another thread or a process.
-    Spawned {
-        child: Tracee,
-        is_vfork: bool,
-    },
+    Spawned { child: Tracee, is_vfork: bool },
+    /// After execve(2) has loaded a new program.
     Exec,
+    /// The thread has ended.
     Exited(ExitStatus),
 }
 

@@ -2,7 +2,6 @@
 //!
 //! The kernel allows ptrace requests for a process only from the thread that began to trace it.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::process::ExitStatus;
 use std::time::Duration;
@@ -17,7 +16,8 @@ use super::scheduler::{Action, Scheduler, ThreadId};
 use super::sockets::SocketTable;
 use super::tracee::{TraceStop, Tracee};
 use super::watchdog::Watchdog;
-use crate::process::process_tree::threads;
+use crate::base::hash::IndexMap;
+use crate::process::process_tree::list_threads;
 use crate::process::virtual_time::caveat::Caveat;
 use crate::process::virtual_time::processor::pin_thread;
 
@@ -31,8 +31,8 @@ mod syscalls;
 pub(super) struct Ptracer {
     /// Pid of the node's first process.
     root_pid: i32,
-    /// The processes that have not ended, by process id.
-    processes: BTreeMap<i32, VirtualEnvironment>,
+    /// The processes that have not ended, sorted by process id.
+    processes: IndexMap<i32, VirtualEnvironment>,
     pub(super) child_count: u64,
     pub(super) scheduler: Scheduler,
     /// The thread whose turn it is.
@@ -85,7 +85,7 @@ impl Ptracer {
         let (root_pid, watchdog) = (environment.pid, Watchdog::new()?);
         let mut scheduler = Scheduler::default();
         scheduler.add(Tracee::seize(root_pid)?, root_pid);
-        let mut processes = BTreeMap::new();
+        let mut processes = IndexMap::default();
         processes.insert(root_pid, environment);
         Ok(Ptracer {
             root_pid,
@@ -225,7 +225,10 @@ impl Ptracer {
         for pid in std::mem::take(&mut self.processes).into_keys() {
             _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
             // The main thread can be reaped only after all others.
-            for thread in threads(pid).into_iter().filter(|thread| *thread != pid).chain([pid]) {
+            let mut threads = list_threads(pid);
+            threads.retain(|thread| *thread != pid);
+            threads.push(pid);
+            for thread in threads {
                 let status = loop {
                     if let TraceStop::Exited(status) = self.watchdog.wait(Tracee(thread)) {
                         break status;

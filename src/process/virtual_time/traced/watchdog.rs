@@ -5,7 +5,7 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
@@ -13,7 +13,8 @@ use nix::unistd::Pid;
 
 use super::tracee::{TraceStop, Tracee};
 use crate::process::child::spawn_io_thread;
-use crate::process::process_tree::{state_of, threads};
+use crate::process::lock;
+use crate::process::process_tree::{list_threads, state_of};
 
 /// Real time between two checks by the watchdog thread.
 const CHECK_INTERVAL: Duration = Duration::from_millis(3);
@@ -41,7 +42,7 @@ impl Watchdog {
     /// # Errors
     /// If the system refuses to start a thread.
     pub(super) fn new() -> io::Result<Watchdog> {
-        let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waits = lock(&WAITS);
         if waits.is_empty() {
             spawn_io_thread(run_watchdog)?;
         }
@@ -67,7 +68,7 @@ impl Watchdog {
 fn run_watchdog() {
     loop {
         std::thread::sleep(CHECK_INTERVAL);
-        let mut waits = WAITS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waits = lock(&WAITS);
         waits.retain_mut(WatchedWait::check);
         if waits.is_empty() {
             return;
@@ -83,7 +84,7 @@ impl WatchedWait {
         let (is_stalled, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
         if is_stalled && self.was_signalled && state_of(thread) != 'R' {
             // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
-            let others = threads(thread).into_iter().skip(1);
+            let others = list_threads(thread).into_iter().skip(1);
             let zombies = others.filter(|other| *other != thread && state_of(*other) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());
         } else if is_stalled {

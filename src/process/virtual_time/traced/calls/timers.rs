@@ -16,33 +16,25 @@ impl Syscall {
         let id = first as i32;
         let is_absolute = second & TIMER_ABSTIME != 0;
         let set = |timer| TimerCall::Set { timer, is_absolute, new: third, old: fourth, unit: 1 };
-        match self.number {
-            libc::SYS_alarm => Some(TimerCall::Alarm(u64::from(first as u32))),
-            libc::SYS_setitimer if first <= ITIMER_PROF => Some(TimerCall::Set {
-                timer: KernelTimer::Itimer(first),
-                is_absolute: false,
-                new: second,
-                old: third,
-                unit: 1_000,
-            }),
-            libc::SYS_getitimer if first <= ITIMER_PROF => {
-                Some(TimerCall::Get { timer: KernelTimer::Itimer(first), address: second, unit: 1_000 })
+        let get = |timer, unit| TimerCall::Get { timer, address: second, unit };
+        Some(match self.number {
+            libc::SYS_alarm => TimerCall::Alarm(u64::from(first as u32)),
+            libc::SYS_setitimer if first <= ITIMER_PROF => {
+                let timer = KernelTimer::Itimer(first);
+                TimerCall::Set { timer, is_absolute: false, new: second, old: third, unit: 1_000 }
             }
+            libc::SYS_getitimer if first <= ITIMER_PROF => get(KernelTimer::Itimer(first), 1_000),
             libc::SYS_timer_create => {
-                Some(TimerCall::Create { clock: ClockKind::from_id(first), event: second, id: third })
+                TimerCall::Create { clock: ClockKind::from_id(first), event: second, id: third }
             }
-            libc::SYS_timer_settime => Some(set(KernelTimer::Posix(id))),
-            libc::SYS_timer_gettime => {
-                Some(TimerCall::Get { timer: KernelTimer::Posix(id), address: second, unit: 1 })
-            }
-            libc::SYS_timer_getoverrun => Some(TimerCall::GetOverrun(id)),
-            libc::SYS_timer_delete => Some(TimerCall::Delete(id)),
-            libc::SYS_timerfd_settime => Some(set(KernelTimer::File(id))),
-            libc::SYS_timerfd_gettime => {
-                Some(TimerCall::Get { timer: KernelTimer::File(id), address: second, unit: 1 })
-            }
-            _ => None,
-        }
+            libc::SYS_timer_settime => set(KernelTimer::Posix(id)),
+            libc::SYS_timer_gettime => get(KernelTimer::Posix(id), 1),
+            libc::SYS_timer_getoverrun => TimerCall::GetOverrun(id),
+            libc::SYS_timer_delete => TimerCall::Delete(id),
+            libc::SYS_timerfd_settime => set(KernelTimer::File(id)),
+            libc::SYS_timerfd_gettime => get(KernelTimer::File(id), 1),
+            _ => return None,
+        })
     }
 
     /// Builds an ioctl(2) that makes a timerfd expire. `ticks` points to the expiration count that the program will read.
@@ -59,9 +51,5 @@ impl Syscall {
     /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros` is an address of 32 zero bytes.
     pub(in super::super) fn to_disarm_call(self, zeros: u64) -> Syscall {
         self.with_argument(2, zeros).with_argument(3, 0)
-    }
-
-    pub(in super::super) fn creates_timerfd(&self) -> bool {
-        self.number == libc::SYS_timerfd_create
     }
 }

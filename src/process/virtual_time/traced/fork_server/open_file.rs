@@ -4,6 +4,7 @@ use std::io;
 
 use nix::libc;
 
+use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::traced::calls::Syscall;
 use crate::process::virtual_time::traced::memory::Memory;
 use crate::process::virtual_time::traced::tracee::StoppedBeforeCall;
@@ -27,8 +28,8 @@ impl OpenFile {
     /// Reads the state of a file descriptor from /proc. Returns `None` unless it is a regular file or a non-semaphore eventfd.
     pub(super) fn from_proc(pid: i32, fd: u64) -> Option<OpenFile> {
         let path = format!("/proc/{pid}/fd/{fd}");
-        let fdinfo = std::fs::read_to_string(format!("/proc/{pid}/fdinfo/{fd}")).ok()?;
-        let field = |name: &str| fdinfo.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+        let fdinfo = read_proc(&format!("{pid}/fdinfo/{fd}"));
+        let field = |name: &str| find_field(&fdinfo, name);
         let flags = u64::from_str_radix(field("flags:")?, 8).ok()?;
         if std::fs::read_link(&path).ok()?.as_os_str() == "anon_inode:[eventfd]" {
             const EVENTFD_FLAGS: u64 = (libc::EFD_CLOEXEC | libc::EFD_NONBLOCK) as u64;

@@ -1,5 +1,6 @@
 //! Emulates the socket system calls of a traced program, with the results and errors of Linux.
 
+use std::collections::VecDeque;
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::unix::net::UnixStream;
@@ -9,12 +10,13 @@ use rustix::event::PollFlags;
 use rustix::io::ioctl_fionread;
 
 use super::caller::{Caller, fail};
-use super::packet::Packet;
+use super::packet::{Packet, PacketType};
 use super::tcp::Connection;
 use super::{
-    EPHEMERAL_PORTS, Socket, SocketId, SocketState, SocketTable, UNBOUND, address_of, addresses_overlap,
-    names, poll_now,
+    EPHEMERAL_PORTS, Endpoints, Socket, SocketId, SocketState, SocketTable, UNBOUND, address_of,
+    addresses_overlap, names, poll_now,
 };
+use crate::base::hash::IndexMap;
 
 /// The calls that are trapped if sockets are simulated. Reads are always trapped.
 #[rustfmt::skip]
@@ -125,9 +127,8 @@ impl SocketTable {
     ) -> io::Result<(i64, SocketId, UnixStream)> {
         let ((fd, end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
         self.by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
-        let socket =
-            Socket { state, local: UNBOUND, remote: None, queue: [].into(), error: None, options: [].into() };
-        self.sockets.push(socket);
+        let (queue, options) = (VecDeque::new(), IndexMap::default());
+        self.sockets.push(Socket { state, local: UNBOUND, remote: None, queue, error: None, options });
         Ok((fd.cast_signed(), id, end))
     }
 
@@ -187,11 +188,7 @@ impl SocketTable {
     }
 
     /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH. Binds the socket if it is unbound.
-    pub(super) fn find_route(
-        &mut self,
-        id: SocketId,
-        mut remote: SocketAddrV4,
-    ) -> io::Result<super::Endpoints> {
+    pub(super) fn find_route(&mut self, id: SocketId, mut remote: SocketAddrV4) -> io::Result<Endpoints> {
         if remote.ip().is_unspecified() {
             remote.set_ip(Ipv4Addr::LOCALHOST);
         }
@@ -233,17 +230,13 @@ impl SocketTable {
     }
 
     /// Sends the first TCP segment, and keeps the program's socket unwritable until the connection is established.
-    fn begin_handshake(
-        &mut self,
-        id: SocketId,
-        endpoints: super::Endpoints,
-        caller: &Caller<'_>,
-    ) -> io::Result<()> {
+    fn begin_handshake(&mut self, id: SocketId, endpoints: Endpoints, caller: &Caller<'_>) -> io::Result<()> {
         if self.connections.contains_key(&endpoints) {
             return fail(libc::EADDRNOTAVAIL);
         }
-        let end = self.simulator_ends.remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
-        let mut connection = Connection::open(endpoints, caller.now, &mut self.routing_queue);
+        let end = self.simulator_ends.shift_remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
+        let mut connection =
+            Connection::new(endpoints, PacketType::Open, caller.now, &mut self.routing_queue);
         (connection.socket, connection.end) = (Some(id), Some(end));
         // Fill the send buffer with padding until the socket is no longer writable. The connection discards the padding after the
         // handshake.
@@ -317,7 +310,7 @@ impl Socket {
         if level == libc::IPPROTO_UDP {
             return fail(libc::ENOPROTOOPT);
         }
-        self.options.remove(&(level, name));
+        self.options.swap_remove(&(level, name));
         let value = caller.read(value, (length as u32).min(MAX_OPTION_BYTES) as usize)?;
         self.options.insert((level, name), value);
         Ok(())

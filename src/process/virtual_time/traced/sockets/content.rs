@@ -1,6 +1,6 @@
 //! Decodes packet payloads heuristically, so that reports can show which values they carry. Programs never see the result.
 
-use std::io::Read as _;
+use std::io::Read;
 
 use flate2::read::{GzDecoder, ZlibDecoder};
 use serde_json::{Map, Value as Json};
@@ -23,11 +23,10 @@ pub(super) fn as_text(data: &[u8]) -> Option<&str> {
 /// Tries to decode the data as embedded JSON, words of a text, MessagePack or Protocol Buffers. Decompresses gzip and zlib first.
 pub(super) fn decode(data: &[u8]) -> Option<Json> {
     let (mut inflated, limit) = (Vec::new(), MAX_DECODED_BYTES as u64 + 1);
+    let mut try_inflate = |decoder: &mut dyn Read| decoder.take(limit).read_to_end(&mut inflated).is_ok();
     let is_compressed = match data {
-        [0x1f, 0x8b, ..] => GzDecoder::new(data).take(limit).read_to_end(&mut inflated).is_ok(),
-        [0x78, 0x01 | 0x5e | 0x9c | 0xda, ..] => {
-            ZlibDecoder::new(data).take(limit).read_to_end(&mut inflated).is_ok()
-        }
+        [0x1f, 0x8b, ..] => try_inflate(&mut GzDecoder::new(data)),
+        [0x78, 0x01 | 0x5e | 0x9c | 0xda, ..] => try_inflate(&mut ZlibDecoder::new(data)),
         _ => false,
     };
     let data = if is_compressed { &inflated } else { data };
@@ -65,14 +64,17 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
 fn split_words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
-    let words = text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c));
-    let words = words.filter(|word| !word.is_empty() && !word.starts_with(['*', '$']));
-    let words: Vec<Json> =
-        words.map(|word| word.parse::<i64>().map_or_else(|_| word.into(), Json::from)).collect();
     // Numbers get their own field, because reports ignore a field that mixes workload values with other data.
-    let (numbers, others): (Vec<Json>, Vec<Json>) = words.into_iter().partition(Json::is_number);
-    (!numbers.is_empty() || !others.is_empty())
-        .then(|| serde_json::json!({ "numbers": numbers, "words": others }))
+    let (mut numbers, mut words) = (Vec::<Json>::new(), Vec::<Json>::new());
+    for word in text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c)) {
+        match word.parse::<i64>() {
+            Ok(number) => numbers.push(number.into()),
+            Err(_) if word.is_empty() || word.starts_with(['*', '$']) => {}
+            Err(_) => words.push(word.into()),
+        }
+    }
+    (!numbers.is_empty() || !words.is_empty())
+        .then(|| serde_json::json!({ "numbers": numbers, "words": words }))
 }
 
 /// Reads one value of MessagePack from the start of `data`. Floats become null, and extensions are not read.

@@ -3,7 +3,7 @@
 //! Segment 0 of each side is the handshake. A segment is acknowledged once the program's socket has taken it, so a peer that does not read
 //! slows the sender down.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
@@ -11,18 +11,18 @@ use std::os::unix::net::UnixStream;
 use nix::libc::{ECONNREFUSED, ECONNRESET, ETIMEDOUT};
 use rustix::event::PollFlags;
 
+use super::super::time::NANOS_PER_SECOND;
 use super::packet::{Packet, PacketType};
 use super::{Endpoints, MAX_PAYLOAD, SocketId, poll_now};
-
-const SECOND: u64 = 1_000_000_000;
+use crate::base::hash::IndexMap;
 
 /// Initial retransmission timeout, in nanoseconds. Exponential backoff has a low cap, so that connections recover while a cluster settles.
-const INITIAL_RETRANSMIT_TIMEOUT: u64 = SECOND * 2 / 5;
+const INITIAL_RETRANSMIT_TIMEOUT: u64 = NANOS_PER_SECOND * 2 / 5;
 const MAX_RETRANSMIT_TIMEOUT: u64 = 8 * INITIAL_RETRANSMIT_TIMEOUT;
 
 /// Nanoseconds without a reply until a handshake or an established connection fails with ETIMEDOUT, as on Linux.
-const CONNECT_TIMEOUT: u64 = 127 * SECOND;
-const DATA_TIMEOUT: u64 = 925 * SECOND;
+const CONNECT_TIMEOUT: u64 = 127 * NANOS_PER_SECOND;
+const DATA_TIMEOUT: u64 = 925 * NANOS_PER_SECOND;
 
 /// Maximum number of unacknowledged bytes, and of unacknowledged segments.
 const WINDOW_BYTES: usize = 1 << 20;
@@ -50,28 +50,20 @@ pub(super) struct Connection {
 
     /// Sequence number of the next segment to deliver to the program.
     expected_seq: u64,
-    reorder_buffer: BTreeMap<u64, Packet>,
+    reorder_buffer: IndexMap<u64, Packet>,
     has_received_close: bool,
     is_ack_pending: bool,
 }
 
 impl Connection {
-    /// Active open: creates a connection and sends `Open` (SYN).
-    pub(super) fn open(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
-        let mut connection = Connection::new(endpoints, 0);
-        connection.send(PacketType::Open, Vec::new(), now, network);
-        connection
-    }
-
-    /// Passive open: creates a connection and sends `Accept` (SYN-ACK).
-    pub(super) fn accept(endpoints: Endpoints, now: u64, network: &mut VecDeque<Packet>) -> Connection {
-        let mut connection = Connection::new(endpoints, 1);
-        connection.send(PacketType::Accept, Vec::new(), now, network);
-        connection
-    }
-
-    fn new(endpoints: Endpoints, expected_seq: u64) -> Connection {
-        Connection {
+    /// Creates a connection and sends its `handshake` segment: `Open` (SYN) for an active open, `Accept` (SYN-ACK) for a passive open.
+    pub(super) fn new(
+        endpoints: Endpoints,
+        handshake: PacketType,
+        now: u64,
+        network: &mut VecDeque<Packet>,
+    ) -> Connection {
+        let mut connection = Connection {
             endpoints,
             socket: None,
             end: None,
@@ -85,11 +77,14 @@ impl Connection {
             retransmit_at: None,
             retransmit_timeout: INITIAL_RETRANSMIT_TIMEOUT,
             unanswered_nanos: 0,
-            expected_seq,
-            reorder_buffer: BTreeMap::new(),
+            // A passive open has already received the peer's segment 0.
+            expected_seq: u64::from(handshake == PacketType::Accept),
+            reorder_buffer: IndexMap::default(),
             has_received_close: false,
             is_ack_pending: false,
-        }
+        };
+        connection.send(handshake, Vec::new(), now, network);
+        connection
     }
 
     /// Handles a packet of the peer.
@@ -165,7 +160,7 @@ impl Connection {
             }
             has_delivered = true;
             if segment.data.is_empty() {
-                self.reorder_buffer.remove(&self.expected_seq);
+                self.reorder_buffer.swap_remove(&self.expected_seq);
                 (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             }
         }

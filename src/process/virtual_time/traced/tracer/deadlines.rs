@@ -35,7 +35,8 @@ impl Ptracer {
     pub(in super::super) fn first_deadline(&self) -> Option<u64> {
         let wait = self.scheduler.first_deadline().map(|(deadline, _)| deadline);
         let retransmission = self.sockets.as_ref().and_then(SocketTable::first_deadline);
-        wait.into_iter().chain(retransmission).chain(self.first_timer().map(|(deadline, ..)| deadline)).min()
+        let timer = self.first_timer().map(|(deadline, ..)| deadline);
+        [wait, retransmission, timer].iter().filter_map(|deadline| *deadline).min()
     }
 
     /// Returns the earliest timer of all processes as `(deadline, process number, pid, timer)`. The process number breaks ties.

@@ -6,11 +6,11 @@ use std::time::Duration;
 use nix::libc::{SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait};
 
 use super::super::calls::Syscall;
-use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
 use super::super::signals::Signals;
 use super::super::tracee::{TraceStop, Tracee, is_at_entry, would_block};
 use super::Ptracer;
-use crate::process::process_tree::cpu_time;
+use crate::process::process_tree::read_cpu_time_and_wait;
 use crate::process::virtual_time::caveat::Caveat;
 
 /// CPU time without a system call after which a thread is preempted, because it may be spinning until another thread acts.
@@ -72,7 +72,7 @@ impl Ptracer {
             }
             TraceStop::Exited(status) if tracee.0 == pid => {
                 self.remove_threads(pid);
-                self.processes.remove(&pid);
+                self.processes.shift_remove(&pid);
                 // The parent gets SIGCHLD.
                 self.may_have_signals = true;
                 self.exit_status = (pid == self.root_pid).then_some(status);
@@ -108,7 +108,7 @@ impl Ptracer {
         }
         self.child_count += 1;
         match self.processes[&pid].for_child(child.0, self.child_count) {
-            Ok(environment) => _ = self.processes.insert(child.0, environment),
+            Ok(environment) => _ = self.processes.insert_sorted(child.0, environment),
             Err(error) => self.error = Some(error),
         }
         self.scheduler.add(child, child.0);
@@ -134,7 +134,7 @@ impl Ptracer {
             thread.tracee.prepare_restart(&registers);
             return Action::Continue;
         }
-        let cpu_used = cpu_time(thread.tracee.0);
+        let (cpu_used, _) = read_cpu_time_and_wait(&thread.tracee.0.to_string());
         let time_slice =
             if self.caveats.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
         if cpu_used.saturating_sub(*self.compute_started_at.get_or_insert(cpu_used)) < time_slice {
@@ -153,10 +153,9 @@ impl Ptracer {
             return;
         }
         self.may_have_signals = false;
-        for id in self
-            .scheduler
-            .threads_where(&|thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _))))
-        {
+        let is_interruptible =
+            |thread: &Thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _)));
+        for id in self.scheduler.threads_where(&is_interruptible) {
             let tracee = self.scheduler.thread(id).tracee;
             let signals = Signals::of_thread(tracee.0);
             self.may_have_signals |= signals.has_pending();
