@@ -8,7 +8,7 @@ use super::lock;
 pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 
 /// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the limit.
-const LINE_OVERHEAD: usize = 128;
+const LINE_OVERHEAD_BYTES: usize = 128;
 
 /// A shared counter of queued bytes with an upper limit.
 #[derive(Clone, Debug, Default)]
@@ -36,28 +36,28 @@ pub(super) struct BytePermit {
 
 impl ByteBudget {
     /// Reserves bytes for a line of this length. Blocks until enough bytes are free, so another thread must consume the queued lines.
-    pub(super) fn reserve(&self, length: usize) -> BytePermit {
+    pub(super) fn reserve(&self, line_bytes: usize) -> BytePermit {
         let usage = self.0.bytes_freed.wait_while(lock(&self.0.usage), |usage| {
-            usage.has_waiter = !fits(usage.bytes, length);
+            usage.has_waiter = !has_room_for(usage.bytes, line_bytes);
             usage.has_waiter
         });
-        usage.unwrap_or_else(PoisonError::into_inner).bytes += length + LINE_OVERHEAD;
-        BytePermit { budget: self.clone(), bytes: length + LINE_OVERHEAD }
+        usage.unwrap_or_else(PoisonError::into_inner).bytes += line_bytes + LINE_OVERHEAD_BYTES;
+        BytePermit { budget: self.clone(), bytes: line_bytes + LINE_OVERHEAD_BYTES }
     }
 
     /// Reserves bytes for a line of this length, or returns `None` if too few bytes are free.
-    pub(super) fn try_reserve(&self, length: usize) -> Option<BytePermit> {
+    pub(super) fn try_reserve(&self, line_bytes: usize) -> Option<BytePermit> {
         let mut usage = lock(&self.0.usage);
-        fits(usage.bytes, length).then(|| {
-            usage.bytes += length + LINE_OVERHEAD;
-            BytePermit { budget: self.clone(), bytes: length + LINE_OVERHEAD }
+        has_room_for(usage.bytes, line_bytes).then(|| {
+            usage.bytes += line_bytes + LINE_OVERHEAD_BYTES;
+            BytePermit { budget: self.clone(), bytes: line_bytes + LINE_OVERHEAD_BYTES }
         })
     }
 }
 
 /// Returns whether a line of this length fits. An empty queue accepts a line of any length.
-fn fits(reserved: usize, length: usize) -> bool {
-    reserved == 0 || reserved + length + LINE_OVERHEAD <= MAX_QUEUED_BYTES
+fn has_room_for(reserved_bytes: usize, line_bytes: usize) -> bool {
+    reserved_bytes == 0 || reserved_bytes + line_bytes + LINE_OVERHEAD_BYTES <= MAX_QUEUED_BYTES
 }
 
 impl Drop for BytePermit {
@@ -93,6 +93,6 @@ mod tests {
             assert!(budget.try_reserve(MAX_QUEUED_BYTES / 4).is_some());
             drop(second);
         });
-        assert!(budget.try_reserve(MAX_QUEUED_BYTES - LINE_OVERHEAD).is_some());
+        assert!(budget.try_reserve(MAX_QUEUED_BYTES - LINE_OVERHEAD_BYTES).is_some());
     }
 }

@@ -1,7 +1,7 @@
 //! A node's process: the threads for its pipes, its log file, its signals, and its termination.
 //!
-//! This module does not parse the lines, and never blocks the runner. A line that cannot be written is refused. The lines that nodes print
-//! go to one bounded channel; while that channel is full, a process that prints blocks.
+//! This module does not parse the lines, and never blocks the runner. If a process's stdin queue is full, further lines are refused.
+//! The output of all nodes goes to one bounded channel. While the channel is full, processes block on writes to stdout.
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
@@ -102,7 +102,7 @@ pub(super) enum StdoutEvent {
 }
 
 impl StdoutEvent {
-    fn length(&self) -> usize {
+    fn text_bytes(&self) -> usize {
         match self {
             StdoutEvent::Line(text) | StdoutEvent::PartialLine(text) => text.len(),
             StdoutEvent::TooLong | StdoutEvent::Flood | StdoutEvent::NotStarted(_) | StdoutEvent::Eof => 0,
@@ -143,7 +143,7 @@ impl RealTimeProcess {
         let (stdin_queue, receiver) = sync_channel(MAX_UNREAD_LINES);
         let (sender, budget) = (sender.clone(), ByteBudget::default());
         let emit = move |event: StdoutEvent| {
-            let permit = budget.reserve(event.length());
+            let permit = budget.reserve(event.text_bytes());
             sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()
         };
         // From here on, an early return drops `process`, which kills the program.
@@ -220,23 +220,23 @@ fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>,
     }
 }
 
-/// Splits stdout into lines and passes them to the closure `emit`, until the closure returns false.
+/// Splits stdout into lines, and passes each event to `emit`. Stops at EOF, or when `emit` returns false.
 fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
     let mut chunk = [0; 1 << 16];
     let mut partial_line = Vec::new();
-    let mut in_oversized_line = false;
+    let mut is_in_oversized_line = false;
     let mut limiter = OutputRateLimiter::new(super::read_clock());
     loop {
-        let count = match stdout.read(&mut chunk) {
+        let byte_count = match stdout.read(&mut chunk) {
             Ok(0) | Err(_) => break,
-            Ok(count) => count,
+            Ok(byte_count) => byte_count,
         };
-        let mut rest = &chunk[..count];
-        while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-            partial_line.extend_from_slice(&rest[..end]);
-            rest = &rest[end + 1..];
+        let mut unsplit_bytes = &chunk[..byte_count];
+        while let Some(newline_index) = unsplit_bytes.iter().position(|byte| *byte == b'\n') {
+            partial_line.extend_from_slice(&unsplit_bytes[..newline_index]);
+            unsplit_bytes = &unsplit_bytes[newline_index + 1..];
             let line = std::mem::take(&mut partial_line);
-            if std::mem::take(&mut in_oversized_line) {
+            if std::mem::take(&mut is_in_oversized_line) {
                 continue;
             }
             let event = match limiter.count_line(super::read_clock()) {
@@ -250,28 +250,28 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
                 return;
             }
         }
-        partial_line.extend_from_slice(rest);
+        partial_line.extend_from_slice(unsplit_bytes);
         if partial_line.len() > LONGEST_LINE {
             partial_line.clear();
-            let is_reported = std::mem::replace(&mut in_oversized_line, true);
+            let is_reported = std::mem::replace(&mut is_in_oversized_line, true);
             if !is_reported && !emit(StdoutEvent::TooLong) {
                 return;
             }
         }
         // Do not report a partial line that is oversized or part of a flood.
-        let has_partial_line = !partial_line.is_empty() && !in_oversized_line && !limiter.is_exceeded();
+        let has_partial_line = !partial_line.is_empty() && !is_in_oversized_line && !limiter.is_exceeded();
         if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
             return;
         }
     }
-    let has_partial_line = !partial_line.is_empty() && !in_oversized_line;
+    let has_partial_line = !partial_line.is_empty() && !is_in_oversized_line;
     if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
         return;
     }
     emit(StdoutEvent::Eof);
 }
 
-/// Returns the beginning of a line, as much of it as an error message may quote.
+/// Returns the longest prefix of a line that an error message may quote.
 fn line_prefix(line: &[u8]) -> Vec<u8> {
     line[..line.len().min(MAX_EXCERPT_BYTES)].to_vec()
 }

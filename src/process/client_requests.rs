@@ -11,10 +11,10 @@ use crate::node::{ErrorCode, Rejection};
 use crate::sim::client_sessions::SessionAction;
 use crate::sim::network::RpcDirection;
 use crate::sim::{Cause, Observer as _, TraceEvent};
-use crate::workload::Entry;
+use crate::workload::{Entry, Operation};
 
 impl Runner<'_> {
-    /// Invokes the operations that are due and have an idle client.
+    /// Invokes each operation that is due, if a client is idle.
     pub(super) fn invoke_due_operations(&mut self) {
         let now = self.now();
         while self.clients.due() <= now {
@@ -32,15 +32,13 @@ impl Runner<'_> {
         self.send_request(operation);
     }
 
-    /// Schedules a client's request for delivery to its node, and its timeout.
+    /// Schedules the delivery of a client's request, and the request's timeout.
     fn send_request(&mut self, operation: usize) {
         let (now, client) = (self.now(), self.clients.entry(operation).client);
-        let scheduled = &self.clients.schedule()[operation];
-        let node = scheduled.node;
-        let event = TraceEvent::Invoke(operation, client, node, &scheduled.request, scheduled.effect);
-        self.observer.see(now, &event);
-        let due = self.network.client_due(client.0, node, RpcDirection::Request, now);
-        self.schedule_delivery(node, due, InFlight::Input(NodeInput::Request(operation)));
+        let Operation { node, ref request, effect, .. } = self.clients.schedule()[operation];
+        self.observer.see(now, &TraceEvent::Invoke(operation, client, node, request, effect));
+        let arrives_at = self.network.client_due(client.0, node, RpcDirection::Request, now);
+        self.schedule_delivery(node, arrives_at, InFlight::Input(NodeInput::Request(operation)));
         self.schedule(now + self.timeout, RunnerEvent::Expire(operation));
     }
 
@@ -66,7 +64,7 @@ impl Runner<'_> {
     }
 
     /// Ends an operation with a timeout, unless its request was answered.
-    pub(super) fn expire(&mut self, operation: usize) {
+    pub(super) fn time_out_operation(&mut self, operation: usize) {
         let now = self.now();
         if self.clients.expire(operation, now) {
             let Entry { client, node, .. } = *self.clients.entry(operation);
@@ -74,7 +72,7 @@ impl Runner<'_> {
             if !self.judge.waits_on(self.clients.schedule()[operation].effect) {
                 self.open_requests.disconnect(client);
             }
-            self.dispatch_next_client_op();
+            self.continue_session();
         }
     }
 
@@ -111,7 +109,7 @@ impl Runner<'_> {
                 self.observer.see(now, &TraceEvent::Response(operation, client, node, Err(&rejection)));
                 self.clients.end_as_unknown(operation, rejection, now);
                 self.open_requests.disconnect(client);
-                return self.dispatch_next_client_op();
+                return self.continue_session();
             }
         };
         // As in Maelstrom, the history records the time at which the node sent the response, without the latency to the client.
@@ -119,11 +117,11 @@ impl Runner<'_> {
             TraceEvent::Response(operation, client, node, answer.as_ref().map(|body| body as &dyn Payload));
         self.observer.see(now, &event);
         self.clients.answer(operation, answer, now);
-        self.dispatch_next_client_op();
+        self.continue_session();
     }
 
     /// After a response or a timeout, sends the operation's follow-up request or schedules the client's next operation.
-    fn dispatch_next_client_op(&mut self) {
+    fn continue_session(&mut self) {
         match self.clients.next_action() {
             None => {}
             Some(SessionAction::Continue(operation)) => self.send_request(operation),
@@ -143,7 +141,7 @@ impl Runner<'_> {
         if now.since(sent_at) <= self.timeout || self.host(node).resumed_at > sent_at {
             return;
         }
-        if self.is_late_from_starvation(node, sent_at) {
+        if self.report_if_starved(node, sent_at) {
             return;
         }
         let is_disconnected = self.open_requests.is_disconnected(client);

@@ -1,15 +1,15 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
-use super::client_sessions::body_sessions;
-use super::sized_values::text_for;
+use super::sized_values::to_sized_text;
 use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
 use crate::base::byte_size::ByteSize;
-use crate::base::id::Members;
+use crate::base::id::{ClientId, Members};
 use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
 use crate::base::value::Value;
+use crate::node::Data;
 use crate::node::wire::{DecodeError, Payload as _, decode};
 use crate::run::{MAX_TRACED_VALUES, Summary, summarize};
 use crate::scenario::Scenario;
@@ -19,7 +19,8 @@ use crate::sim::fault::FaultHistory;
 use crate::watch::lost_values::LostValueTraces;
 use crate::watch::recording::Recording;
 use crate::workload::{
-    Entry, EntryOf, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict, Workload,
+    ClientSession, Entry, EntryOf, Operation, Outcome, Phase, Problem, ReadOrWrite, ResponseAction,
+    RunContext, Verdict, Workload,
 };
 
 /// A workload whose requests and responses are JSON bodies.
@@ -38,11 +39,11 @@ pub trait ErasedWorkload: Sync {
     /// Returns whether nodes get a `topology` message after `init`.
     fn tells_topology(&self) -> bool;
 
-    /// Returns whether a client stays connected, under the same id, after a request of the kind `timed_out` has timed out.
+    /// Returns whether a client stays connected, under the same id, after a request of this kind has timed out.
     ///
     /// Maelstrom ignores a late response if the client is still connected. If the client has disconnected, Maelstrom ignores all further
     /// output of the node.
-    fn waits_on(&self, timed_out: ReadOrWrite) -> bool;
+    fn waits_on(&self, read_or_write: ReadOrWrite) -> bool;
 
     /// Returns the name prefixes of the figures that are computed from events that nodes emit. External programs cannot emit events.
     fn announced(&self) -> &'static [&'static str] {
@@ -87,7 +88,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             if let Some(sizes) = &sizes
                 && let Some(value) = W::added_value_mut(&mut request)
             {
-                *value = text_for(value, sizes);
+                *value = to_sized_text(value, sizes);
             }
             operations.push(Operation {
                 at,
@@ -100,7 +101,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         }
         let schedule = ClientSchedule { operations, when_busy, storm_end };
         let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
-        setup.memory = body_sessions::<W>;
+        setup.memory = json_sessions::<W>;
         // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
         if W::final_request().is_none() {
             setup.end = setup.storm_end;
@@ -123,8 +124,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         W::GREETINGS > 2
     }
 
-    fn waits_on(&self, timed_out: ReadOrWrite) -> bool {
-        W::ignores_late_response(timed_out)
+    fn waits_on(&self, read_or_write: ReadOrWrite) -> bool {
+        W::ignores_late_response(read_or_write)
     }
 
     fn announced(&self) -> &'static [&'static str] {
@@ -190,14 +191,15 @@ fn complete_summary(mut summary: Summary, observed: Observed, mut violations: Ve
 
 /// Adds explanations of lost values to a summary. Uses the recorded events, because a real-time run cannot be replayed.
 pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Members) -> Summary {
-    let lost = summary.problems.iter().filter_map(|problem| problem.value.clone());
-    let lost: Vec<Value> = lost.take(MAX_TRACED_VALUES).collect();
-    let traces = LostValueTraces::from_recording(recording, &lost, members, summary.settled);
+    let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
+    let lost_values: Vec<Value> = values.take(MAX_TRACED_VALUES).collect();
+    let traces = LostValueTraces::from_recording(recording, &lost_values, members, summary.settled);
     summary.stories.extend(traces.explain_losses(&summary.faults));
     summary
 }
 
-/// Returns the stderr excerpts for the report: `stderr_tails` of nodes that exited, plus the non-fatal `errors` if the run did not pass.
+/// Returns the stderr excerpts for the report. The `stderr_tails` of nodes that exited are always included. The non-fatal `errors` are
+/// included only if the run did not pass.
 pub(crate) fn stderr_excerpts(
     verdict: Verdict,
     mut stderr_tails: Vec<String>,
@@ -222,8 +224,38 @@ fn parse_entry<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
 }
 
 /// Converts a JSON body back to the type from which it was serialized.
-pub(super) fn parse_body<T: serde::de::DeserializeOwned>(body: &Body) -> T {
+fn parse_body<T: serde::de::DeserializeOwned>(body: &Body) -> T {
     decode(&super::line::type_tag(&body.text), &body.text).expect("the body was serialized from this type")
+}
+
+/// Adapts a session with request type `Q` and response type `A` to JSON bodies.
+#[derive(Debug)]
+struct JsonSession<Q, A>(Box<dyn ClientSession<Q, A>>);
+
+/// Returns the client sessions of a workload, or `None` if the workload defines no sessions.
+fn json_sessions<W: Workload>() -> Option<Box<dyn ClientSession<Body, Body>>> {
+    W::memory().map(|session| Box::new(JsonSession(session)) as Box<dyn ClientSession<Body, Body>>)
+}
+
+impl<Q: Data, A: Data> ClientSession<Body, Body> for JsonSession<Q, A> {
+    fn complete(&mut self, client: ClientId, request: Body, phase: Phase) -> Body {
+        Body::new(self.0.complete(client, parse_body(&request), phase).body())
+    }
+
+    fn hear(&mut self, client: ClientId, request: &Body, response: Body) -> ResponseAction<Body, Body> {
+        match self.0.hear(client, &parse_body(request), parse_body(&response)) {
+            ResponseAction::Ends(response) => ResponseAction::Ends(Body::new(response.body())),
+            ResponseAction::AsksOn(request) => ResponseAction::AsksOn(Body::new(request.body())),
+        }
+    }
+
+    fn stand_in(&mut self, busy_client: ClientId, replacement: ClientId) {
+        self.0.stand_in(busy_client, replacement);
+    }
+
+    fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
+        self.0.look_again(client, now)
+    }
 }
 
 #[cfg(test)]

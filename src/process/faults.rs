@@ -26,8 +26,8 @@ impl Runner<'_> {
     pub(super) fn apply_fault_transitions(&mut self, now: Time) -> io::Result<()> {
         while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= now) {
             let index = transition.fault;
-            if let Some(next) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
-                insert_transition(&mut self.fault_transitions, next);
+            if let Some(pulse) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
+                insert_transition(&mut self.fault_transitions, pulse);
             }
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(index, now),
@@ -84,7 +84,7 @@ impl Runner<'_> {
         let is_between_time_slices = cancel_next_pulse(&mut self.fault_transitions, index);
         for node in self.targets(index) {
             match self.faults[index].fault {
-                // A busy node is already running during its time slice.
+                // During its time slice a busy node is running, so there is nothing to resume.
                 FaultKind::Busy(_) if !is_between_time_slices => {}
                 FaultKind::Pause(_) | FaultKind::Busy(_) => self.resume(node, now),
                 FaultKind::Suspend(_) => {
@@ -156,7 +156,7 @@ impl Runner<'_> {
         if !was_up {
             return;
         }
-        (host.process, host.stdout_closed) = (None, None);
+        (host.process, host.stdout_closed_at) = (None, None);
         host.incarnation += 1;
         self.counters.crashes += 1;
         // If a restarted node is killed again before it answers `init`, the inputs buffered for it are lost.

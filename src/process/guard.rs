@@ -78,7 +78,7 @@ pub(super) fn parse_spawn_error(line: &[u8]) -> Option<io::Error> {
 /// Asks a supervisor to forward a signal to its node and the node's children.
 pub(super) fn forward_signal(supervisor: Pid, signal: Signal) -> rustix::io::Result<()> {
     match signal {
-        // SIGSTOP and SIGKILL cannot be caught, so SIGTSTP and SIGTERM stand for them.
+        // SIGSTOP and SIGKILL cannot be caught, so the supervisor gets SIGTSTP and SIGTERM instead.
         Signal::STOP => kill_process(supervisor, Signal::TSTP),
         Signal::KILL => {
             kill_process(supervisor, Signal::TERM)?;

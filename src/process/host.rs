@@ -26,7 +26,7 @@ const CLOSED_STDIN_GRACE: Duration = Duration::from_millis(200);
 /// Minimum time between two samples of a process's CPU use.
 const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 
-/// The machine counts as overloaded if a node's wait for a CPU exceeds the duration of the run divided by this number.
+/// The machine counts as overloaded if a node waits for a CPU for more than 1/`OVERLOAD_DIVISOR` of the run.
 ///
 /// For comparison, five Python nodes on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for more than 1/2.
 const OVERLOAD_DIVISOR: u128 = 4;
@@ -34,7 +34,7 @@ const OVERLOAD_DIVISOR: u128 = 4;
 /// Maximum length of a stderr line in a report, in characters.
 pub(super) const MAX_STDERR_CHARS: usize = 500;
 
-/// Added to a client's number to form its caller id at a service, so that it cannot collide with a node's id.
+/// Services identify callers by a number. This offset keeps the numbers of clients apart from those of nodes.
 const CLIENT_CALLER_ID_OFFSET: u32 = 1 << 31;
 
 /// The result of queueing a line for a process.
@@ -59,7 +59,7 @@ impl Runner<'_> {
 
     /// Records a protocol violation. `text` is a sentence without its subject, such as "closed its stdin".
     pub(super) fn report_violation(&mut self, node: NodeId, kind: &'static str, text: String) {
-        let is_starting = self.run_began.is_none() && self.host(node).stage < StartupStage::Ready;
+        let is_starting = self.run_started_at.is_none() && self.host(node).stage < StartupStage::Ready;
         let kind = if is_starting { kind_during_startup(kind) } else { kind };
         self.violations.add(node, self.now(), kind, text);
     }
@@ -70,14 +70,14 @@ impl Runner<'_> {
         let process = RealTimeProcess::spawn(self.program, node, incarnation, &self.output_sender)?;
         let host = &mut self.hosts[node.index()];
         (host.process, host.stage) = (Some(process), StartupStage::AwaitsInit);
-        (host.partial_line, host.stdin_closed, host.stdout_closed) = (None, None, None);
+        (host.partial_line, host.stdin_closed_at, host.stdout_closed_at) = (None, None, None);
         host.cpu_samples.clear();
         self.record(TraceEvent::Start(node, incarnation));
         self.counters.restarts += u64::from(incarnation > 0);
         Ok(())
     }
 
-    /// Queues a message for a node. Reports the node if its queue is full because it does not read, or if it has closed its stdin.
+    /// Queues a message for a node. Reports a violation if the node has stopped reading or has closed its stdin.
     pub(super) fn write(&mut self, src: Address, node: NodeId, body: &str) -> WriteOutcome {
         let line = format_line(self.next_line_id, &src, node, "", body).into_bytes();
         self.next_line_id += 1;
@@ -89,7 +89,7 @@ impl Runner<'_> {
         match process.write_line(line) {
             Ok(()) => return WriteOutcome::Queued,
             // The node has also closed its stdout, so it is exiting. `reap_closed_processes` reports the exit.
-            Err(StdinError::Closed) if self.host(node).stdout_closed.is_some() => {}
+            Err(StdinError::Closed) if self.host(node).stdout_closed_at.is_some() => {}
             Err(StdinError::Closed) => self.report_closed_stdin(node),
             // A paused node cannot read, and a node in a flood of messages cannot keep up. Neither case is the node's fault.
             Err(StdinError::QueueFull)
@@ -109,7 +109,7 @@ impl Runner<'_> {
     /// Reports a node whose stdin has been closed for longer than [`CLOSED_STDIN_GRACE`].
     fn report_closed_stdin(&mut self, node: NodeId) {
         let host = &mut self.hosts[node.index()];
-        if host.stdin_closed.get_or_insert_with(read_clock).elapsed() > CLOSED_STDIN_GRACE {
+        if host.stdin_closed_at.get_or_insert_with(read_clock).elapsed() > CLOSED_STDIN_GRACE {
             let text = "closed its stdin and gets no more messages; read stdin until it ends".to_owned();
             self.report_violation(node, "closed stdin", text);
         }
@@ -148,7 +148,7 @@ impl Runner<'_> {
             }
             StdoutEvent::Eof => {
                 self.report_missing_newline(node);
-                self.hosts[node.index()].stdout_closed = Some(read_clock());
+                self.hosts[node.index()].stdout_closed_at = Some(read_clock());
             }
         }
         Ok(())
@@ -158,13 +158,14 @@ impl Runner<'_> {
     pub(super) fn reap_closed_processes(&mut self) {
         for node in self.members.iter().collect::<Vec<_>>() {
             let host = &mut self.hosts[node.index()];
-            let Some(closed_at) = host.stdout_closed else { continue };
+            let Some(closed_at) = host.stdout_closed_at else { continue };
             let can_reap =
                 |process: &mut RealTimeProcess| process.is_finished() || closed_at.elapsed() >= EXIT_TIMEOUT;
             let Some(mut process) = host.process.take_if(can_reap) else { continue };
-            host.stdout_closed = None;
+            host.stdout_closed_at = None;
             let status = process.handle.exit_status();
-            let summary = status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
+            let exit_description =
+                status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
             let stderr_tail = status.map_or(Vec::new(), |_| process.stderr_tail());
             let cause =
                 exit_cause(&stderr_tail).map_or("the node wrote nothing to stderr".to_owned(), |cause| {
@@ -172,7 +173,7 @@ impl Runner<'_> {
                     format!("the node wrote to stderr (--log-stderr shows all): {cause}")
                 });
             self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &stderr_tail));
-            self.report_violation(node, "ended", format!("{summary} during the run; {cause}"));
+            self.report_violation(node, "ended", format!("{exit_description} during the run; {cause}"));
             self.record(TraceEvent::Crash(node));
         }
     }
@@ -217,18 +218,18 @@ impl Runner<'_> {
     pub(super) fn sample_cpu(&mut self, node: NodeId) {
         let now = self.now();
         let host = &mut self.hosts[node.index()];
-        if host.cpu_samples.last().is_none_or(|(last, _)| now.since(*last) > CPU_SAMPLE_INTERVAL)
+        if host.cpu_samples.last().is_none_or(|(sampled_at, _)| now.since(*sampled_at) > CPU_SAMPLE_INTERVAL)
             && let Some(process) = &host.process
         {
             host.cpu_samples.push((now, CpuUsage::sample(&process.handle)));
         }
     }
 
-    /// Returns the CPU usage of a node since the last sample before `start`, or since the oldest sample if there is none that early.
+    /// Returns the CPU usage of a node since the last sample before `start`. If all samples are later, uses the oldest one.
     fn cpu_usage_since(&self, node: NodeId, start: Time) -> Option<CpuUsage> {
         let NodeHost { process, cpu_samples, .. } = self.host(node);
-        let (_, earlier) = cpu_samples.iter().rfind(|(time, _)| *time <= start).or(cpu_samples.first())?;
-        Some(CpuUsage::sample(&process.as_ref()?.handle).since(earlier))
+        let (_, baseline) = cpu_samples.iter().rfind(|(time, _)| *time <= start).or(cpu_samples.first())?;
+        Some(CpuUsage::sample(&process.as_ref()?.handle).since(baseline))
     }
 
     /// Returns a warning if a node or the runner spent a large part of the run waiting for a CPU.
@@ -249,8 +250,8 @@ impl Runner<'_> {
         })
     }
 
-    /// Returns whether a response is late only because the node or the runner waited for a CPU. If so, records a "starved" warning.
-    pub(super) fn is_late_from_starvation(&mut self, node: NodeId, sent_at: Time) -> bool {
+    /// Records a "starved" warning if a response is late only because the node or the runner waited for a CPU. Returns whether it did so.
+    pub(super) fn report_if_starved(&mut self, node: NodeId, sent_at: Time) -> bool {
         let Some(usage) = self.cpu_usage_since(node, sent_at) else { return false };
         let latency = self.now().since(sent_at);
         let cpu_wait = Span::from_nanos((usage.cpu_wait + usage.runner_cpu_wait).as_nanos() as u64);
@@ -281,7 +282,7 @@ impl Runner<'_> {
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),
             (Address::Node(_), Address::Node(dst)) => {
-                if self.run_began.is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
+                if self.run_started_at.is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
                     let text = format!(
                         "sends to {dst}, which has not answered init yet; send nothing to peers before `topology` or the first request"
                     );

@@ -56,24 +56,22 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
     const STDOUT_ADVICE: &str =
         "stdout is for messages only: one JSON object per line with src, dest and body; write logs to stderr";
     let not_a_message = |reason: &str| {
-        (
-            "not a message",
-            format!("printed a line that is not a message ({reason}): {excerpt}; {STDOUT_ADVICE}"),
-        )
+        let text = format!("printed a line that is not a message ({reason}): {excerpt}; {STDOUT_ADVICE}");
+        ("not a message", text)
     };
     // Maelstrom ignores everything after the first JSON value of a line.
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<&RawValue>();
-    let first = match values.next() {
+    let json = match values.next() {
         None => return Err(("blank line", format!("printed a blank line; {STDOUT_ADVICE}"))),
         Some(Err(error)) => return Err(not_a_message(&describe_json_error(&error))),
-        Some(Ok(first)) => first.get(),
+        Some(Ok(json)) => json.get(),
     };
-    let rest = text[values.byte_offset()..].trim();
-    if !first.starts_with('{') {
+    let trailing_text = text[values.byte_offset()..].trim();
+    if !json.starts_with('{') {
         return Err(not_a_message("not an object"));
     }
     let fields: RawJsonFields<'_> =
-        serde_json::from_str(first).map_err(|error| not_a_message(&describe_json_error(&error)))?;
+        serde_json::from_str(json).map_err(|error| not_a_message(&describe_json_error(&error)))?;
     if let Some(key) = fields.keys().find(|key| !["id", "src", "dest", "body"].contains(&key.as_str())) {
         let text = format!(
             "printed a message with the unknown key {:?} beside src, dest and body: {excerpt}; move it into the body",
@@ -93,10 +91,10 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
     };
     let (src, dest) = (string_field("src")?, string_field("dest")?);
     let mut warnings = Vec::new();
-    if !rest.is_empty() {
-        let rest = shorten(rest);
+    if !trailing_text.is_empty() {
+        let trailing_text = shorten(trailing_text);
         let text = format!(
-            "printed more than one message on a line, and only the first is used; this was ignored: {rest}; end each \
+            "printed more than one message on a line, and only the first is used; this was ignored: {trailing_text}; end each \
              message with a newline"
         );
         warnings.push(("more on a line", text));
@@ -106,17 +104,20 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         let text = format!("sends a message with src {src:?}: {excerpt}; src must be the node_id from init");
         ("wrong src", text)
     })?;
-    if let Address::Node(other) = src
-        && other != node
+    if let Address::Node(sender) = src
+        && sender != node
     {
-        let text = format!("sends a message with src {other}: {excerpt}; src must be the node_id from init");
+        let text = format!("sends a message with src {sender}: {excerpt}; src must be the node_id from init");
         warnings.push(("another's name", text));
     }
     let dest = parse_address(&dest, members).ok_or_else(|| {
-        let first = members.iter().next().unwrap_or(NodeId(0));
-        let last = members.iter().last().unwrap_or(NodeId(0));
+        let lowest = members.iter().next().unwrap_or(NodeId(0));
+        let highest = members.iter().last().unwrap_or(NodeId(0));
         let dest = shorten(&dest);
-        ("unknown dest", format!("sends a message to {dest}, but the nodes are {first} to {last}: {excerpt}"))
+        (
+            "unknown dest",
+            format!("sends a message to {dest}, but the nodes are {lowest} to {highest}: {excerpt}"),
+        )
     })?;
     let body = match fields.get("body").map_or("{}", |body| body.get()) {
         "null" | "[]" => "{}",
@@ -165,9 +166,9 @@ pub(super) fn parse_response(
         return Ok(Err(parse_rejection(body)));
     }
     let normalized = judge.response(&tag, body).map_err(|error| match error {
-        DecodeError::Unknown(allowed) => {
-            let (tag, allowed) = (shorten(&tag), allowed.join(", "));
-            let text = format!("sends a response of type {tag:?}: {excerpt}; allowed here: {allowed}");
+        DecodeError::Unknown(allowed_types) => {
+            let (tag, allowed_types) = (shorten(&tag), allowed_types.join(", "));
+            let text = format!("sends a response of type {tag:?}: {excerpt}; allowed here: {allowed_types}");
             ("wrong type", text)
         }
         DecodeError::Malformed(reason) => {
@@ -179,27 +180,27 @@ pub(super) fn parse_response(
 }
 
 /// Checks the rules that all schemas of Maelstrom share: only known keys, and an integer as `msg_id`.
-pub(super) fn check_keys(tag: &str, body: &str, allowed: &[String]) -> Result<(), Violation> {
+pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Result<(), Violation> {
     let excerpt = shorten_line(body.as_bytes());
     let fields: RawJsonFields<'_> = serde_json::from_str(body).unwrap_or_default();
     if fields.get("msg_id").is_some_and(|id| as_integer(id.get()).is_none()) {
         let text = format!("sends {tag} with a msg_id that is not an integer: {excerpt}; omit the msg_id");
         return Err(("wrong shape", text));
     }
-    let common = ["type", "msg_id", "in_reply_to"];
-    let extra = fields.keys().find(|key| !allowed.contains(key) && !common.contains(&key.as_str()));
-    extra.map_or(Ok(()), |key| {
+    let common_keys = ["type", "msg_id", "in_reply_to"];
+    let unknown_key =
+        fields.keys().find(|key| !allowed_keys.contains(key) && !common_keys.contains(&key.as_str()));
+    unknown_key.map_or(Ok(()), |key| {
         let text = format!("sends {tag} with the unknown key {:?}: {excerpt}; remove the key", shorten(key));
         Err(("extra key", text))
     })
 }
 
-/// Parses an error response. Without a valid code it gets the code `Crash`, which leaves the operation's outcome indeterminate.
+/// Parses an error response. A missing or invalid code counts as `Crash`, which leaves the operation's outcome indeterminate.
 fn parse_rejection(body: &str) -> Rejection {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
-    let code = body.get("code").and_then(serde_json::Value::as_u64);
-    let text = body.get("text").and_then(|text| text.as_str()).unwrap_or_default().to_owned();
-    Rejection::from_code(code.unwrap_or(ErrorCode::Crash.number()), text)
+    let code = body["code"].as_u64().unwrap_or(ErrorCode::Crash.number());
+    Rejection::from_code(code, body["text"].as_str().unwrap_or_default().to_owned())
 }
 
 /// Adds `msg_id` to the body of a request.
@@ -209,13 +210,11 @@ pub(super) fn with_msg_id(request: &str, msg_id: u64) -> String {
 }
 
 /// Adds `in_reply_to` to a service's response. The field is null if the request had no `msg_id`, as in Maelstrom.
-pub(super) fn with_in_reply_to(answer: &str, request: &str) -> String {
+pub(super) fn with_in_reply_to(response: &str, request: &str) -> String {
     let fields: RawJsonFields<'_> = serde_json::from_str(request).unwrap_or_default();
     let msg_id = fields.get("msg_id").map_or("null", |id| id.get());
-    format!(
-        "{}, \"in_reply_to\": {msg_id}}}",
-        answer.strip_suffix('}').expect("the body of a response is a JSON object")
-    )
+    let response_fields = response.strip_suffix('}').expect("the body of a response is a JSON object");
+    format!("{response_fields}, \"in_reply_to\": {msg_id}}}")
 }
 
 /// Formats a message to a node as a line, with a unique `id` as in Maelstrom. Each of the `extra_fields` must end with a comma.
@@ -233,15 +232,15 @@ pub(super) fn format_line(
 /// Removes the spaces between JSON tokens, because Maelstrom prints none.
 fn compact_json(json: &str) -> String {
     let mut compact = String::with_capacity(json.len());
-    let (mut in_string, mut escaped) = (false, false);
+    let (mut is_in_string, mut is_escaped) = (false, false);
     for c in json.chars() {
-        if in_string {
-            in_string = escaped || c != '"';
-            escaped = !escaped && c == '\\';
+        if is_in_string {
+            is_in_string = is_escaped || c != '"';
+            is_escaped = !is_escaped && c == '\\';
         } else if c.is_ascii_whitespace() {
             continue;
         } else {
-            in_string = c == '"';
+            is_in_string = c == '"';
         }
         compact.push(c);
     }
@@ -251,7 +250,7 @@ fn compact_json(json: &str) -> String {
 /// Returns the `type` field of a JSON body, or an empty string.
 pub(super) fn type_tag(body: &str) -> String {
     let body: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
-    body.get("type").and_then(|tag| tag.as_str()).unwrap_or_default().to_owned()
+    body["type"].as_str().unwrap_or_default().to_owned()
 }
 
 fn field_names(body: &str) -> Vec<String> {
@@ -272,7 +271,7 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
 
 /// Maximum length of an excerpt in an error message, in characters.
 const MAX_EXCERPT_CHARS: usize = 160;
-/// Number of bytes that suffices for [`MAX_EXCERPT_CHARS`] UTF-8 characters and one more, which shows that the line is truncated.
+/// Number of bytes that can hold an excerpt and one more UTF-8 character. The extra character shows that the line must be truncated.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.

@@ -36,7 +36,6 @@ use crate::workload::{Entry, Problem};
 mod byte_budget;
 mod child;
 mod client_requests;
-mod client_sessions;
 mod erased_workload;
 mod external_node;
 mod faults;
@@ -82,7 +81,7 @@ use violations::ViolationLog;
 /// The capacity exceeds the rate limit per second, so that a flood is detected even if the runner reads slowly.
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
-const MAX_OUTPUT_HANDLING: Duration = Duration::from_millis(2);
+const MAX_OUTPUT_HANDLING_TIME: Duration = Duration::from_millis(2);
 /// Maximum time between two checks for an interrupt and for the end of the run.
 const MAX_SLEEP: Span = Span::from_millis(20);
 
@@ -140,7 +139,7 @@ pub fn run<'a>(
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<RealTimeResult> {
-    run_with_errors(setup, judge, program, interrupt, observer).map(|(ended, _)| ended)
+    run_with_errors(setup, judge, program, interrupt, observer).map(|(result, _)| result)
 }
 
 /// Like [`run`], but also returns non-fatal errors from the nodes' stderr, such as the stack trace of a failed handler.
@@ -156,7 +155,7 @@ pub(crate) fn run_with_errors<'a>(
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,
-        other => other,
+        policy => policy,
     };
     let mut runner = Runner {
         judge,
@@ -169,7 +168,7 @@ pub(crate) fn run_with_errors<'a>(
             .numbered_from(2 * setup.members.present_count(), setup.members.iter().collect())
             .in_closed_loop(setup.load_start..setup.storm_end),
         fault_transitions: schedule_transitions(&setup.faults, setup.storm_end),
-        cut_by: vec![0; setup.faults.len()],
+        drops_by_fault: vec![0; setup.faults.len()],
         faults: setup.faults,
         end: setup.end,
         timeout: setup.timeout,
@@ -179,10 +178,10 @@ pub(crate) fn run_with_errors<'a>(
         output_sender,
         output_receiver,
         seed: setup.seed,
-        startup_began: read_clock(),
-        run_began: None,
+        startup_started_at: read_clock(),
+        run_started_at: None,
         queue: BinaryHeap::new(),
-        sequence: 0,
+        last_sequence_number: 0,
         in_flight: IndexMap::default(),
         last_slot: 0,
         next_line_id: 0,
@@ -207,7 +206,7 @@ pub(crate) fn run_with_errors<'a>(
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RunnerEvent {
-    /// The item in this slot of `in_flight` arrives.
+    /// The message or request in this slot of `in_flight` arrives.
     Arrive(u32),
     /// The node's deliverer, which models Maelstrom's delivery thread, finishes its current delivery.
     FinishDelivery(NodeId),
@@ -227,7 +226,7 @@ struct NodeHost {
     /// Number of active faults that keep the node paused.
     pause_faults: u32,
     /// When the runner first found the process's stdin closed.
-    stdin_closed: Option<Instant>,
+    stdin_closed_at: Option<Instant>,
     /// When the process was last resumed after a pause.
     resumed_at: Time,
     stage: StartupStage,
@@ -235,7 +234,7 @@ struct NodeHost {
     partial_line: Option<Vec<u8>>,
     cpu_samples: Vec<(Time, CpuUsage)>,
     /// When the process closed its stdout. The process usually exits soon after.
-    stdout_closed: Option<Instant>,
+    stdout_closed_at: Option<Instant>,
 }
 
 /// The state of a run: processes, network, clients, faults and services.
@@ -250,21 +249,23 @@ struct Runner<'a> {
     output_receiver: Receiver<NodeOutput>,
     seed: u64,
     /// When the nodes began to start.
-    startup_began: Instant,
+    startup_started_at: Instant,
     /// When the run began. `None` while the nodes start.
-    run_began: Option<Instant>,
+    run_started_at: Option<Instant>,
     network: Network,
     deliverers: Option<Deliverers>,
     clients: Clients<Body, Body>,
     faults: Vec<Fault>,
-    cut_by: Vec<u64>,
-    /// The remaining starts and ends of faults, latest first, so that the next one is popped from the end of the list.
+    /// Number of messages that each fault has dropped.
+    drops_by_fault: Vec<u64>,
+    /// The remaining starts and ends of faults. The earliest is last, so that it can be popped.
     fault_transitions: Vec<FaultTransition>,
     end: Time,
     timeout: Span,
-    /// Min-heap of `(time, sequence number, event)`. Times count from `startup_began`, because the run's clock stays at 0 during startup.
+    /// Min-heap of `(time, sequence number, event)`. Times count from `startup_started_at`, because the run's clock stays at 0 during startup.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
-    sequence: u64,
+    last_sequence_number: u64,
+    /// Messages and requests in flight, by slot: the number that identifies them in `queue` and `deliverers`.
     in_flight: IndexMap<u32, InFlight>,
     last_slot: u32,
     services: Services,
@@ -294,7 +295,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Runner<'_> {
     /// Returns the real time since the run began, or 0 during startup.
     fn now(&self) -> Time {
-        let elapsed = self.run_began.map_or(0, |start| (read_clock() - start).as_nanos());
+        let elapsed = self.run_started_at.map_or(0, |start| (read_clock() - start).as_nanos());
         Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
     }
 
@@ -302,24 +303,24 @@ impl Runner<'_> {
         self.observer.see(self.now(), &event);
     }
 
-    /// Queues an event for a `time` of the run. Times in the queue also include the startup.
+    /// Queues an event. `time` counts from the start of the run, whereas times in the queue count from the start of the nodes.
     fn schedule(&mut self, time: Time, event: RunnerEvent) {
-        self.sequence += 1;
+        self.last_sequence_number += 1;
         let time = time + self.startup_duration();
-        self.queue.push(Reverse((time, self.sequence, event)));
+        self.queue.push(Reverse((time, self.last_sequence_number, event)));
     }
 
     fn handle_due_events(&mut self, now: Time) {
-        let queue_now = now + self.startup_duration();
+        let time_since_startup = now + self.startup_duration();
         while let Some(&Reverse((time, _, event))) = self.queue.peek()
-            && time <= queue_now
+            && time <= time_since_startup
         {
             self.queue.pop();
             match event {
                 RunnerEvent::Arrive(slot) => self.deliver_unless_cut(slot),
                 RunnerEvent::FinishDelivery(node) => self.finish_delivery(node),
                 RunnerEvent::Invoke(operation) => self.invoke(operation),
-                RunnerEvent::Expire(operation) => self.expire(operation),
+                RunnerEvent::Expire(operation) => self.time_out_operation(operation),
             }
         }
     }
@@ -347,7 +348,7 @@ impl Runner<'_> {
 
     /// Handles queued process outputs. If the queue is empty, waits at most `timeout` for an output.
     fn poll_outputs(&mut self, timeout: Duration) -> io::Result<()> {
-        if self.hosts.iter().any(|host| host.stdout_closed.is_some()) {
+        if self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
             self.reap_closed_processes();
         }
         match self.output_receiver.recv_timeout(timeout) {
@@ -357,9 +358,9 @@ impl Runner<'_> {
                 unreachable!("the channel stays open, because the runner keeps a sender")
             }
         }
-        // Handle all outputs that are already queued, but for a limited time, because a scheduled event may be due.
+        // Handle the other queued outputs, too. Stop after a short time, because a scheduled event may be due.
         let start = read_clock();
-        while start.elapsed() < MAX_OUTPUT_HANDLING {
+        while start.elapsed() < MAX_OUTPUT_HANDLING_TIME {
             let Ok(output) = self.output_receiver.try_recv() else { break };
             self.handle_output(output)?;
         }
@@ -367,15 +368,15 @@ impl Runner<'_> {
     }
 
     /// Kills all nodes. Returns the result of the run, and the non-fatal errors from the nodes' stderr.
-    fn finish(mut self, interrupted: bool) -> (RealTimeResult, Vec<String>) {
+    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, Vec<String>) {
         let now = self.now();
-        self.report_in_flight(now);
-        while self.hosts.iter().any(|host| host.stdout_closed.is_some()) {
+        self.report_undelivered_messages(now);
+        while self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
             self.reap_closed_processes();
             std::thread::sleep(Duration::from_millis(1));
         }
         self.wait_for_newlines();
-        let too_busy = self.overload_warning(now);
+        let overload_warning = self.overload_warning(now);
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
         self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
         let mut errors = NodeErrors::default();
@@ -388,12 +389,17 @@ impl Runner<'_> {
         let counters = Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters };
         let history = self.clients.history().to_vec();
         let observations = Observations::default();
-        let Self { members, cut_by, faults, wipes, crashes, .. } = self;
-        let seen =
+        let Self { members, drops_by_fault: cut_by, faults, wipes, crashes, .. } = self;
+        let observed =
             Observed { history, counters, ended: now, members, cut_by, faults, wipes, observations, crashes };
-        let (problems, warnings) = (self.violations.problems(), self.violations.warnings());
-        let ended =
-            RealTimeResult { seen, problems, warnings, last_words: self.stderr_tails, too_busy, interrupted };
-        (ended, errors.texts())
+        let result = RealTimeResult {
+            seen: observed,
+            problems: self.violations.problems(),
+            warnings: self.violations.warnings(),
+            last_words: self.stderr_tails,
+            too_busy: overload_warning,
+            interrupted: was_interrupted,
+        };
+        (result, errors.texts())
     }
 }

@@ -16,11 +16,11 @@ const RESERVED_FILES: u64 = 64;
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
 pub(super) const FILES_PER_NODE: u64 = 3;
 
-/// The soft RLIMIT_NOFILE before [`raise`]. Holds `None` if it was unlimited or could not be raised.
+/// The soft RLIMIT_NOFILE before [`raise_to_hard_limit`]. Holds `None` if it was unlimited or could not be raised.
 static ORIGINAL_LIMIT: OnceLock<Option<u64>> = OnceLock::new();
 
 /// Raises the soft RLIMIT_NOFILE to the hard limit. Returns the number of file descriptors available for nodes.
-pub(super) fn raise() -> u64 {
+pub(super) fn raise_to_hard_limit() -> u64 {
     let limit = getrlimit(Resource::Nofile);
     ORIGINAL_LIMIT.get_or_init(|| {
         setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).ok()?;
@@ -29,16 +29,17 @@ pub(super) fn raise() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
 }
 
-/// Returns the soft limit from before [`raise`], which nodes get back. `None` if the limit was not raised.
+/// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit.
+/// `None` if the limit was not raised.
 pub(super) fn original_limit() -> Option<u64> {
     *ORIGINAL_LIMIT.get()?
 }
 
 /// Sets the limit on open files of this process. A supervisor calls this function, so that its node gets the original limit.
-pub fn lower(files: u64) {
+pub fn lower(max_files: u64) {
     let limit = getrlimit(Resource::Nofile);
     // Errors are ignored: a node also works with a higher limit.
-    _ = setrlimit(Resource::Nofile, Rlimit { current: Some(files), ..limit });
+    _ = setrlimit(Resource::Nofile, Rlimit { current: Some(max_files), ..limit });
 }
 
 /// Returns whether an error means that the system has no more processes, threads, files or memory.
@@ -50,19 +51,19 @@ pub(super) fn is_exhaustion(error: &io::Error) -> bool {
 /// Returns the maximum number of simultaneous runs in real time, for runs of `nodes` nodes.
 pub fn max_parallel_runs(nodes: usize) -> usize {
     let files_per_run = FILES_PER_NODE * nodes as u64;
-    usize::try_from(raise() / files_per_run.max(1)).unwrap_or(usize::MAX).max(1)
+    usize::try_from(raise_to_hard_limit() / files_per_run.max(1)).unwrap_or(usize::MAX).max(1)
 }
 
 /// A semaphore for the file descriptors of parallel runs. A run never blocks if no other run is active.
 #[derive(Debug, Default)]
 pub(super) struct FileSemaphore {
     usage: Mutex<FileUsage>,
-    freed: Condvar,
+    files_freed: Condvar,
 }
 
 #[derive(Debug, Default)]
 struct FileUsage {
-    runs: u32,
+    run_count: u32,
     files: u64,
 }
 
@@ -73,16 +74,16 @@ pub(super) struct FilePermit<'a> {
     files: u64,
 }
 
-/// A number of files above any limit. A run that reserves this number of files runs alone.
-pub(super) const EXCLUSIVE: u64 = 1 << 40;
+/// A number of files above any limit. Reserving this many files excludes all other runs.
+pub(super) const ALL_FILES: u64 = 1 << 40;
 
 impl FileSemaphore {
     /// Reserves `files` out of `limit` file descriptors. Blocks until that many are free, or until no other run is active.
     pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
         let usage = lock(&self.usage);
-        let is_full = |usage: &mut FileUsage| usage.runs > 0 && usage.files + files > limit;
-        let mut usage = self.freed.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
-        usage.runs += 1;
+        let is_full = |usage: &mut FileUsage| usage.run_count > 0 && usage.files + files > limit;
+        let mut usage = self.files_freed.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
+        usage.run_count += 1;
         usage.files += files;
         FilePermit { semaphore: self, files }
     }
@@ -90,11 +91,11 @@ impl FileSemaphore {
 
 impl Drop for FilePermit<'_> {
     fn drop(&mut self) {
-        let FileSemaphore { usage, freed } = self.semaphore;
+        let FileSemaphore { usage, files_freed } = self.semaphore;
         let mut usage = lock(usage);
-        usage.runs -= 1;
+        usage.run_count -= 1;
         usage.files -= self.files;
-        freed.notify_all();
+        files_freed.notify_all();
     }
 }
 
@@ -114,6 +115,6 @@ mod tests {
             let second = second.join().unwrap();
             drop((semaphore.acquire(2, 4), second));
         });
-        assert_eq!(semaphore.usage.lock().unwrap().runs, 0);
+        assert_eq!(semaphore.usage.lock().unwrap().run_count, 0);
     }
 }

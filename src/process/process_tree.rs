@@ -43,7 +43,7 @@ pub(super) fn list_threads(pid: i32) -> Vec<i32> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct CpuUsage {
     cpu_time: Duration,
-    /// Total time for which the threads waited for a CPU. A wait counts only after it has ended.
+    /// Total time for which the threads waited for a CPU. The kernel counts a wait only after the wait has ended.
     pub(super) cpu_wait: Duration,
     /// The longest time for which a single thread waited for a CPU.
     pub(super) max_cpu_wait: Duration,
@@ -64,19 +64,19 @@ impl CpuUsage {
                 usage.cpu_time += cpu_time;
                 usage.cpu_wait += cpu_wait;
                 usage.max_cpu_wait = usage.max_cpu_wait.max(cpu_wait);
-                usage.is_busy |= ['R', 'D'].contains(&state_of(thread));
+                usage.is_busy |= ['R', 'D'].contains(&read_thread_state(thread));
             }
         }
         usage
     }
 
-    /// Returns the usage between an `earlier` sample and this one.
-    pub(super) fn since(&self, earlier: &CpuUsage) -> CpuUsage {
+    /// Returns the usage between an earlier sample, the `baseline`, and this one.
+    pub(super) fn since(&self, baseline: &CpuUsage) -> CpuUsage {
         CpuUsage {
-            cpu_time: self.cpu_time.saturating_sub(earlier.cpu_time),
-            cpu_wait: self.cpu_wait.saturating_sub(earlier.cpu_wait),
-            max_cpu_wait: self.max_cpu_wait.saturating_sub(earlier.max_cpu_wait),
-            runner_cpu_wait: self.runner_cpu_wait.saturating_sub(earlier.runner_cpu_wait),
+            cpu_time: self.cpu_time.saturating_sub(baseline.cpu_time),
+            cpu_wait: self.cpu_wait.saturating_sub(baseline.cpu_wait),
+            max_cpu_wait: self.max_cpu_wait.saturating_sub(baseline.max_cpu_wait),
+            runner_cpu_wait: self.runner_cpu_wait.saturating_sub(baseline.runner_cpu_wait),
             is_busy: self.is_busy,
         }
     }
@@ -91,7 +91,7 @@ pub(super) fn read_cpu_time_and_wait(thread_folder: &str) -> (Duration, Duration
 }
 
 /// Returns a thread's state from /proc: `R` (running), `D` (disk wait), `T` (stopped), `Z` (zombie) and so on, or a space on failure.
-pub(super) fn state_of(thread: i32) -> char {
+pub(super) fn read_thread_state(thread: i32) -> char {
     let stat = read_proc(&format!("{thread}/task/{thread}/stat"));
     // The state follows the thread's name, which may contain any character and ends at the last parenthesis.
     stat.rsplit(')').next().and_then(|fields| fields.trim_start().chars().next()).unwrap_or(' ')

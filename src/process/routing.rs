@@ -78,16 +78,16 @@ impl Runner<'_> {
         }
     }
 
-    /// Stores an item in `in_flight`, and returns the slot (its key).
-    pub(super) fn store(&mut self, item: InFlight) -> u32 {
+    /// Adds a message or request to `in_flight`, and returns its key, the slot.
+    pub(super) fn add_in_flight(&mut self, message: InFlight) -> u32 {
         self.last_slot = self.last_slot.wrapping_add(1);
-        self.in_flight.insert(self.last_slot, item);
+        self.in_flight.insert(self.last_slot, message);
         self.last_slot
     }
 
-    /// Schedules an item's arrival at a node. In the "maelstrom" profile, the node's deliverer passes on one item at a time.
-    pub(super) fn schedule_delivery(&mut self, dst: NodeId, due: Time, item: InFlight) {
-        let slot = self.store(item);
+    /// Schedules the arrival of a message or request. In the "maelstrom" profile, the node's deliverer handles one at a time.
+    pub(super) fn schedule_delivery(&mut self, dst: NodeId, due: Time, message: InFlight) {
+        let slot = self.add_in_flight(message);
         let Some(deliverers) = &mut self.deliverers else {
             return self.schedule(due, RunnerEvent::Arrive(slot));
         };
@@ -101,20 +101,20 @@ impl Runner<'_> {
         self.deliverers.as_mut().expect("deliverers are used only in the profile \"maelstrom\"")
     }
 
-    /// Schedules the delivery of the next item in a node's queue. Messages on cut links are dropped.
+    /// Schedules the next delivery from a node's queue. Messages on cut links are dropped.
     fn start_next_delivery(&mut self, node: NodeId) {
-        while let Some((deadline, item)) = self.deliverers().next(node) {
-            if !self.drop_if_cut(slot_of(item)) {
-                self.deliverers().hold(node, item);
+        while let Some((deadline, delivery)) = self.deliverers().next(node) {
+            if !self.drop_if_cut(message_slot(delivery)) {
+                self.deliverers().hold(node, delivery);
                 return self.schedule(deadline.max(self.now()), RunnerEvent::FinishDelivery(node));
             }
         }
     }
 
-    /// Delivers the item that the node's deliverer holds, and starts the next delivery.
+    /// Delivers the message that the node's deliverer holds, and starts the next delivery.
     pub(super) fn finish_delivery(&mut self, node: NodeId) {
-        let item = self.deliverers().take_held(node);
-        self.deliver(slot_of(item));
+        let delivery = self.deliverers().take_held(node);
+        self.deliver(message_slot(delivery));
         self.start_next_delivery(node);
     }
 
@@ -124,14 +124,14 @@ impl Runner<'_> {
         }
     }
 
-    /// Drops the item in a slot if it is a message whose link is cut. Returns whether it was dropped.
+    /// Drops the message in a slot of `in_flight` if its link is cut. Returns whether the message was dropped.
     fn drop_if_cut(&mut self, slot: u32) -> bool {
         if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[&slot]
             && let Address::Node(src) = message.sender
             && let Some(fault) = self.network.cut(src, message.envelope.dst)
             && let Some(InFlight::Input(input)) = self.in_flight.swap_remove(&slot)
         {
-            self.cut_by[fault] += 1;
+            self.drops_by_fault[fault] += 1;
             self.drop_input(&input, Cause::Cut(fault));
             return true;
         }
@@ -153,7 +153,7 @@ impl Runner<'_> {
             NodeInput::Request(operation) => self.clients.entry(*operation).node,
         };
         let has_process = self.host(dst).process.is_some();
-        // A restarted process gets no input before it has answered `init`. Until then, as many inputs may wait as on its stdin.
+        // Inputs for a restarted process are buffered until the process answers `init`. The buffer is as large as the stdin queue.
         let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
         if let Some(queue) = self.backlogs.queue(dst, capacity) {
             return queue.push(input);
@@ -196,7 +196,7 @@ impl Runner<'_> {
     }
 
     /// Reports the messages that have not arrived at the end of the run, in the order of sending.
-    pub(super) fn report_in_flight(&mut self, now: Time) {
+    pub(super) fn report_undelivered_messages(&mut self, now: Time) {
         let mut slots: Vec<u32> = self.in_flight.keys().copied().collect();
         slots.sort_unstable();
         let mut messages = Vec::new();
@@ -217,7 +217,7 @@ impl Runner<'_> {
     }
 }
 
-fn slot_of(item: DeliveryItem) -> u32 {
+fn message_slot(item: DeliveryItem) -> u32 {
     let DeliveryItem::Message(slot) = item else { unreachable!("the runner queues all items as messages") };
     slot
 }

@@ -29,7 +29,7 @@ impl Runner<'_> {
         let incarnation = self.host(node).incarnation;
         let request = ServiceMessage { node, service, incarnation, body, _permit: permit };
         let due = self.network.service_due(service, node, RpcDirection::Request, self.now());
-        let slot = self.store(InFlight::ServiceRequest(request));
+        let slot = self.add_in_flight(InFlight::ServiceRequest(request));
         self.schedule(due, RunnerEvent::Arrive(slot));
     }
 

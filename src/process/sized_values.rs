@@ -1,7 +1,7 @@
 //! Values with a size, for external programs: clients send real texts of that length.
 //!
-//! A text is the value's number, a `~`, and random letters, so it cannot be compressed much, and it cannot occur in a message by chance. That is
-//! why redundant copies can be counted without help from the program.
+//! A text consists of the value's number, a `~`, and random letters. Such a text hardly compresses, and never occurs in a message by chance.
+//! So redundant copies can be counted without help from the program.
 
 use super::Body;
 use super::external_node::PACKET_SENDER;
@@ -27,11 +27,12 @@ const LETTERS: &[u8; 52] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxy
 const MIN_LETTERS: usize = 8;
 /// Maximum length of a text in bytes. It leaves room for quotes and escapes within the limit of a value.
 pub(super) const MAX_TEXT_BYTES: usize = value::MAX_TEXT_BYTES - 1_000;
-/// Maximum number of characters of a value that its text begins with.
+/// Maximum length of the label at the start of a text, in characters. The label is the original value.
 const MAX_LABEL_CHARS: usize = 40;
 
-/// Returns the text that stands for a value. Its length is the value's size, within [`MAX_TEXT_BYTES`] and the minimum that identifies it.
-pub(super) fn text_for(value: &Value, sizes: &ValueSizes) -> Value {
+/// Returns the text that stands for a value. The text is as long as the value's size, but has at least [`MIN_LETTERS`] letters and at
+/// most [`MAX_TEXT_BYTES`] bytes.
+pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     let label: String = value.text().trim_matches('"').chars().take(MAX_LABEL_CHARS).collect();
     let mut text = format!("{label}{SEPARATOR}");
     let length = (sizes.of(value).as_bytes() as usize).clamp(text.len() + MIN_LETTERS, MAX_TEXT_BYTES);
@@ -42,12 +43,12 @@ pub(super) fn text_for(value: &Value, sizes: &ValueSizes) -> Value {
     Value::of(&text).expect("the text is shorter than the limit of values")
 }
 
-/// Returns an error message if a program could not get values of these sizes, or could not return all of them in `max_read_bytes`.
+/// Returns an error message if most of these sizes are too large for a text, or if their total exceeds `max_read_bytes`.
 pub(crate) fn size_problem(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
     let megabytes = |bytes: u64| format!("{:.1} MB", bytes as f64 / 1e6);
-    let too_long = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
-    // The tail of a distribution is cut off instead.
-    if too_long > 0 && too_long * 2 >= sizes.len() {
+    let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
+    // If fewer than half of the values are too long, they are truncated without an error.
+    if oversized_count > 0 && oversized_count * 2 >= sizes.len() {
         return Some(
             "programs get values as real texts, and a text has at most 1MB; write a smaller size".into(),
         );
@@ -67,14 +68,14 @@ pub(crate) fn size_problem(sizes: &[ByteSize], max_read_bytes: usize) -> Option<
 /// An observer that counts the copies of values that messages bring to nodes.
 #[derive(Debug, Default)]
 pub(crate) struct CopyCounter {
-    /// The letters of each value, by the first [`MIN_LETTERS`] of them.
-    letters: IndexMap<String, String>,
-    /// For each operation that adds a value, the index of the value in `letters`.
-    operations: IndexMap<usize, usize>,
-    /// The values that each node has had since its last start, as (node, index in `letters`).
-    present: IndexSet<(NodeId, usize)>,
-    /// Like `present`, but since the start of the run.
-    ever_present: IndexSet<(NodeId, usize)>,
+    /// The random letters of each value. The key is their first [`MIN_LETTERS`] letters.
+    letters_by_prefix: IndexMap<String, String>,
+    /// For each operation that adds a value, the index of the value in `letters_by_prefix`.
+    value_by_operation: IndexMap<usize, usize>,
+    /// The values that each node has had since its last start, as (node, index in `letters_by_prefix`).
+    known_values: IndexSet<(NodeId, usize)>,
+    /// Like `known_values`, but since the start of the run.
+    ever_known_values: IndexSet<(NodeId, usize)>,
     first_copies: u64,
     redundant_copies: u64,
     /// Whether nodes have used sockets, whose packets may hold only a part of a value.
@@ -82,7 +83,7 @@ pub(crate) struct CopyCounter {
 }
 
 impl CopyCounter {
-    /// Sets the [`FIGURES`] of a run, and adds a row to its report, unless no message has shown a value.
+    /// Sets the [`FIGURES`] of a run, and adds a row to its report. Does nothing if no message contained a value, or if nodes used sockets.
     pub(crate) fn add_figures(&self, summary: &mut Summary) {
         let CopyCounter { first_copies, redundant_copies, .. } = *self;
         if first_copies == 0 || self.has_packets {
@@ -102,24 +103,25 @@ impl CopyCounter {
 
     /// Remembers the value of a client's request, if it has one.
     fn record_request(&mut self, operation: usize, request: &str) {
-        let Some((_, rest)) = request.rsplit_once(SEPARATOR) else { return };
-        let letters = rest.split('"').next().unwrap_or_default();
+        let Some((_, after_separator)) = request.rsplit_once(SEPARATOR) else { return };
+        let letters = after_separator.split('"').next().unwrap_or_default();
         if let Some(prefix) = letters.get(..MIN_LETTERS) {
-            let (value, _) = self.letters.insert_full(prefix.to_owned(), letters.to_owned());
-            self.operations.insert(operation, value);
+            let (value, _) = self.letters_by_prefix.insert_full(prefix.to_owned(), letters.to_owned());
+            self.value_by_operation.insert(operation, value);
         }
     }
 
     /// Counts each value whose complete text is in a message.
     fn record_message(&mut self, receiver: NodeId, message: &Body) {
         self.has_packets |= message.sender.as_deref() == Some(PACKET_SENDER);
-        for part in message.text.split(SEPARATOR).skip(1) {
-            let entry = part.get(..MIN_LETTERS).and_then(|prefix| self.letters.get_full(prefix));
-            let Some((value, ..)) = entry.filter(|(.., letters)| part.starts_with(*letters)) else {
+        for suffix in message.text.split(SEPARATOR).skip(1) {
+            let Some(prefix) = suffix.get(..MIN_LETTERS) else { continue };
+            let Some((value, _, letters)) = self.letters_by_prefix.get_full(prefix) else { continue };
+            if !suffix.starts_with(letters) {
                 continue;
-            };
-            self.redundant_copies += u64::from(!self.present.insert((receiver, value)));
-            self.first_copies += u64::from(self.ever_present.insert((receiver, value)));
+            }
+            self.redundant_copies += u64::from(!self.known_values.insert((receiver, value)));
+            self.first_copies += u64::from(self.ever_known_values.insert((receiver, value)));
         }
     }
 }
@@ -131,16 +133,16 @@ impl Observer for CopyCounter {
                 as_body(request).into_iter().for_each(|body| self.record_request(operation, &body.text));
             }
             TraceEvent::Request(operation, _, node) => {
-                if let Some(value) = self.operations.get(&operation) {
-                    self.present.insert((node, *value));
-                    self.ever_present.insert((node, *value));
+                if let Some(value) = self.value_by_operation.get(&operation) {
+                    self.known_values.insert((node, *value));
+                    self.ever_known_values.insert((node, *value));
                 }
             }
             TraceEvent::Deliver(envelope, message) => {
                 as_body(message).into_iter().for_each(|body| self.record_message(envelope.dst, body));
             }
             TraceEvent::Crash(node) | TraceEvent::Wipe(node) => {
-                self.present.retain(|(other, _)| *other != node)
+                self.known_values.retain(|(holder, _)| *holder != node)
             }
             _ => {}
         }
@@ -156,7 +158,7 @@ mod tests {
     use super::*;
 
     fn text(value: i64, bytes: u64) -> String {
-        text_for(&value.into(), &ValueSizes::new(ByteSize::from_bytes(bytes).into(), 1)).read().unwrap()
+        to_sized_text(&value.into(), &ValueSizes::new(ByteSize::from_bytes(bytes).into(), 1)).read().unwrap()
     }
 
     #[test]

@@ -54,32 +54,32 @@ pub(super) enum StartupStage {
 impl Runner<'_> {
     /// Starts all nodes and waits until they are ready. Then the time of the run begins.
     pub(super) fn start_nodes(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
-        let mut order: Vec<NodeId> = self.members.iter().collect();
-        for node in &order {
+        let mut shuffled_nodes: Vec<NodeId> = self.members.iter().collect();
+        for node in &shuffled_nodes {
             self.spawn(*node)?;
         }
         let mut rng = Key::new(self.seed, "start").stream();
-        rng.shuffle(&mut order);
+        rng.shuffle(&mut shuffled_nodes);
         // The last node gets `init` only after all others have answered.
-        let (others, last) = order.split_at(order.len().saturating_sub(1));
-        for nodes in [others, last] {
+        let (early_nodes, last_node) = shuffled_nodes.split_at(shuffled_nodes.len().saturating_sub(1));
+        for nodes in [early_nodes, last_node] {
             for node in nodes {
-                let delay = rng.below(MAX_INIT_STAGGER.as_nanos() / order.len() as u64);
-                self.poll_for(Duration::from_nanos(delay), interrupt)?;
+                let delay = rng.below(MAX_INIT_STAGGER.as_nanos() / shuffled_nodes.len() as u64);
+                self.handle_events_for(Duration::from_nanos(delay), interrupt)?;
                 self.send_init(*node);
             }
             self.wait_for_answers(nodes, StartupRound::Init, interrupt)?;
         }
         if self.judge.tells_topology() {
-            order.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
-            order.iter().for_each(|node| self.send_topology(*node));
-            self.wait_for_answers(&order, StartupRound::Topology, interrupt)?;
+            shuffled_nodes.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
+            shuffled_nodes.iter().for_each(|node| self.send_topology(*node));
+            self.wait_for_answers(&shuffled_nodes, StartupRound::Topology, interrupt)?;
         }
-        self.run_began = Some(read_clock());
+        self.run_started_at = Some(read_clock());
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
-        order.iter().for_each(|node| self.sample_cpu(*node));
+        shuffled_nodes.iter().for_each(|node| self.sample_cpu(*node));
         Ok(())
     }
 
@@ -100,7 +100,7 @@ impl Runner<'_> {
         let mut timeouts: Vec<_> = nodes.iter().map(|node| (*node, ProcessTimeout::start(limit))).collect();
         let is_starting = |runner: &Self, node: NodeId| {
             let host = runner.host(node);
-            host.stage < next_stage && host.process.is_some() && host.stdout_closed.is_none()
+            host.stage < next_stage && host.process.is_some() && host.stdout_closed_at.is_none()
         };
         while timeouts
             .iter_mut()
@@ -109,7 +109,7 @@ impl Runner<'_> {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            self.poll_for(Duration::from_millis(5), interrupt)?;
+            self.handle_events_for(Duration::from_millis(5), interrupt)?;
         }
         let (request, kind) = round.request_and_violation();
         for node in nodes.iter().copied() {
@@ -124,7 +124,7 @@ impl Runner<'_> {
     }
 
     /// Handles process outputs and due messages for `duration`.
-    fn poll_for(&mut self, duration: Duration, interrupt: &AtomicBool) -> io::Result<()> {
+    fn handle_events_for(&mut self, duration: Duration, interrupt: &AtomicBool) -> io::Result<()> {
         let start = read_clock();
         loop {
             self.handle_due_events(self.now());
@@ -138,7 +138,8 @@ impl Runner<'_> {
 
     /// Returns how long the startup took, or how long it has taken so far.
     pub(super) fn startup_duration(&self) -> Span {
-        Span::from_nanos((self.run_began.unwrap_or_else(read_clock) - self.startup_began).as_nanos() as u64)
+        let startup_ended_at = self.run_started_at.unwrap_or_else(read_clock);
+        Span::from_nanos((startup_ended_at - self.startup_started_at).as_nanos() as u64)
     }
 
     /// Sends `init` to a node. For each node, a separate client sends `init` and disconnects after the answer.
@@ -174,13 +175,13 @@ impl Runner<'_> {
             // If the node has restarted, deliver the messages and requests that arrived before it answered its new `init`.
             self.backlogs.close_queue(node).into_iter().for_each(|input| self.deliver_input(input));
         }
-        let stage = stage_after_reply(round, sends_topology, body).unwrap_or_else(|text| {
+        let stage = check_startup_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(node, "refuses to start", text);
             StartupStage::Failed
         });
         self.hosts[node.index()].stage = stage;
         // A node that restarts during the run gets `topology` at once.
-        if stage == StartupStage::AwaitsTopology && self.run_began.is_some() {
+        if stage == StartupStage::AwaitsTopology && self.run_started_at.is_some() {
             self.send_topology(node);
         }
     }
@@ -189,8 +190,8 @@ impl Runner<'_> {
 /// Checks an answer to `init` or `topology`, and returns the node's new stage.
 ///
 /// # Errors
-/// A description of the wrong answer, as a sentence without its subject: the node's name goes before it.
-pub(super) fn stage_after_reply(
+/// A description of the wrong answer. The text continues a sentence that begins with the node's name.
+pub(super) fn check_startup_reply(
     round: StartupRound,
     sends_topology: bool,
     body: &str,

@@ -61,14 +61,14 @@ pub(super) struct StderrLog {
     /// The node and its log. `None` while the process is not assigned to a node.
     log: Option<(NodeId, LogSink)>,
     /// Text from before the process was assigned to a node, at most [`MAX_UNASSIGNED_BYTES`] bytes.
-    unassigned: Vec<u8>,
+    unassigned_text: Vec<u8>,
     /// Text of the current line that has not been written yet.
     partial_line: Vec<u8>,
     tail: Vec<Vec<u8>>,
     /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
-    unchecked: usize,
+    unchecked_lines: usize,
     /// Whether the last chunk that was written to the log ended in the middle of a line.
-    continues_line: bool,
+    is_mid_line: bool,
 }
 
 /// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
@@ -78,8 +78,8 @@ impl StderrLog {
     /// Assigns the process to a node, and writes the text that the process has already printed to the node's log.
     pub(super) fn assign_to(&mut self, node: NodeId, log: LogSink) {
         self.log = Some((node, log));
-        let unassigned = std::mem::take(&mut self.unassigned);
-        unassigned.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
+        let unassigned_text = std::mem::take(&mut self.unassigned_text);
+        unassigned_text.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
     }
 
     /// Detaches the log from its node, and discards the buffered text.
@@ -106,18 +106,18 @@ impl StderrLog {
         }
         self.write(&chunk);
         match self.tail.last_mut() {
-            Some(line) if self.continues_line => {
+            Some(line) if self.is_mid_line => {
                 line.extend_from_slice(&chunk);
                 line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
             _ if chunk.trim_ascii().is_empty() => {}
             _ => {
                 self.tail.push(chunk.clone());
-                self.unchecked += 1;
+                self.unchecked_lines += 1;
                 self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
             }
         }
-        self.continues_line = !chunk.ends_with(b"\n");
+        self.is_mid_line = !chunk.ends_with(b"\n");
     }
 
     /// Writes a chunk to the log, or buffers it while the process is not assigned to a node.
@@ -125,8 +125,8 @@ impl StderrLog {
         // Errors are ignored: a log that cannot be written does not end a run.
         _ = match &mut self.log {
             None => {
-                let room = MAX_UNASSIGNED_BYTES - self.unassigned.len();
-                self.unassigned.extend_from_slice(&chunk[..chunk.len().min(room)]);
+                let free_bytes = MAX_UNASSIGNED_BYTES - self.unassigned_text.len();
+                self.unassigned_text.extend_from_slice(&chunk[..chunk.len().min(free_bytes)]);
                 Ok(())
             }
             Some((_, LogSink::Nowhere)) => Ok(()),
@@ -138,9 +138,9 @@ impl StderrLog {
         };
     }
 
-    /// Returns the lines that the program has written since the last call, if one of them looks like an error.
+    /// Returns the lines that the program has written since the last call, if any of these lines looks like an error.
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
-        let count = std::mem::take(&mut self.unchecked);
+        let count = std::mem::take(&mut self.unchecked_lines);
         if count == 0 {
             return None;
         }
@@ -157,7 +157,7 @@ impl StderrLog {
 
 /// Formats the last lines on stderr for the report. `owner` is a possessive, such as "n0's" or "its".
 ///
-/// Returns `None` for a single line, because the report already shows a single line next to the exit status.
+/// Returns `None` for fewer than two lines, because the report already quotes one line next to the exit status.
 pub(super) fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
     (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
 }
@@ -176,13 +176,14 @@ impl NodeErrors {
     /// Adds the lines of an error. `heading` says which node wrote them.
     pub(super) fn add(&mut self, heading: &str, mut lines: Vec<String>) {
         // A node may repeat an error for each message. Keep only the last occurrence.
-        if let Some((last, before)) = lines.split_last()
-            && let Some(earlier) = before.iter().rposition(|line| line == last)
+        if let Some((last_line, earlier_lines)) = lines.split_last()
+            && let Some(previous_occurrence) = earlier_lines.iter().rposition(|line| line == last_line)
         {
-            lines.drain(..=earlier);
+            lines.drain(..=previous_occurrence);
         }
         // Reports show few errors, and a node may write a new one for each message.
-        if self.0.len() < MAX_ERRORS && self.0.iter().all(|(_, known)| known.last() != lines.last()) {
+        let is_new = self.0.iter().all(|(_, known_lines)| known_lines.last() != lines.last());
+        if is_new && self.0.len() < MAX_ERRORS {
             self.0.push((heading.to_owned(), lines));
         }
     }

@@ -12,10 +12,10 @@ pub(super) struct ViolationLog(Vec<ViolationGroup>);
 #[derive(Debug)]
 struct ViolationGroup {
     kind: &'static str,
-    /// The nodes with this violation, in the order of their first one.
+    /// The nodes with this violation, in the order of their first occurrence.
     nodes: Vec<NodeId>,
     text: String,
-    repeats: u64,
+    repeat_count: u64,
 }
 
 /// How Maelstrom reacts to a violation.
@@ -77,7 +77,7 @@ pub(super) fn is_caused_by_node(kind: &str) -> bool {
     kind != NOT_STARTED
 }
 
-/// Returns the kind to report for a violation during startup. There, a violation that mutes the node makes Maelstrom abort the test.
+/// Returns the kind to report for a violation during startup. If Maelstrom ignores a node during startup, it aborts the test.
 pub(super) fn kind_during_startup(kind: &'static str) -> &'static str {
     if maelstrom_mutes(kind) { REFUSED_AT_START } else { kind }
 }
@@ -116,7 +116,7 @@ impl ViolationLog {
     pub(super) fn add(&mut self, node: NodeId, time: Time, kind: &'static str, text: String) {
         match self.0.iter_mut().find(|group| group.kind == kind) {
             Some(group) => {
-                group.repeats += 1;
+                group.repeat_count += 1;
                 if !group.nodes.contains(&node) {
                     group.nodes.push(node);
                 }
@@ -125,7 +125,7 @@ impl ViolationLog {
                 kind,
                 nodes: vec![node],
                 text: format!("{node}, {time}: {text}"),
-                repeats: 0,
+                repeat_count: 0,
             }),
         }
     }
@@ -137,8 +137,8 @@ impl ViolationLog {
 
     /// Returns the violations that fail the run.
     pub(super) fn problems(&self) -> Vec<Problem> {
-        let failing = self.0.iter().filter(|group| !group.is_warning());
-        failing
+        let failing_groups = self.0.iter().filter(|group| !group.is_warning());
+        failing_groups
             .map(|group| Problem { kind: group.kind.into(), text: group.describe(), value: None })
             .collect()
     }
@@ -156,12 +156,12 @@ impl ViolationGroup {
     }
 
     fn describe(&self) -> String {
-        let ViolationGroup { kind, nodes, text, repeats } = self;
-        let repetitions = match (nodes.len(), repeats) {
+        let ViolationGroup { kind, nodes, text, repeat_count } = self;
+        let repetitions = match (nodes.len(), repeat_count) {
             (1, 0) => String::new(),
-            (1, repeats) => format!(" (and {repeats} more like this)"),
-            (_, repeats) => {
-                format!(" (and {repeats} more like this, also by {})", abbreviate_nodes(&nodes[1..]))
+            (1, repeat_count) => format!(" (and {repeat_count} more like this)"),
+            (_, repeat_count) => {
+                format!(" (and {repeat_count} more like this, also by {})", abbreviate_nodes(&nodes[1..]))
             }
         };
         format!("{text}{repetitions}{}", maelstrom_behaviour(kind).describe())

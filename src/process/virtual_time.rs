@@ -24,7 +24,6 @@ use super::{Logs, Program, Wire, lock};
 use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
-use crate::base::time::Span;
 use crate::run::Protocol;
 
 mod caveat;
@@ -90,26 +89,13 @@ impl fmt::Display for UnsupportedProgram {
     }
 }
 
-/// Grace period for replication: a node that crashes may lose the values that it acknowledged within this time before the crash.
-const GRACE: Span = Span::from_secs(1);
-
-/// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
-const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
-
-/// Number of fork templates (stopped processes to fork from) per node for which file descriptors are reserved.
-const TEMPLATES_PER_NODE: u64 = 3;
-
-/// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
-/// each line, so a livelock is found within seconds.
-const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
-
 /// A node's process from its start to its next crash. These fields determine the random numbers that the process sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Incarnation {
     seed: u64,
     node: NodeId,
     /// Number of earlier starts of this node.
-    number: u32,
+    restart_count: u32,
 }
 
 impl Incarnation {
@@ -118,7 +104,7 @@ impl Incarnation {
         expect(dead_code, reason = "only traced programs need random numbers from this key")
     )]
     fn key(self) -> Key {
-        Key::new(self.seed, "program").with(u64::from(self.node.0)).with(u64::from(self.number))
+        Key::new(self.seed, "program").with(u64::from(self.node.0)).with(u64::from(self.restart_count))
     }
 }
 
@@ -195,7 +181,7 @@ impl ProgramPool {
         }
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
-        open_file_limit::raise();
+        open_file_limit::raise_to_hard_limit();
         let probe_process = match start_probe(&program, launch) {
             Err(UnsupportedProgram::NotStarted(error)) => return Err(UnsupportedProgram::NotStarted(error)),
             Err(UnsupportedProgram::Unready(reason)) if reason.starts_with("ended") => {
@@ -224,14 +210,14 @@ impl ProgramPool {
             shortage: OnceLock::new(),
             logged_seeds: Mutex::default(),
         };
-        // If the program may speak lockstep, `mode` decides later, because it needs the cluster to send `init`.
+        // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
         if may_speak_lockstep {
             *lock(&pool.probe) = Some(probe_process);
         } else if launch == Launch::WithSockets {
             probe_process?;
             _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server: None });
         } else {
-            _ = pool.mode.set(pool.traced_mode(probe_process?));
+            _ = pool.mode.set(pool.choose_traced_mode(probe_process?));
         }
         Ok(pool)
     }
@@ -246,13 +232,13 @@ impl ProgramPool {
             return Ok(mode);
         }
         let mut lockstep_probe = self.spawn_lockstep().map_err(UnsupportedProgram::NotStarted)?;
-        let mode = match lockstep_probe.speaks_lockstep(members)? {
+        let mode = match lockstep_probe.offer_lockstep(members)? {
             Some(can_reset) => {
                 *traced_probe = None;
                 self.return_to_pool(lockstep_probe, can_reset);
                 StepMode::Lockstep { can_reset }
             }
-            None => self.traced_mode(
+            None => self.choose_traced_mode(
                 traced_probe.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?,
             ),
         };
@@ -272,8 +258,9 @@ impl ProgramPool {
     }
 
     /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
-    fn traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
-        // Wrapper scripts are slow. One can be skipped if it has started children, but none of them is still running.
+    fn choose_traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
+        // Wrapper scripts are slow. If the program has started children and all have exited, assume that a wrapper has done its work,
+        // and skip the wrapper from now on.
         let launch = match probe_process.pids()[..] {
             [pid]
                 if probe_process.has_started_children()
@@ -285,8 +272,8 @@ impl ProgramPool {
         };
         let fork_server =
             probe_process.can_fork().then(|| ForkServer::start(&self.program, launch)).flatten();
-        let source = (launch != Launch::Plain).then(|| Box::new(probe_process));
-        StepMode::Traced { launch, _launch_source: source, fork_server }
+        let launch_source = (launch != Launch::Plain).then(|| Box::new(probe_process));
+        StepMode::Traced { launch, _launch_source: launch_source, fork_server }
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -311,12 +298,12 @@ impl ProgramPool {
 
     /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
     fn acquire_lockstep(&self) -> Result<Lockstep, UnsupportedProgram> {
-        let idle = lock(&self.idle_processes).pop();
-        idle.map_or_else(|| self.spawn_lockstep(), Ok).map_err(UnsupportedProgram::NotStarted)
+        let idle_process = lock(&self.idle_processes).pop();
+        idle_process.map_or_else(|| self.spawn_lockstep(), Ok).map_err(UnsupportedProgram::NotStarted)
     }
 
     /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
-    fn prespawn(&self, count: usize) {
+    fn fill_idle_pool(&self, count: usize) {
         while lock(&self.idle_processes).len() < count
             && let Ok(process) = self.spawn_lockstep()
         {
@@ -339,9 +326,9 @@ impl ProgramPool {
         }
     }
 
-    /// Keeps a process for reuse if it can reset its state. Otherwise drops it, which kills it.
+    /// Keeps a process for reuse if it can reset its state. Otherwise kills the process.
     fn return_to_pool(&self, mut lockstep: Lockstep, can_reset: bool) {
-        // Drain the output first: it belongs in the log of the node that last used this process.
+        // Read the remaining output first, so that stderr goes to the log of the node that last used this process.
         if can_reset && lockstep.process.read_output().is_ok() {
             lockstep.process.stderr_log.reset();
             lock(&self.idle_processes).push(lockstep);
@@ -353,7 +340,7 @@ impl ProgramPool {
 fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, UnsupportedProgram> {
     let _pinned = processor::PinnedCpu::pin();
     let mut process =
-        TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), number: 0 })?;
+        TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), restart_count: 0 })?;
     process.run_until_reading().map(|()| process)
 }
 

@@ -27,7 +27,7 @@ use crate::process::read_clock;
 /// Time within which a killed process usually exits.
 const USUAL_EXIT_TIME: Duration = Duration::from_millis(3);
 
-/// Maximum time for which a supervisor tries to kill processes. It cannot kill processes of another user.
+/// Maximum time for which a supervisor tries to kill processes. A limit is needed, because processes of another user cannot be killed.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Exit status of a supervisor whose node could not be started, or whose runner has ended.
@@ -43,7 +43,7 @@ const STOPPED: usize = 1;
 ///
 /// # Errors
 /// If a system call for the setup fails.
-pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<u8> {
+pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Result<u8> {
     let (mut wakeups, waker) = UnixStream::pair()?;
     let (should_exit, target_state) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(RUNNING)));
     for signal in [SIGTERM, SIGHUP, SIGINT] {
@@ -58,7 +58,7 @@ pub fn guard(runner: u32, mut node: Command, out: &mut dyn Write) -> io::Result<
     process::set_child_subreaper(Some(process::getpid()))?;
     process::set_parent_process_death_signal(Some(Signal::TERM))?;
     // The runner may have exited before the parent-death signal was set.
-    if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner) {
+    if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner_pid) {
         return Ok(EXIT_NO_NODE);
     }
     let node = match node.process_group(0).spawn() {
@@ -117,9 +117,9 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
     // The list of arguments ends with a zero byte, so the last item after splitting is empty.
     let mut arguments = read_strings("cmdline")?;
     arguments.pop();
-    let (name, rest) = arguments.split_first()?;
+    let (program_name, arguments) = arguments.split_first()?;
     let mut command = Command::new(std::fs::read_link(proc_path("exe")).ok()?);
-    command.arg0(name).args(rest).current_dir(std::fs::read_link(proc_path("cwd")).ok()?);
+    command.arg0(program_name).args(arguments).current_dir(std::fs::read_link(proc_path("cwd")).ok()?);
     for variable in read_strings("environ")? {
         if let Some(index) = variable.as_bytes().iter().position(|byte| *byte == b'=') {
             let (name, value) = variable.as_bytes().split_at(index);
@@ -129,10 +129,10 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
     Some(command)
 }
 
-/// Pads the environment, so that it has a fixed size together with the arguments.
+/// Pads the environment, so that the environment and the arguments have a fixed total size.
 ///
-/// That size shifts stack addresses, and some programs seed random numbers from addresses. Without padding, a run would differ between two
-/// shells.
+/// Both are stored on the stack, so their size shifts stack addresses. Some programs seed random numbers from addresses. Without padding,
+/// a run would depend on the variables of the user's shell.
 fn pad_environment(node: &mut Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total length is rounded up to a multiple of this.
@@ -168,9 +168,9 @@ fn close_pipes() -> io::Result<()> {
 }
 
 /// Kills the node and all its descendants, and waits for their exit.
-fn kill_all(node: Pid) {
+fn kill_all(node_pid: Pid) {
     // Usually all processes of the node are in the node's process group.
-    _ = kill_process_group(node, Signal::KILL);
+    _ = kill_process_group(node_pid, Signal::KILL);
     let start = read_clock();
     while start.elapsed() < KILL_TIMEOUT {
         match wait(WaitOptions::NOHANG) {
@@ -178,7 +178,7 @@ fn kill_all(node: Pid) {
             // Some children are still alive.
             Ok(None) => {
                 if start.elapsed() > USUAL_EXIT_TIME {
-                    descendants().into_iter().for_each(|pid| _ = kill_process(pid, Signal::KILL));
+                    list_descendants().into_iter().for_each(|pid| _ = kill_process(pid, Signal::KILL));
                 }
                 std::thread::sleep(Duration::from_millis(1));
             }
@@ -188,14 +188,14 @@ fn kill_all(node: Pid) {
     }
 }
 
-fn signal_all(node: Pid, signal: Signal) {
+fn signal_all(node_pid: Pid, signal: Signal) {
     // Errors are ignored: the node may already have exited.
-    _ = kill_process_group(node, signal);
-    descendants().into_iter().for_each(|pid| _ = kill_process(pid, signal));
+    _ = kill_process_group(node_pid, signal);
+    list_descendants().into_iter().for_each(|pid| _ = kill_process(pid, signal));
 }
 
 /// Returns all descendants of this process, as listed in /proc.
-fn descendants() -> Vec<Pid> {
+fn list_descendants() -> Vec<Pid> {
     let read_pid_and_parent = |pid: i32| {
         let stat = std::fs::read(format!("/proc/{pid}/stat")).ok()?;
         // In `/proc/<pid>/stat`, the name may contain any character and ends at the last parenthesis. The state and the parent's id follow.

@@ -69,17 +69,17 @@ impl Lockstep {
             .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
-    /// Sends the program an `init` that offers the lockstep protocol.
+    /// Sends the program an `init_fields` that offers the lockstep protocol.
     ///
-    /// Returns `None` if the program declines. Otherwise returns whether a later `init` resets its state.
+    /// Returns `None` if the program declines. Otherwise returns whether a later `init_fields` resets its state.
     ///
     /// # Errors
     /// If the program cannot be started.
-    pub(super) fn speaks_lockstep(&mut self, members: &Members) -> Result<Option<bool>, UnsupportedProgram> {
-        let first = members.iter().next().unwrap_or(NodeId(0));
-        let init = startup::init_fields(first, members);
+    pub(super) fn offer_lockstep(&mut self, members: &Members) -> Result<Option<bool>, UnsupportedProgram> {
+        let first_node = members.iter().next().unwrap_or(NodeId(0));
+        let init_fields = startup::init_fields(first_node, members);
         let line = format!(
-            "{{\"id\":0,\"src\":\"c0\",\"dest\":\"{first}\",\"at\":0,\"seed\":0,\"body\":{{{init},\"lockstep\":1,\"msg_id\":1}}}}\n"
+            "{{\"id\":0,\"src\":\"c0\",\"dest\":\"{first_node}\",\"at\":0,\"seed\":0,\"body\":{{{init_fields},\"lockstep\":1,\"msg_id\":1}}}}\n"
         );
         self.timeout = INIT_TIMEOUT;
         let result = self.exchange(line.as_bytes(), parse_init_reply);
@@ -98,8 +98,8 @@ impl Lockstep {
     pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         self.process.read_output()?;
         // The program must not print between two inputs.
-        let is_stray = !self.process.output.is_empty() && self.process.spawn_error().is_none();
-        let stray_output = is_stray.then(|| std::mem::take(&mut self.process.output));
+        let has_stray_output = !self.process.output.is_empty() && self.process.spawn_error().is_none();
+        let stray_output = has_stray_output.then(|| std::mem::take(&mut self.process.output));
         let (lines, timer_updates) = self.exchange(line, parse_done)?;
         self.timeout = STEP_TIMEOUT;
         Ok(StepOutput { stray_output, lines, timer_updates, ..StepOutput::default() })
@@ -114,7 +114,7 @@ impl Lockstep {
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
         let (mut timeout, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
         let (mut scanned_bytes, mut line_bytes) = (0, 0);
-        // Set if stdin is closed. Output is still read then, because it may show why the program closed stdin.
+        // The loop goes on reading after stdin is closed, because the output may show why the program closed stdin.
         let mut is_stdin_closed = false;
         loop {
             match self.process.write_input(input) {
@@ -122,15 +122,15 @@ impl Lockstep {
                 None => (is_stdin_closed, input) = (true, &[]),
             }
             let (buffer, mut line_start) = (&mut self.process.output, 0);
-            while let Some(end) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
-                let line = &buffer[line_start..scanned_bytes + end];
-                if let Some(value) = parse_terminator(line) {
-                    buffer.drain(..=scanned_bytes + end);
-                    return Ok((lines, value));
+            while let Some(newline_offset) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
+                let line = &buffer[line_start..scanned_bytes + newline_offset];
+                if let Some(terminator) = parse_terminator(line) {
+                    buffer.drain(..=scanned_bytes + newline_offset);
+                    return Ok((lines, terminator));
                 }
                 line_bytes += line.len();
                 lines.push(line.to_vec());
-                scanned_bytes += end + 1;
+                scanned_bytes += newline_offset + 1;
                 line_start = scanned_bytes;
             }
             buffer.drain(..line_start);
@@ -218,13 +218,13 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
         #[serde(default)]
         cancel: Vec<u64>,
     }
-    // A cheap test, because most lines are not for `lockstep` and need no parsing here.
+    // Skip the parsing for most lines: a `done` message always contains this word.
     if !line.windows(8).any(|word| word == b"lockstep") {
         return None;
     }
     let DoneLine { dest, body } = serde_json::from_slice(line).ok()?;
     (dest == "lockstep").then(|| {
-        let invalid = |reason: String| {
+        let invalid_updates = |reason: String| {
             let excerpt = shorten_line(body.get().as_bytes());
             let advice =
                 "\"timers\": [[7, 500]] sets timer 7 for 500 ms from now, \"cancel\": [7] cancels it";
@@ -233,12 +233,12 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
         };
         match serde_json::from_str(body.get()) {
             Ok(Body { timers, cancel, .. }) => match timers.iter().find(|(_, millis)| *millis < 0.0) {
-                Some((id, millis)) => invalid(format!("timer {id} is set for {millis} ms")),
+                Some((id, millis)) => invalid_updates(format!("timer {id} is set for {millis} ms")),
                 None => TimerUpdates { timers, cancel, error: None },
             },
             Err(error) => {
                 let error = error.to_string();
-                invalid(error.split(" at line ").next().unwrap_or(&error).to_owned())
+                invalid_updates(error.split(" at line ").next().unwrap_or(&error).to_owned())
             }
         }
     })

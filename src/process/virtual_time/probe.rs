@@ -35,10 +35,11 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
     let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
     // The 3-byte opcode also occurs by chance, so require a test of the carry flag after it (JC, JNC, CMOVC, CMOVNC or SETC).
     let uses_carry = |bytes: &[u8]| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]);
-    let tests_carry =
-        |rest: &[u8]| matches!(rest, [0x72 | 0x73, ..]) || rest.windows(2).take(16).any(uses_carry);
+    let tests_carry = |next_code: &[u8]| {
+        matches!(next_code, [0x72 | 0x73, ..]) || next_code.windows(2).take(16).any(uses_carry)
+    };
     memmem::find_iter(&code, b"\x0f\xc7")
-        .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, rest @ ..] if tests_carry(rest)))
+        .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, next_code @ ..] if tests_carry(next_code)))
 }
 
 /// Returns whether the memory of a process contains a word in UTF-8 or UTF-16, or `None` if the memory cannot be read.
@@ -66,7 +67,8 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
                 continue;
             }
             // Some pages that the kernel maps cannot be read.
-            if memory.read_exact_at(&mut chunk[..length], address).is_ok() && contains(&chunk[..length], word)
+            if memory.read_exact_at(&mut chunk[..length], address).is_ok()
+                && contains_word(&chunk[..length], word)
             {
                 return Some(true);
             }
@@ -83,12 +85,12 @@ fn is_unused(pagemap: &File, start: u64, length: usize) -> bool {
     const PAGE_BYTES: usize = 4_096;
     let mut entries = vec![0; length.div_ceil(PAGE_BYTES) * ENTRY_BYTES];
     let offset = start / PAGE_BYTES as u64 * ENTRY_BYTES as u64;
-    let is_unallocated = |entry: &[u8; ENTRY_BYTES]| u64::from_le_bytes(*entry) & ALLOCATED == 0;
+    let is_unallocated = |page_flags: &[u8; ENTRY_BYTES]| u64::from_le_bytes(*page_flags) & ALLOCATED == 0;
     pagemap.read_exact_at(&mut entries, offset).is_ok() && entries.as_chunks().0.iter().all(is_unallocated)
 }
 
 /// Returns whether a text contains a word in UTF-8 or UTF-16.
-fn contains(text: &[u8], word: &[u8; 8]) -> bool {
+fn contains_word(text: &[u8], word: &[u8; 8]) -> bool {
     let utf16 = word.map(|letter| [letter, 0]);
     memmem::find(text, word).is_some() || memmem::find(text, utf16.as_flattened()).is_some()
 }
@@ -101,10 +103,10 @@ mod tests {
     fn a_word_is_found_at_any_offset() {
         for before in 0..17 {
             let text = |word: &[u8]| [&vec![b'o'; before], word, b"step"].concat();
-            assert!(contains(&text(LOCKSTEP_WORD), LOCKSTEP_WORD), "{before}");
-            assert!(!contains(&text(b"locksmith"), LOCKSTEP_WORD), "{before}");
+            assert!(contains_word(&text(LOCKSTEP_WORD), LOCKSTEP_WORD), "{before}");
+            assert!(!contains_word(&text(b"locksmith"), LOCKSTEP_WORD), "{before}");
             let utf16 = LOCKSTEP_WORD.map(|letter| [letter, 0]);
-            assert!(contains(&text(utf16.as_flattened()), LOCKSTEP_WORD), "{before}");
+            assert!(contains_word(&text(utf16.as_flattened()), LOCKSTEP_WORD), "{before}");
         }
     }
 }

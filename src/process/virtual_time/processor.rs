@@ -22,21 +22,21 @@ const MIGRATION_SLEEP: Duration = Duration::from_nanos(1);
 pub(super) struct PinnedCpu {
     cpu: usize,
     /// The thread's original affinity mask.
-    allowed: CpuSet,
+    original_affinity: CpuSet,
     pinned_at: Instant,
 }
 
 impl PinnedCpu {
     /// Pins this thread to its current processor. Returns `None` if the affinity of the thread cannot be read.
     pub(super) fn pin() -> Option<PinnedCpu> {
-        let allowed = sched_getaffinity(None).ok()?;
-        Some(PinnedCpu { cpu: pin_to_current_cpu(), allowed, pinned_at: read_clock() })
+        let original_affinity = sched_getaffinity(None).ok()?;
+        Some(PinnedCpu { cpu: pin_to_current_cpu(), original_affinity, pinned_at: read_clock() })
     }
 
     /// Returns the CPU that this thread is pinned to. Every [`REPIN_INTERVAL`], the kernel first gets a chance to move the thread.
     pub(super) fn cpu(&mut self) -> usize {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
-            _ = sched_setaffinity(None, &self.allowed);
+            _ = sched_setaffinity(None, &self.original_affinity);
             std::thread::sleep(MIGRATION_SLEEP);
             (self.cpu, self.pinned_at) = (pin_to_current_cpu(), read_clock());
         }
@@ -46,7 +46,7 @@ impl PinnedCpu {
 
 impl Drop for PinnedCpu {
     fn drop(&mut self) {
-        _ = sched_setaffinity(None, &self.allowed);
+        _ = sched_setaffinity(None, &self.original_affinity);
     }
 }
 

@@ -108,7 +108,7 @@ impl fmt::Debug for SharedRunState {
     }
 }
 
-/// A node's `Config` must implement `Hash`. This state takes its place but contains no settings, so nothing is hashed.
+/// This type is the node's `Config`, which must implement `Hash`. The type contains no settings, so nothing is hashed.
 impl Hash for SharedRunState {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
@@ -147,10 +147,10 @@ impl SharedRunState {
             next_line_id: 0,
             processor: PinnedCpu::pin(),
         };
-        // Ignore an error here: each node reports it when it starts.
+        // An error of `mode` is ignored here, because each node reports the same error at its start.
         if spawn_mode != SpawnMode::None && matches!(pool.mode(&setup.members), Ok(StepMode::Lockstep { .. }))
         {
-            pool.prespawn(setup.members.iter().count());
+            pool.fill_idle_pool(setup.members.iter().count());
         }
         SharedRunState { shared: Some(Arc::new(Mutex::new(shared))) }
     }
@@ -198,25 +198,25 @@ impl ProgramRunState {
             let errno = shortage.raw_os_error().unwrap_or_default();
             return Err(UnsupportedProgram::NotStarted(io::Error::from_raw_os_error(errno)));
         }
-        let count = &mut self.nodes[node.index()].start_count;
-        let incarnation = Incarnation { seed: self.seed, node, number: *count };
-        *count += 1;
-        let log =
-            open_log(&self.program.logs, node, incarnation.number).map_err(UnsupportedProgram::NotStarted)?;
+        let start_count = &mut self.nodes[node.index()].start_count;
+        let incarnation = Incarnation { seed: self.seed, node, restart_count: *start_count };
+        *start_count += 1;
+        let log = open_log(&self.program.logs, node, incarnation.restart_count)
+            .map_err(UnsupportedProgram::NotStarted)?;
         let StepMode::Traced { launch, fork_server, .. } = self.pool.mode(&self.members)? else {
             let mut lockstep = self.pool.acquire_lockstep()?;
             lockstep.process.stderr_log.assign_to(node, log);
             return Ok(SteppedProcess::Lockstep(lockstep));
         };
         let fork = fork_server.as_ref().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
-        let mut traced =
+        let mut traced_process =
             fork.map_or_else(|| TracedProcess::spawn(&self.pool.program, *launch, incarnation), Ok)?;
-        traced.process.stderr_log.assign_to(node, log);
-        traced.run_until_reading()?;
+        traced_process.process.stderr_log.assign_to(node, log);
+        traced_process.run_until_reading()?;
         if self.pool.has_rdrand && self.caveats.is_empty() {
             self.caveats.push((node, Caveat::ProcessorRandom));
         }
-        Ok(SteppedProcess::Traced(Box::new(traced)))
+        Ok(SteppedProcess::Traced(Box::new(traced_process)))
     }
 
     /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send
@@ -225,8 +225,8 @@ impl ProgramRunState {
         let Some(previous_start) = self.nodes[node.index()].last_started_at.replace(now) else {
             return false;
         };
-        let hits = |fault: &Fault| fault.hosts().is_some_and(|nodes| nodes.contains(node));
-        self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && hits(fault))
+        let affects_node = |fault: &Fault| fault.hosts().is_some_and(|nodes| nodes.contains(node));
+        self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && affects_node(fault))
     }
 
     /// Formats an input line for a node. In the lockstep protocol it also carries the time and a seed for random choices.

@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
-use super::{GRACE, LIVELOCK_CHECK_EVENTS, MAX_EVENTS_AFTER_RUN, ProgramPool, SpawnMode, TEMPLATES_PER_NODE};
+use super::{ProgramPool, SpawnMode};
 use crate::base::rng::Reseed;
 use crate::base::sort;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_problem};
 use crate::process::{Observed, open_file_limit};
@@ -26,7 +26,20 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
-/// Maximum size of all values of a run together. The history keeps the text of every read, so memory grows with the square of this.
+/// Time that a node has to replicate a value. A node may lose the values that it acknowledged this shortly before a crash.
+const REPLICATION_GRACE: Span = Span::from_secs(1);
+
+/// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
+const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
+
+/// File descriptors are reserved for this many fork templates per node. A template is a stopped process that is forked.
+const TEMPLATES_PER_NODE: u64 = 3;
+
+/// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
+/// each line, so a livelock is found within seconds.
+const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
+
+/// Maximum size of all values of a run together. The history keeps the text of every read, so memory grows quadratically with this size.
 const MAX_READ_BYTES: usize = 16_000_000;
 
 /// A protocol whose nodes are processes of an external program.
@@ -77,7 +90,7 @@ impl Protocol for ExternalProtocol {
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
-        Box::new(ExternalTrials { external: self, scenario: scenario.clone() })
+        Box::new(ExternalTrials { protocol: self, scenario: scenario.clone() })
     }
 }
 
@@ -115,27 +128,28 @@ impl ExternalProtocol {
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
         let nodes = u64::from(scenario.members().present_count());
-        let files = pool.files_per_node * nodes;
-        let (limit, template_files) = (open_file_limit::raise(), TEMPLATES_PER_NODE * files);
+        let run_files = pool.files_per_node * nodes;
+        let (limit, template_files) =
+            (open_file_limit::raise_to_hard_limit(), TEMPLATES_PER_NODE * run_files);
         // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
         // such as the initial pid from their template.
         let (spawn_mode, available_files) = match observer {
-            _ if files > limit => (SpawnMode::None, limit),
-            None if template_files + files <= limit => (SpawnMode::Fork, limit - template_files),
+            _ if run_files > limit => (SpawnMode::None, limit),
+            None if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),
             _ if pool.has_fork_server() => (SpawnMode::New, limit.saturating_sub(template_files)),
             _ => (SpawnMode::New, limit),
         };
-        let permit = pool.file_semaphore.acquire(files, available_files);
+        let permit = pool.file_semaphore.acquire(run_files, available_files);
         let can_retry = observer.is_none();
         let (mut result, shortage) = self.run_once(scenario, reseed, observer, injection_window, spawn_mode);
         drop(permit);
         let Some(mut shortage) = shortage else { return result };
         if can_retry && spawn_mode != SpawnMode::None {
             // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
-            let _permit = pool.file_semaphore.acquire(open_file_limit::EXCLUSIVE, available_files);
+            let _permit = pool.file_semaphore.acquire(open_file_limit::ALL_FILES, available_files);
             match self.run_once(scenario, reseed, None, injection_window, spawn_mode) {
                 (result, None) => return result,
-                (retry, Some(error)) => (result, shortage) = (retry, error),
+                (retry_result, Some(error)) => (result, shortage) = (retry_result, error),
             }
         }
         _ = pool.shortage.set(shortage);
@@ -165,8 +179,8 @@ impl ExternalProtocol {
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
         let mut observers = MultiObserver(vec![&mut recorder]);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
-        let mut copies = scenario.value_sizes().map(|_| CopyCounter::default());
-        observers.0.extend(copies.iter_mut().map(|copies| copies as &mut dyn Observer));
+        let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
+        observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
         if let Some(observer) = observer {
             observers.0.push(observer);
         }
@@ -174,9 +188,10 @@ impl ExternalProtocol {
             (MessageStormLimit::new(members.present_count()), Cancellation::watch());
         let mut check_abort =
             |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
-        let FinishedRun { mut sim, problem: abort, .. } =
+        let FinishedRun { mut sim, problem: abort_reason, .. } =
             run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
-        let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
+        let (injection_points, missed_deviations) =
+            (sim.injection_points().to_vec(), sim.missed_deviations());
         // A crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk.
         let mut wipes = sim.wipes().to_vec();
         wipes.extend(sim.crashes().iter().filter(|crash| !sim.kills().contains(crash)));
@@ -196,24 +211,27 @@ impl ExternalProtocol {
         let ProgramDiagnostics { mut problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
-        let sends_forever = abort.is_none()
+        let sends_forever = abort_reason.is_none()
             && injection_window.is_none()
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
         let recording = recorder.finish();
         observed.observations = Observations::of(&recording);
-        // If the run was aborted, report the reason, but not the unfinished operations, which are only a consequence.
-        let is_aborted = abort.is_some();
-        abort.into_iter().for_each(|reason| problems.insert(0, reason));
-        let mut summary = self.judge.judged(scenario, observed, problems.clone(), GRACE);
+        // An aborted run reports only the reason and the violations. The judge's problems would be mere consequences of the abort.
+        let is_aborted = abort_reason.is_some();
+        if let Some(reason) = abort_reason {
+            problems.insert(0, reason);
+        }
+        let mut summary = self.judge.judged(scenario, observed, problems.clone(), REPLICATION_GRACE);
         if is_aborted {
             summary.problems = problems;
         }
         caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
-        copies.iter().for_each(|copies| copies.add_figures(&mut summary));
+        copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
-        let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
+        let summary =
+            Summary { storm_end, settled, warnings, stories, digest, missed: missed_deviations, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);
@@ -223,18 +241,18 @@ impl ExternalProtocol {
 
 /// A scenario that is run repeatedly, each time with other deviations.
 struct ExternalTrials<'a> {
-    external: &'a ExternalProtocol,
+    protocol: &'a ExternalProtocol,
     scenario: Scenario,
 }
 
 impl RepeatedRuns for ExternalTrials<'_> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
         self.scenario.deviations = deviations.to_vec();
-        Judgement::of(&self.external.run(&self.scenario, None, None), &self.scenario)
+        Judgement::of(&self.protocol.run(&self.scenario, None, None), &self.scenario)
     }
 
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint> {
         self.scenario.deviations = deviations.to_vec();
-        self.external.run_within_file_limit(&self.scenario, None, None, Some(window)).1
+        self.protocol.run_within_file_limit(&self.scenario, None, None, Some(window)).1
     }
 }

@@ -41,7 +41,7 @@ pub(super) const MAX_STEP_LINES: usize = 100_000;
 /// Maximum resident memory of a node, in KiB. The limit protects other programs on the machine from the OOM killer.
 const MAX_RESIDENT_KIB: u64 = 2 << 20;
 
-/// Number of calls of `check_memory` per actual check, because reading the memory usage is slow.
+/// `check_memory` reads the memory usage only once in this many calls, because reading is slow.
 const MEMORY_CHECK_PERIOD: u32 = 64;
 
 /// The process of a node.
@@ -279,20 +279,20 @@ impl Process {
             ProcessFailure::Ended => {
                 self.drain_stderr();
                 let status = self.handle.exit_status();
-                let summary = status.map_or("closed its stdin or stdout".to_owned(), |status| format!("ended ({status})"));
+                let exit_description = status.map_or("closed its stdin or stdout".to_owned(), |status| format!("ended ({status})"));
                 let tail = self.stderr_log.last_lines();
                 let cause = exit_cause(&tail).map_or("it wrote nothing to stderr".to_owned(), |cause| {
                     format!("it wrote to stderr: {}", shorten_line(cause.trim().as_bytes()))
                 });
-                format!("{summary}; {cause}")
+                format!("{exit_description}; {cause}")
             }
             ProcessFailure::Hangs => {
-                let printed = match self.output.as_slice() {
+                let output_note = match self.output.as_slice() {
                     [] => String::new(),
                     output => format!(" (it printed {})", shorten_line(output)),
                 };
                 format!(
-                    "did not print its \"done\" message within {} s{printed}; after each input line, print a message to \"lockstep\" of \
+                    "did not print its \"done\" message within {} s{output_note}; after each input line, print a message to \"lockstep\" of \
                      type \"done\", and flush stdout",
                     STEP_TIMEOUT.as_secs()
                 )

@@ -41,11 +41,11 @@ use fork_server::KeepAlive;
 use time::NANOS_PER_SECOND;
 use tracer::{Progress, Ptracer};
 
-/// The program's clock is ahead of the node's clock by 1 to `CLOCK_OFFSET_COUNT` steps of `CLOCK_OFFSET_STEP` nanoseconds.
+/// The program's clock is ahead of the node's clock by 1 to `CLOCK_OFFSET_COUNT` steps of this length.
 ///
 /// Each input adds a step, so that inputs of the same instant see different times. The offset is never 0, because some event loops keep
 /// waiting if their deadline is exactly the current time.
-const CLOCK_OFFSET_STEP: u64 = 50;
+const CLOCK_OFFSET_STEP_NANOS: u64 = 50;
 const CLOCK_OFFSET_COUNT: u64 = 1_000;
 
 /// Maximum number of wake-ups in a second of virtual time without input.
@@ -93,12 +93,12 @@ impl TracedProcess {
         if failure != ProcessFailure::Hangs {
             return self.process.describe_failure(failure);
         }
-        let printed = match self.line_count() {
+        let output_note = match self.line_count() {
             0 => String::new(),
             lines => format!(" (it printed {lines} lines in that time)"),
         };
         format!(
-            "was still busy after {} s of real time{printed}, which is the limit for one input; virtual time stands still while a \
+            "was still busy after {} s of real time{output_note}, which is the limit for one input; virtual time stands still while a \
              program computes, so wait with a sleep or a timeout, not with an empty loop",
             STEP_TIMEOUT.as_secs()
         )
@@ -107,7 +107,8 @@ impl TracedProcess {
     /// Advances the clock to `now`, delivers the input, and runs the program until it is idle. Its next deadline becomes timer 0.
     pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         self.input_count += u64::from(input != StepInput::Time);
-        let program_time = now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP;
+        let program_time =
+            now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
         let timeout = &mut ProcessTimeout::start(STEP_TIMEOUT);
         self.tracer.advance_to(program_time);
         self.expire_deadlines(timeout)?;
@@ -118,7 +119,8 @@ impl TracedProcess {
                 self.tracer.sockets.iter_mut().for_each(|sockets| sockets.receive(body))
             }
         }
-        let has_new_input = input != StepInput::Time && (self.flush_input()? | self.exchange_packets());
+        let has_new_input =
+            input != StepInput::Time && (self.write_pending_input()? | self.exchange_packets());
         if has_new_input {
             self.wakeups_in_window = 0;
             self.tracer.scheduler.on_input();
@@ -156,8 +158,8 @@ impl TracedProcess {
         Ok(())
     }
 
-    /// Runs the program until no thread can continue. Pipes are filled and emptied only while no thread runs, so that the program finds
-    /// them in the same state in every run.
+    /// Runs the program until no thread can continue. Pipes are filled and emptied only while no thread runs, so their state is
+    /// the same in every run.
     fn run_until_idle(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         loop {
             match self.tracer.run(LIMIT_CHECK_PERIOD) {
@@ -181,7 +183,7 @@ impl TracedProcess {
             return Err(ProcessFailure::Floods);
         }
         let was_pipe_full = self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES;
-        Ok(self.flush_input()? | self.exchange_packets() | was_pipe_full)
+        Ok(self.write_pending_input()? | self.exchange_packets() | was_pipe_full)
     }
 
     /// Moves data between the sockets and the network. Returns whether this may have unblocked a thread.
@@ -190,7 +192,7 @@ impl TracedProcess {
     }
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.
-    fn flush_input(&mut self) -> Result<bool, ProcessFailure> {
+    fn write_pending_input(&mut self) -> Result<bool, ProcessFailure> {
         let written_bytes = self.process.write_input(&self.pending_input).ok_or(ProcessFailure::Ended)?;
         self.pending_input.drain(..written_bytes);
         Ok(written_bytes > 0)
@@ -202,16 +204,16 @@ impl TracedProcess {
 
     /// Removes the complete lines from the output and returns them.
     fn take_lines(&mut self) -> Result<Vec<Vec<u8>>, ProcessFailure> {
-        let Some(end) = memchr::memrchr(b'\n', &self.process.output) else { return Ok(Vec::new()) };
+        let Some(last_newline) = memchr::memrchr(b'\n', &self.process.output) else { return Ok(Vec::new()) };
         if self.line_count() > MAX_STEP_LINES {
             return Err(ProcessFailure::Floods);
         }
-        let text = self.process.output.drain(..=end);
-        Ok(text.as_slice()[..end].split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect())
+        let text = self.process.output.drain(..=last_newline);
+        Ok(text.as_slice()[..last_newline].split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect())
     }
 
     fn kill(&mut self) {
-        // The tracer must reap a process before its parent can.
+        // The parent of a traced process can reap it only after the tracer has done so.
         self.tracer.kill();
         self.process.handle.set_exit_status(self.tracer.exit_status);
     }

@@ -19,7 +19,7 @@ impl ProgramRunState {
     }
 
     /// Reports nodes that never answered `init` or `topology`, at the end of a run. Does nothing if other problems have been reported,
-    /// because they explain the missing answers.
+    /// because those problems explain the missing answers.
     pub(super) fn report_unanswered_startup(&mut self) {
         if !self.violations.problems().is_empty() {
             return;
@@ -80,7 +80,7 @@ impl ProgramRunState {
         let was_killed =
             round == StartupRound::Init && self.record_start_and_check_kill(ctx.me(), ctx.host_time());
         let sends_topology = self.judge.tells_topology() && !was_killed;
-        let stage = startup::stage_after_reply(round, sends_topology, body).unwrap_or_else(|text| {
+        let stage = startup::check_startup_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(ctx.me(), ctx.host_time(), "refuses to start", text);
             StartupStage::Failed
         });

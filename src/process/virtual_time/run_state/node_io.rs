@@ -15,7 +15,7 @@ use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
 
 impl ExternalNode {
-    /// Starts the node's process, and sends it `init`.
+    /// Starts the node's process, and sends it `init_body`.
     pub(in crate::process) fn start_process(
         &mut self,
         state: &SharedRunState,
@@ -23,7 +23,7 @@ impl ExternalNode {
     ) {
         let me = ctx.me();
         let init_client = startup_client(me, StartupRound::Init);
-        let init = {
+        let init_body = {
             let shared = &mut *state.lock();
             match shared.next_process(me) {
                 Ok(process) => self.process = Some((process, shared.pool)),
@@ -42,7 +42,7 @@ impl ExternalNode {
             let fields = format!("{}{lockstep_field}", startup::init_fields(me, &shared.members));
             shared.register_startup_request(init_client, StartupRound::Init, &fields)
         };
-        self.step(&init_client.to_string(), &init, ctx);
+        self.step(&init_client.to_string(), &init_body, ctx);
     }
 
     /// Sends the program a client's request. As in Maelstrom, requests are queued during the node's first startup, but not after a restart.
@@ -61,7 +61,7 @@ impl ExternalNode {
         self.step(&client.to_string(), &body, ctx);
     }
 
-    /// Continues the startup of a node according to its answers: first sends `topology`, then the queued requests.
+    /// Continues the startup of a node according to its answers: first sends `topology_body`, then the queued requests.
     fn continue_startup(&mut self, ctx: &mut Context<'_, ExternalNode>) {
         let me = ctx.me();
         let stage = ctx.config().lock().nodes[me.index()].stage;
@@ -69,12 +69,12 @@ impl ExternalNode {
             (StartupStage::AwaitsInit, StartupStage::AwaitsTopology) => {
                 self.startup = StartupStage::AwaitsTopology;
                 let client = startup_client(me, StartupRound::Topology);
-                let topology = {
+                let topology_body = {
                     let shared = &mut *ctx.config().lock();
                     let fields = shared.topology.clone();
                     shared.register_startup_request(client, StartupRound::Topology, &fields)
                 };
-                self.step(&client.to_string(), &topology, ctx);
+                self.step(&client.to_string(), &topology_body, ctx);
             }
             (_, StartupStage::Ready | StartupStage::Failed) => {
                 self.startup = StartupStage::Ready;
@@ -86,7 +86,7 @@ impl ExternalNode {
         }
     }
 
-    /// Sends the program an input, waits until the program has handled it, and turns its output into effects.
+    /// Sends an input to the program, waits until the input is handled, and turns the program's output into effects.
     pub(in crate::process) fn step(&mut self, src: &str, body: &str, ctx: &mut Context<'_, ExternalNode>) {
         let Some((process, _)) = &mut self.process else { return };
         // The seed is below 2^53, so that no JSON parser rounds it.

@@ -48,16 +48,16 @@ struct PosixTimer {
     recipient: Option<Recipient>,
 }
 
-/// A decoded timer system call. The fields `new`, `old`, `address`, `event` and `id` are pointers into the traced process.
+/// A decoded timer system call. The fields `new_spec`, `old_spec`, `address`, `event` and `id` are addresses in the traced process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TimerCall {
     /// alarm(2): arms ITIMER_REAL to expire in this many seconds.
     Alarm(u64),
-    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new` points to the new setting, and `old` receives the previous one; either
-    /// may be null. `unit` is 1 for a `timespec` and 1,000 for a `timeval`.
-    Set { timer: KernelTimer, is_absolute: bool, new: u64, old: u64, unit: u64 },
+    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new_spec` points to the new setting, and `old_spec` receives the previous
+    /// setting. Both may be null. `unit_nanos` is 1 for a `timespec` and 1,000 for a `timeval`.
+    Set { timer: KernelTimer, is_absolute: bool, new_spec: u64, old_spec: u64, unit_nanos: u64 },
     /// Writes the remaining time of a timer to `address`.
-    Get { timer: KernelTimer, address: u64, unit: u64 },
+    Get { timer: KernelTimer, address: u64, unit_nanos: u64 },
     /// Creates a timer from the `struct sigevent` at `event`, and writes its id to `id`.
     Create { clock: ClockKind, event: u64, id: u64 },
     /// timer_delete(2) for the POSIX timer with this id.
@@ -104,15 +104,15 @@ impl KernelTimers {
         let now = clock.now();
         let result = match *call {
             TimerCall::Alarm(seconds) => {
-                let previous = self.remaining(ITIMER_REAL, now).value;
+                let previous = self.remaining_time(ITIMER_REAL, now).value;
                 self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * NANOS_PER_SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
                 ((previous + NANOS_PER_SECOND / 2) / NANOS_PER_SECOND)
                     .max(u64::from(previous > 0))
                     .cast_signed()
             }
-            TimerCall::Set { timer, is_absolute, new, old, unit } => {
-                let mut spec = TimerSpec::read(memory, new, unit)?;
+            TimerCall::Set { timer, is_absolute, new_spec, old_spec, unit_nanos } => {
+                let mut spec = TimerSpec::read(memory, new_spec, unit_nanos)?;
                 let clock_kind = match timer {
                     KernelTimer::Itimer(_) => ClockKind::Monotonic,
                     KernelTimer::Posix(id) => self.posix_timers.get(&id).ok_or(EINVAL)?.clock,
@@ -122,16 +122,16 @@ impl KernelTimers {
                     // A deadline in the past expires at once.
                     spec.value = clock.to_virtual_time(clock_kind, spec.value).saturating_sub(now).max(1);
                 }
-                let previous = self.remaining(timer, now);
+                let previous = self.remaining_time(timer, now);
                 self.arm(timer, now, spec);
-                previous.write(memory, old, unit)?;
+                previous.write(memory, old_spec, unit_nanos)?;
                 if let KernelTimer::File(_) = timer {
                     return Ok(TimerCallResult::DisarmTimerfd);
                 }
                 0
             }
-            TimerCall::Get { timer, address, unit } => {
-                self.remaining(timer, now).write(memory, address, unit)?;
+            TimerCall::Get { timer, address, unit_nanos } => {
+                self.remaining_time(timer, now).write(memory, address, unit_nanos)?;
                 0
             }
             TimerCall::Create { clock, event, id } => {
@@ -173,10 +173,10 @@ impl KernelTimers {
             self.armed.insert(timer, ArmedTimer { deadline: deadline + interval, interval });
         }
         match timer {
-            KernelTimer::Itimer(which) => {
+            KernelTimer::Itimer(itimer) => {
                 const SIGNALS: [i32; 3] = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF];
 
-                let signal = SIGNALS[which as usize];
+                let signal = SIGNALS[itimer as usize];
                 let info = siginfo(signal, libc::SI_KERNEL, 0, 0);
                 Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
@@ -202,7 +202,7 @@ impl KernelTimers {
         self.posix_timers.clear();
     }
 
-    /// Moves all deadlines back by `elapsed` nanoseconds, when virtual time is reset from `elapsed` to 0.
+    /// Subtracts `elapsed` nanoseconds from all deadlines. Called when virtual time is reset to 0.
     pub(super) fn rebase(&mut self, elapsed: u64) {
         self.armed.values_mut().for_each(|armed| armed.deadline = armed.deadline.saturating_sub(elapsed));
     }
@@ -217,7 +217,7 @@ impl KernelTimers {
     }
 
     /// Returns a timer's remaining time and interval. An armed timer reports at least 1 ns, because 0 means disarmed.
-    fn remaining(&self, timer: KernelTimer, now: u64) -> TimerSpec {
+    fn remaining_time(&self, timer: KernelTimer, now: u64) -> TimerSpec {
         let Some(armed) = self.armed.get(&timer) else { return TimerSpec::default() };
         TimerSpec { value: armed.deadline.saturating_sub(now).max(1), interval: armed.interval }
     }
@@ -235,21 +235,21 @@ struct TimerSpec {
 
 impl TimerSpec {
     /// Reads a `struct itimerspec` or `struct itimerval`, both of which begin with the interval.
-    fn read(memory: &Memory, address: u64, unit: u64) -> Result<TimerSpec, i64> {
+    fn read(memory: &Memory, address: u64, unit_nanos: u64) -> Result<TimerSpec, i64> {
         if address == 0 {
             return Ok(TimerSpec::default());
         }
-        let nanos = |address| memory.read_nanos(address, unit).ok_or(EFAULT);
+        let nanos = |address| memory.read_nanos(address, unit_nanos).ok_or(EFAULT);
         Ok(TimerSpec { interval: nanos(address)?, value: nanos(address + 16)? })
     }
 
-    /// Writes a `struct itimerspec` (`unit` is 1) or `struct itimerval` (`unit` is 1,000), unless `address` is null.
-    fn write(self, memory: &Memory, address: u64, unit: u64) -> Result<(), i64> {
+    /// Writes a `struct itimerspec` (`unit_nanos` is 1) or `struct itimerval` (`unit_nanos` is 1,000), unless `address` is null.
+    fn write(self, memory: &Memory, address: u64, unit_nanos: u64) -> Result<(), i64> {
         if address == 0 {
             return Ok(());
         }
         let [interval, value] = [self.interval, self.value]
-            .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit]);
+            .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit_nanos]);
         memory.write_words(address, &[interval, value].concat()).map_err(|_| EFAULT)
     }
 }

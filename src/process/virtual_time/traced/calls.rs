@@ -5,7 +5,7 @@ use nix::libc::{self, user_regs_struct};
 
 use super::environment::FIRST_VIRTUAL_PID;
 use super::memory::Memory;
-use super::python_random::SEED_LENGTH;
+use super::python_random::SEED_BYTES;
 use super::signals::Recipient;
 use super::time::ClockKind;
 
@@ -31,8 +31,8 @@ pub(super) enum SyscallTimeout {
 pub(super) enum EnvironmentRequest {
     /// Random bytes. If `is_for_malloc`, only the allocator of the C library uses them.
     Random { address: u64, length: u64, is_for_malloc: bool },
-    /// The time of a clock: seconds, and a fraction in units of `unit` nanoseconds.
-    Time { clock: ClockKind, address: u64, unit: u64 },
+    /// The time of a clock: seconds, and a fraction in units of `unit_nanos` nanoseconds.
+    Time { clock: ClockKind, address: u64, unit_nanos: u64 },
     /// The time of the wall clock in seconds, which time(2) also returns as its result.
     Seconds { address: u64 },
     /// The id of the process.
@@ -45,7 +45,7 @@ pub(super) enum EnvironmentRequest {
 
 /// Calls that the simulator emulates or must observe.
 #[rustfmt::skip]
-const EMULATED: &[i64] = &[
+const EMULATED_CALLS: &[i64] = &[
     libc::SYS_getpid, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_clock_gettime, libc::SYS_getrandom,
     libc::SYS_getrusage, libc::SYS_times, libc::SYS_nanosleep, libc::SYS_clock_nanosleep,
     libc::SYS_sched_yield, libc::SYS_exit, libc::SYS_getitimer, libc::SYS_setitimer, libc::SYS_alarm,
@@ -55,20 +55,20 @@ const EMULATED: &[i64] = &[
 
 /// Calls that read from a file.
 #[rustfmt::skip]
-const READS: &[i64] = &[
+const READ_CALLS: &[i64] = &[
     libc::SYS_read, libc::SYS_readv, libc::SYS_pread64, libc::SYS_preadv, libc::SYS_preadv2,
 ];
 
 /// Calls that wait for any of several files.
 #[rustfmt::skip]
-const POLLS: &[i64] = &[
+const POLL_CALLS: &[i64] = &[
     libc::SYS_poll, libc::SYS_ppoll, libc::SYS_select, libc::SYS_pselect6, libc::SYS_epoll_wait,
     libc::SYS_epoll_pwait, libc::SYS_epoll_pwait2,
 ];
 
 /// Other calls that often block. The [watchdog](super::watchdog) finds threads that block in a call that is not trapped.
 #[rustfmt::skip]
-const WAITS: &[i64] = &[
+const WAIT_CALLS: &[i64] = &[
     libc::SYS_futex, libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg, libc::SYS_accept,
     libc::SYS_accept4, libc::SYS_wait4, libc::SYS_waitid, libc::SYS_pause, libc::SYS_rt_sigsuspend,
     libc::SYS_rt_sigtimedwait, libc::SYS_writev, libc::SYS_sendmsg, libc::SYS_sendto,
@@ -92,7 +92,7 @@ pub(super) const PID_CALLS: &[i64] = &[
 
 /// Calls that create a file descriptor whose state forks would share. eventfd(2) is not listed, because each fork gets a new eventfd.
 #[rustfmt::skip]
-const OPEN_SHARED: &[i64] = &[
+const SHARED_FD_CALLS: &[i64] = &[
     libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_socket, libc::SYS_socketpair, libc::SYS_epoll_create,
     libc::SYS_epoll_create1, libc::SYS_inotify_init, libc::SYS_inotify_init1, libc::SYS_signalfd,
     libc::SYS_signalfd4, libc::SYS_timerfd_create,
@@ -100,14 +100,14 @@ const OPEN_SHARED: &[i64] = &[
 
 /// Calls after which a process can never be forked again.
 #[rustfmt::skip]
-const PREVENT_FORK: &[i64] = &[
+const NO_FORK_CALLS: &[i64] = &[
     libc::SYS_clone, libc::SYS_clone3, libc::SYS_fork, libc::SYS_vfork, libc::SYS_memfd_create,
     libc::SYS_io_uring_setup,
 ];
 
 /// Calls that are trapped whatever their arguments are.
 pub(super) const ALWAYS_TRAPPED: [&[i64]; 7] =
-    [READS, POLLS, WAITS, EMULATED, SIGNAL_CALLS, OPEN_SHARED, PREVENT_FORK];
+    [READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, SHARED_FD_CALLS, NO_FORK_CALLS];
 
 /// PIPE_BUF: the maximum size of an atomic write to a pipe. Only longer writes are trapped.
 pub(super) const ATOMIC_WRITE_BYTES: u64 = 4_096;
@@ -130,7 +130,7 @@ impl Syscall {
         Syscall { number: registers.orig_rax.cast_signed(), arguments: [rdi, rsi, rdx, r10, r8, r9] }
     }
 
-    /// Writes the arguments to the registers of a thread that is about to make a system call. Does not change the number of that call.
+    /// Writes the arguments to the registers of a thread that is about to make a system call. Does not change the call number.
     pub(super) fn write_arguments(&self, registers: &mut user_regs_struct) {
         let [rdi, rsi, rdx, r10, r8, r9] = self.arguments;
         *registers = user_regs_struct { rdi, rsi, rdx, r10, r8, r9, ..*registers };
@@ -143,14 +143,14 @@ impl Syscall {
         call
     }
 
-    /// Returns whether the call makes the process unusable as a fork template: it creates a thread, a child, or a resource that forks would share.
+    /// Returns whether the call creates a thread, a child, or a resource that forks would share. A template must stop before such a call.
     pub(super) fn prevents_fork(&self) -> bool {
-        self.opens_shared_fd() || PREVENT_FORK.contains(&self.number)
+        self.opens_shared_fd() || NO_FORK_CALLS.contains(&self.number)
     }
 
     /// Returns whether the call creates a file descriptor that forks would share. This prevents forking only until the descriptor is closed.
     pub(super) fn opens_shared_fd(&self) -> bool {
-        OPEN_SHARED.contains(&self.number)
+        SHARED_FD_CALLS.contains(&self.number)
     }
 
     /// Returns whether the call returns random numbers that depend on the seed of the run.
@@ -160,13 +160,7 @@ impl Syscall {
 
     /// Returns whether the call returns the random bytes with which Python seeds a generator.
     pub(super) fn seeds_python(&self) -> bool {
-        self.number == libc::SYS_getrandom && self.arguments[1] == SEED_LENGTH
-    }
-
-    /// Whether this is a getrandom(2) call with the size of Ruby's hash salt (`hash_salt` in Ruby's random.c).
-    pub(super) fn has_ruby_salt_size(&self) -> bool {
-        const SALT_LENGTH: u64 = 24;
-        self.number == libc::SYS_getrandom && self.arguments[1] == SALT_LENGTH
+        self.number == libc::SYS_getrandom && self.arguments[1] == SEED_BYTES
     }
 
     fn is_for_malloc(&self) -> bool {
@@ -177,37 +171,30 @@ impl Syscall {
     pub(super) fn environment_request(&self) -> Option<EnvironmentRequest> {
         use EnvironmentRequest::{CpuTime, Pid, Random, Rusage, Seconds, Time};
         const RUSAGE_CHILDREN: i32 = -1;
-        let [first, second, ..] = self.arguments;
+        let [arg0, arg1, ..] = self.arguments;
         Some(match self.number {
             libc::SYS_getpid => Pid,
             libc::SYS_getrandom => {
-                Random { address: first, length: second, is_for_malloc: self.is_for_malloc() }
+                Random { address: arg0, length: arg1, is_for_malloc: self.is_for_malloc() }
             }
-            libc::SYS_clock_gettime => Time { clock: ClockKind::from_id(first), address: second, unit: 1 },
-            libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: first, unit: 1_000 },
-            libc::SYS_time => Seconds { address: first },
-            libc::SYS_times => CpuTime { address: first },
-            libc::SYS_getrusage => {
-                Rusage { address: second, is_for_children: first as i32 == RUSAGE_CHILDREN }
-            }
+            libc::SYS_clock_gettime => Time { clock: ClockKind::from_id(arg0), address: arg1, unit_nanos: 1 },
+            libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: arg0, unit_nanos: 1_000 },
+            libc::SYS_time => Seconds { address: arg0 },
+            libc::SYS_times => CpuTime { address: arg0 },
+            libc::SYS_getrusage => Rusage { address: arg1, is_for_children: arg0 as i32 == RUSAGE_CHILDREN },
             _ => return None,
         })
     }
 
-    /// If the first argument is the process id `from`, returns this call with the process id `to` instead.
-    pub(super) fn replace_pid(&self, from: u64, to: u64) -> Option<Syscall> {
-        let has_pid = PID_CALLS.contains(&self.number) && self.arguments[0] == from;
-        has_pid.then(|| self.with_argument(0, to))
-    }
-
-    /// Builds a call that queues a signal for the process or one of its threads. `info` is the address of its `siginfo_t`.
-    pub(super) fn queue_signal(pid: i32, recipient: Recipient, signal: i32, info: u64) -> Syscall {
+    /// Builds a call that queues a signal for the process or one of its threads. `info_address` is the address of its `siginfo_t`.
+    pub(super) fn queue_signal(pid: i32, recipient: Recipient, signal: i32, info_address: u64) -> Syscall {
         let [pid, signal] = [pid, signal].map(|number| u64::from(number.cast_unsigned()));
         match recipient {
-            Recipient::Process => Syscall::new(libc::SYS_rt_sigqueueinfo, &[pid, signal, info]),
-            Recipient::Thread(thread) => {
-                Syscall::new(libc::SYS_rt_tgsigqueueinfo, &[pid, thread.cast_unsigned().into(), signal, info])
-            }
+            Recipient::Process => Syscall::new(libc::SYS_rt_sigqueueinfo, &[pid, signal, info_address]),
+            Recipient::Thread(thread) => Syscall::new(
+                libc::SYS_rt_tgsigqueueinfo,
+                &[pid, thread.cast_unsigned().into(), signal, info_address],
+            ),
         }
     }
 
@@ -237,12 +224,13 @@ impl Syscall {
     }
 
     pub(super) fn is_read(&self) -> bool {
-        READS.contains(&self.number)
+        READ_CALLS.contains(&self.number)
     }
 
     pub(super) fn may_block(&self) -> bool {
         let number = self.number;
-        self.is_read() || POLLS.contains(&number) || WAITS.contains(&number) || number == libc::SYS_write
+        number == libc::SYS_write
+            || [READ_CALLS, POLL_CALLS, WAIT_CALLS].iter().any(|calls| calls.contains(&number))
     }
 
     pub(super) fn is_sleep(&self) -> bool {
@@ -250,7 +238,7 @@ impl Syscall {
     }
 
     /// Returns whether the call is a sleep, or waits for an empty set of files.
-    pub(super) fn only_sleeps(&self) -> bool {
+    pub(super) fn is_pure_sleep(&self) -> bool {
         match (self.number, self.arguments) {
             (libc::SYS_select | libc::SYS_pselect6, [fd_count, ..]) => fd_count == 0,
             (libc::SYS_poll | libc::SYS_ppoll, [_, fd_count, ..]) => fd_count == 0,
@@ -260,21 +248,23 @@ impl Syscall {
 
     /// Returns whether the call reads stdin, or polls files that may include stdin.
     pub(super) fn may_wait_for_input(&self) -> bool {
-        (self.is_read() && self.arguments[0] == 0) || (POLLS.contains(&self.number) && !self.only_sleeps())
+        (self.is_read() && self.arguments[0] == 0)
+            || (POLL_CALLS.contains(&self.number) && !self.is_pure_sleep())
     }
 
-    /// After a short write or a short MSG_WAITALL read of `count` bytes, returns the call that transfers the rest of the buffer.
-    pub(super) fn remaining_transfer(&self, count: i64) -> Option<Syscall> {
+    /// After a short write or a short MSG_WAITALL read with this `result`, returns the call that transfers the rest of the buffer.
+    pub(super) fn remaining_transfer(&self, result: i64) -> Option<Syscall> {
         let [_, buffer, length, flags, ..] = self.arguments;
         let transfers_all = matches!(self.number, libc::SYS_write | libc::SYS_sendto)
             || (self.number == libc::SYS_recvfrom && flags == libc::MSG_WAITALL as u64);
-        let count = u64::try_from(count).ok().filter(|count| transfers_all && (1..length).contains(count))?;
+        let count =
+            u64::try_from(result).ok().filter(|count| transfers_all && (1..length).contains(count))?;
         Some(self.with_argument(1, buffer + count).with_argument(2, length - count))
     }
 
     /// Returns the call's timeout pointer, and the nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
     fn timeout_address(&self) -> Option<(u64, u64)> {
-        let (index, unit) = match self.number {
+        let (index, unit_nanos) = match self.number {
             libc::SYS_nanosleep => (0, 1),
             libc::SYS_clock_nanosleep | libc::SYS_ppoll | libc::SYS_rt_sigtimedwait => (2, 1),
             libc::SYS_futex | libc::SYS_epoll_pwait2 | libc::SYS_semtimedop => (3, 1),
@@ -282,10 +272,10 @@ impl Syscall {
             libc::SYS_select => (4, 1_000),
             _ => return None,
         };
-        (self.arguments[index] != 0).then_some((self.arguments[index], unit))
+        (self.arguments[index] != 0).then_some((self.arguments[index], unit_nanos))
     }
 
-    /// Returns the timeout argument of poll(2) or epoll_wait(2). `None` for other calls, or if it is negative (infinite).
+    /// Returns the timeout argument of poll(2) or epoll_wait(2). `None` for other calls, and for a negative (infinite) timeout.
     fn timeout_millis(&self) -> Option<u64> {
         let index = match self.number {
             libc::SYS_poll => 2,
@@ -299,10 +289,11 @@ impl Syscall {
         self.timeout_address().is_some() || self.timeout_millis().is_some()
     }
 
-    /// Returns the timeout of the call. Reads it from `memory` if an argument points to it.
+    /// Returns the timeout of the call. `memory` is needed for calls that pass their timeout by pointer.
     pub(super) fn timeout(&self, memory: &Memory) -> SyscallTimeout {
-        let in_memory = self.timeout_address().and_then(|(address, unit)| memory.read_nanos(address, unit));
-        let Some(nanos) = in_memory.or(self.timeout_millis().map(|millis| millis * 1_000_000)) else {
+        let nanos_in_memory =
+            self.timeout_address().and_then(|(address, unit_nanos)| memory.read_nanos(address, unit_nanos));
+        let Some(nanos) = nanos_in_memory.or(self.timeout_millis().map(|millis| millis * 1_000_000)) else {
             return SyscallTimeout::None;
         };
         let flags = self.arguments[1] as i32;
@@ -320,7 +311,7 @@ impl Syscall {
     }
 
     /// Returns the call's result after a timeout. For select(2), also clears the descriptor sets, as the kernel would.
-    pub(super) fn time_out(&self, memory: &Memory) -> i64 {
+    pub(super) fn complete_as_timed_out(&self, memory: &Memory) -> i64 {
         match self.number {
             libc::SYS_futex => (-libc::ETIMEDOUT).into(),
             libc::SYS_select | libc::SYS_pselect6 => {
@@ -329,13 +320,13 @@ impl Syscall {
                 sets.for_each(|set| _ = memory.write(*set, &empty_set));
                 0
             }
-            number if self.is_sleep() || POLLS.contains(&number) => 0,
+            number if self.is_sleep() || POLL_CALLS.contains(&number) => 0,
             _ => (-libc::EAGAIN).into(),
         }
     }
 
     /// Returns the address to which the call writes its remaining time, and the nanoseconds per sub-second unit.
-    pub(super) fn remainder_address(&self) -> Option<(u64, u64)> {
+    pub(super) fn remaining_time_address(&self) -> Option<(u64, u64)> {
         let address = match (self.number, self.arguments) {
             (libc::SYS_nanosleep, [_, remainder, ..]) => remainder,
             (libc::SYS_clock_nanosleep, [_, flags, _, remainder, ..])

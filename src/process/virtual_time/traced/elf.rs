@@ -26,33 +26,34 @@ impl ElfImage {
     /// Returns the offset of an exported function.
     pub(super) fn find_function(&self, name: &str) -> Option<u64> {
         // `e_phoff` and `e_phnum` of the ELF header.
-        let (headers, count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
-        let headers = (0..count).map(|index| headers + index * PROGRAM_HEADER_SIZE);
-        let find_header = |kind: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(kind));
+        let (first_header, header_count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
+        let headers = (0..header_count).map(|index| first_header + index * PROGRAM_HEADER_SIZE);
+        let find_header =
+            |header_type: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(header_type));
         // Addresses in the library are relative to its preferred load address.
         // In a program header, `p_offset` is at byte 8 and `p_vaddr` at byte 16.
         let load_header = find_header(PT_LOAD)?;
-        let base = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
-        let dynamic = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
+        let load_address = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
+        let dynamic_section = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
         let find_table = |tag: u64| {
             // Each entry of the dynamic section is a tag and a value of 8 bytes each. Tag 0 ends the section.
-            let entries = (0..).map(|index| dynamic + 16 * index);
+            let entries = (0..).map(|index| dynamic_section + 16 * index);
             let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
-            let entry = entries.find(|offset| self.read_u64(*offset) == Some(tag))?;
-            Some(self.read_u64(entry + 8)?.wrapping_sub(base))
+            let table_entry = entries.find(|offset| self.read_u64(*offset) == Some(tag))?;
+            Some(self.read_u64(table_entry + 8)?.wrapping_sub(load_address))
         };
-        let (strings, symbols) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
+        let (string_table, symbol_table) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
         // The string table follows the symbol table.
-        let mut symbols =
-            (0..strings.checked_sub(symbols)? / SYMBOL_SIZE).map(|index| symbols + index * SYMBOL_SIZE);
+        let mut symbols = (0..string_table.checked_sub(symbol_table)? / SYMBOL_SIZE)
+            .map(|index| symbol_table + index * SYMBOL_SIZE);
         let name_offset =
-            memchr::memmem::find(self.0.get(strings as usize..)?, format!("\0{name}\0").as_bytes())? + 1;
+            memchr::memmem::find(self.0.get(string_table as usize..)?, format!("\0{name}\0").as_bytes())? + 1;
         // In a symbol, `st_name` is at byte 0 and `st_value` at byte 8.
         let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
-        self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(base))
+        self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(load_address))
     }
 
-    /// Follows up to three `jmp rel32` stubs to a function's body. Skips a leading `endbr64`, so that patching does not overwrite it.
+    /// Follows up to three `jmp rel32` stubs to a function's body. Skips a leading `endbr64`, which a patch must not overwrite.
     fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
         const ENDBR64: u64 = 0xfa1e_0ff3;
         const JUMP: u64 = 0xe9;

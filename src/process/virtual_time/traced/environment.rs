@@ -8,7 +8,7 @@ use std::os::unix::fs::FileExt as _;
 use nix::libc;
 
 use super::alarms::{KernelTimers, TimerCallResult};
-use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
+use super::calls::{EnvironmentRequest, PID_CALLS, Syscall, SyscallTimeout};
 use super::elf::ElfImage;
 use super::memory::Memory;
 use super::python_random::{Generators, random_bytes};
@@ -23,7 +23,7 @@ use crate::process::virtual_time::Incarnation;
 pub(super) struct VirtualEnvironment {
     pub(super) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
-    pub(super) number: u64,
+    pub(super) process_index: u64,
     /// Number of exec calls so far.
     exec_count: u64,
     /// Number of emulated RDTSC instructions so far.
@@ -40,17 +40,17 @@ pub(super) struct VirtualEnvironment {
     pub(super) is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
-    /// Number of random bytes that the process has requested as hash salt. A process that is forked for another seed discards this many bytes
-    /// of its new random stream, so that it continues like a process that was started with that seed.
+    /// Number of random bytes that the process has requested as hash salt. A fork for another seed skips this many bytes of its own random
+    /// stream. The fork then draws the same numbers as a newly started process.
     salt_bytes: u64,
-    /// Whether the process may be computing a random seed: it has requested random bytes, and since then only its pid or resource usage.
+    /// Whether the process may be computing a random seed. Set by a request for random bytes, and kept by queries for pid or resource usage.
     may_compute_seed: bool,
     /// Whether getpid(2) always returns the virtual pid. Needed for servers that seed their random numbers with the pid.
     pub(super) hides_pid: bool,
 }
 
 /// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
-const CLOCK_OFFSET_RANGE: u64 = 40_000;
+const CLOCK_OFFSET_RANGE_NANOS: u64 = 40_000;
 
 /// Smallest virtual pid. It exceeds every real pid (pid_max).
 pub(super) const FIRST_VIRTUAL_PID: u64 = 1 << 23;
@@ -63,7 +63,7 @@ const MAX_RANDOM_BYTES: u64 = 1 << 25;
 
 /// Time that is added to every wait, in nanoseconds. Linux delays timeouts by up to 50 us unless a program changes this timer slack
 /// (prctl(2)). With this slack, even a sleep of length 0 advances virtual time.
-const TIMER_SLACK: u64 = 50_000;
+const TIMER_SLACK_NANOS: u64 = 50_000;
 
 /// Subkeys that derive further random streams from the key of an incarnation.
 const LIBC_STREAM: u64 = 1;
@@ -76,14 +76,14 @@ const AT_RANDOM: u64 = 25;
 impl VirtualEnvironment {
     pub(super) fn new(pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         // The offset does not depend on the seed, because the process may be a [template](super::fork_server) for several seeds.
-        let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE)
-            + u64::from(incarnation.node.0) * CLOCK_OFFSET_RANGE;
+        let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
+            + u64::from(incarnation.node.0) * CLOCK_OFFSET_RANGE_NANOS;
         let memory = Memory::open(pid)?;
         let clock = VdsoClock::install(pid, &memory, offset)?;
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
         let mut environment = VirtualEnvironment {
             pid,
-            number: 0,
+            process_index: 0,
             exec_count: 0,
             rdtsc_count: 0,
             incarnation,
@@ -130,10 +130,10 @@ impl VirtualEnvironment {
     }
 
     /// Creates the environment of a child process that the program has started.
-    pub(super) fn for_child(&self, pid: i32, number: u64) -> io::Result<VirtualEnvironment> {
-        let rng = self.incarnation.key().with(CHILD_STREAM).with(number).stream();
-        let forked = self.for_fork(pid, self.incarnation)?;
-        Ok(VirtualEnvironment { number, rng, timers: KernelTimers::default(), ..forked })
+    pub(super) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<VirtualEnvironment> {
+        let rng = self.incarnation.key().with(CHILD_STREAM).with(process_index).stream();
+        let inherited = self.for_fork(pid, self.incarnation)?;
+        Ok(VirtualEnvironment { process_index, rng, timers: KernelTimers::default(), ..inherited })
     }
 
     /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
@@ -143,7 +143,7 @@ impl VirtualEnvironment {
         self.timers.on_exec();
         self.exec_count += 1;
         self.libc_rng =
-            self.incarnation.key().with(LIBC_STREAM).with(self.number).with(self.exec_count).stream();
+            self.incarnation.key().with(LIBC_STREAM).with(self.process_index).with(self.exec_count).stream();
         self.generators.iter_mut().for_each(Generators::on_exec);
         self.init_program()
     }
@@ -164,29 +164,33 @@ impl VirtualEnvironment {
         }
     }
 
-    /// Whether this call requests Ruby's hash salt. Like PYTHONHASHSEED, the salt is the same for every seed of the simulator.
+    /// Returns whether this call requests Ruby's hash salt. Like PYTHONHASHSEED, the salt is the same for every seed of the simulator.
     fn is_hash_salt_request(&self, call: &Syscall) -> bool {
-        self.awaits_ruby_salt && call.has_ruby_salt_size()
+        /// Size of `hash_salt` in Ruby's random.c.
+        const SALT_BYTES: u64 = 24;
+        self.awaits_ruby_salt && call.number == libc::SYS_getrandom && call.arguments[1] == SALT_BYTES
     }
 
-    /// Returns whether a template that makes this random draw can still serve all seeds. This holds for Ruby's hash salt, which is fixed,
-    /// and for Python's seeds, which each fork replaces.
+    /// Returns whether a template can serve all seeds even after this random draw. Two draws are harmless: Ruby's hash salt is the same
+    /// for all seeds, and each fork replaces Python's seeds.
     pub(super) fn is_safe_for_all_seeds(&self, call: &Syscall) -> bool {
         self.is_hash_salt_request(call) || (call.seeds_python() && self.generators.is_some())
     }
 
     /// Returns a pid that is the same in every run.
     ///
-    /// getpid(2) reports it only while `may_compute_seed` or `hides_pid` is set, because programs such as Java name files after their pid.
+    /// getpid(2) reports this pid only while `may_compute_seed` or `hides_pid` is set. Otherwise the real pid is safer, because programs
+    /// such as Java name files after their pid.
     fn virtual_pid(&self) -> u64 {
-        FIRST_VIRTUAL_PID * (1 + self.number % 128)
+        FIRST_VIRTUAL_PID * (1 + self.process_index % 128)
             + u64::from(self.incarnation.node.0) * PIDS_PER_NODE
-            + u64::from(self.incarnation.number) % PIDS_PER_NODE
+            + u64::from(self.incarnation.restart_count) % PIDS_PER_NODE
     }
 
     /// If a system call targets this process's virtual pid, returns the call with the real pid instead.
     pub(super) fn with_real_pid(&self, call: &Syscall) -> Option<Syscall> {
-        call.replace_pid(self.virtual_pid(), self.pid as u64)
+        let has_virtual_pid = PID_CALLS.contains(&call.number) && call.arguments[0] == self.virtual_pid();
+        has_virtual_pid.then(|| call.with_argument(0, self.pid as u64))
     }
 
     /// Emulates a timer system call. Returns `None` for any other call.
@@ -198,10 +202,10 @@ impl VirtualEnvironment {
             };
             self.timers.remove_closed_timerfds(is_timerfd);
         }
-        let clock_of = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
+        let timerfd_clock = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
         let call = call.to_timer_call()?;
         self.clock.charge_for_vdso_reads(&self.memory);
-        let result = self.timers.emulate(&call, &self.memory, &self.clock, clock_of);
+        let result = self.timers.emulate(&call, &self.memory, &self.clock, timerfd_clock);
         Some(result.unwrap_or_else(TimerCallResult::Returns))
     }
 
@@ -219,7 +223,7 @@ impl VirtualEnvironment {
     }
 
     /// Returns the deadline of a system call that starts now, in virtual time.
-    pub(super) fn deadline_of(&mut self, call: &Syscall) -> Option<u64> {
+    pub(super) fn call_deadline(&mut self, call: &Syscall) -> Option<u64> {
         let deadline = match call.timeout(&self.memory) {
             SyscallTimeout::None => return None,
             SyscallTimeout::After(nanos) => {
@@ -230,12 +234,12 @@ impl VirtualEnvironment {
                 self.clock.to_virtual_time(clock, nanos).max(self.clock.now())
             }
         };
-        Some(deadline.saturating_add(TIMER_SLACK))
+        Some(deadline.saturating_add(TIMER_SLACK_NANOS))
     }
 
     /// Returns the nanoseconds until `deadline`, without the timer slack.
     pub(super) fn time_until(&self, deadline: u64) -> u64 {
-        deadline.saturating_sub(self.clock.now() + TIMER_SLACK)
+        deadline.saturating_sub(self.clock.now() + TIMER_SLACK_NANOS)
     }
 
     /// Returns the path of an open file, or a name such as `pipe:[7]`.
@@ -260,15 +264,15 @@ impl VirtualEnvironment {
             _ => self.memory.read_buffers(address, count).unwrap_or_default(),
         };
         self.may_compute_seed = true;
-        let mut total = 0;
+        let mut total_bytes = 0;
         for [address, length] in buffers {
             let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), &mut self.rng);
             if self.memory.write(address, &bytes).is_err() {
                 return (-libc::EFAULT).into();
             }
-            total += bytes.len() as i64;
+            total_bytes += bytes.len() as i64;
         }
-        total
+        total_bytes
     }
 
     /// If this mmap(2) call has mapped libstdc++ at `address`, patches `std::random_device` to call getrandom(2) instead of RDRAND.
@@ -332,13 +336,13 @@ impl VirtualEnvironment {
                 if let Some(generators) = &mut self.generators
                     && call.seeds_python()
                 {
-                    generators.seed(&bytes, self.pid, &self.memory);
+                    generators.record_seeding(&bytes, self.pid, &self.memory);
                 }
                 let bytes = if self.is_hash_salt_request(call) {
                     self.awaits_ruby_salt = false;
                     self.salt_bytes += length;
-                    let seedless = Incarnation { seed: 0, ..self.incarnation };
-                    random_bytes(length, &mut seedless.key().with(RUBY_SALT_STREAM).stream())
+                    let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
+                    random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream())
                 } else {
                     self.awaits_ruby_salt &= is_for_malloc;
                     bytes
@@ -346,8 +350,8 @@ impl VirtualEnvironment {
                 self.memory.write(address, &bytes).map(|()| bytes.len() as i64)
             }
             EnvironmentRequest::Time { address: 0, .. } => Ok(0),
-            EnvironmentRequest::Time { clock, address, unit } => {
-                self.memory.write_nanos(address, self.clock.read(clock), unit).map(|()| 0)
+            EnvironmentRequest::Time { clock, address, unit_nanos } => {
+                self.memory.write_nanos(address, self.clock.read(clock), unit_nanos).map(|()| 0)
             }
             EnvironmentRequest::Seconds { address } => {
                 let seconds = self.clock.read(ClockKind::Wall) / NANOS_PER_SECOND;

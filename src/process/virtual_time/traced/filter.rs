@@ -32,17 +32,17 @@ pub(in crate::process) fn trap_environment_calls() -> io::Result<()> {
 
 /// Installs the filter for the calls of [`Syscall::is_trapped`](super::calls::Syscall::is_trapped).
 fn install_environment_filter() -> Result<(), seccompiler::Error> {
-    let only_if = |argument, width, comparison, value| {
+    let rules_for_condition = |argument, width, comparison, value| {
         SeccompRule::new(vec![SeccompCondition::new(argument, width, comparison, value)?])
             .map(|rule| vec![rule])
     };
     let mut rules = BTreeMap::new();
     for number in PID_CALLS {
         // Virtual pids must be translated to real ones before the kernel sees them.
-        rules.insert(*number, only_if(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
+        rules.insert(*number, rules_for_condition(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
     }
-    rules.insert(SYS_write, only_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
-    rules.insert(SYS_mmap, only_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
+    rules.insert(SYS_write, rules_for_condition(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
+    rules.insert(SYS_mmap, rules_for_condition(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
     install_trap_filter(rules)
 }

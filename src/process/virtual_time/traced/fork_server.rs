@@ -42,7 +42,7 @@ use open_file::{FileKind, OpenFile};
 const MAX_TEMPLATES: usize = 100;
 
 /// Number of requests after which an unused template may be removed.
-const EVICTION_AGE: u64 = 1_000;
+const MAX_IDLE_REQUESTS: u64 = 1_000;
 
 /// Maximum number of requested incarnations that are remembered, to detect repeated requests.
 const MAX_REMEMBERED_REQUESTS: usize = 10_000;
@@ -73,8 +73,8 @@ impl ForkServer {
             program: program.clone(),
             launch,
             templates: IndexMap::default(),
-            requested: IndexSet::default(),
-            retired: Vec::new(),
+            requested_incarnations: IndexSet::default(),
+            retired_templates: Vec::new(),
             request_count: 0,
         };
         Worker::start(move |incarnation| server.fork(incarnation)).ok().map(ForkServer)
@@ -90,21 +90,21 @@ impl ForkServer {
 /// key start in the same way.
 type TemplateKey = (NodeId, u32, Option<u64>);
 
-struct TemplateEntry {
+struct CachedTemplate {
     /// `None` if the program cannot be forked.
     template: Option<ForkTemplate>,
     /// Number of the last request that used the template.
-    last_used: u64,
+    last_request: u64,
 }
 
 struct ForkServerState {
     program: Program,
     launch: Launch,
-    templates: IndexMap<TemplateKey, TemplateEntry>,
+    templates: IndexMap<TemplateKey, CachedTemplate>,
     /// Incarnations that have been requested, of programs whose startup depends on the seed.
-    requested: IndexSet<Incarnation>,
+    requested_incarnations: IndexSet<Incarnation>,
     /// Replaced templates whose forks are still running.
-    retired: Vec<ForkTemplate>,
+    retired_templates: Vec<ForkTemplate>,
     request_count: u64,
 }
 
@@ -113,55 +113,57 @@ impl ForkServerState {
     fn fork(&mut self, incarnation: Incarnation) -> Option<ForkedProcess> {
         let _pinned = PinnedCpu::pin();
         self.request_count += 1;
-        self.retired.retain(ForkTemplate::has_forks);
-        let Incarnation { node, number, seed } = incarnation;
-        let (shared_key, seed_key) = ((node, number, None), (node, number, Some(seed)));
+        self.retired_templates.retain(ForkTemplate::has_forks);
+        let Incarnation { node, restart_count, seed } = incarnation;
+        let (shared_key, seed_key) = ((node, restart_count, None), (node, restart_count, Some(seed)));
         if !self.templates.contains_key(&shared_key) && self.try_make_room() {
             let start = |generators| {
                 let mut process = TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?;
                 process.tracer.root_environment().generators = generators;
                 ForkTemplate::start(process, ForkPoint::FOR_ALL_SEEDS)
             };
-            // The first attempt fails if the program uses a Python generator during startup. The second one stops before the seeding.
+            // Try to run past the seeding of Python's generators. If the program also uses one during startup, stop before the seeding.
             let template = start(Some(Generators::default())).or_else(|| start(None));
             self.add_template(shared_key, template);
         }
-        // If the shared template stopped at its first random number, each fork must do the rest of the startup itself. When a seed is
-        // requested a second time, a template for that seed saves this work.
-        if self.find_template(shared_key)?.stopped.call.returns_random()
+        // If the shared template stopped at its first random number, each fork must do the rest of the startup itself. To save this work,
+        // a seed gets its own template at its second request.
+        if self.find_template(shared_key)?.stopped_process.call.returns_random()
             && !self.templates.contains_key(&seed_key)
             && self.was_requested_before(incarnation)
             && self.try_make_room()
         {
             let process = self.find_template(shared_key)?.fork_and_trace(incarnation)?;
-            let point = ForkPoint { is_for_all_seeds: false, ..ForkPoint::FOR_ALL_SEEDS };
-            self.add_template(seed_key, ForkTemplate::start(process, point));
+            let fork_point = ForkPoint { is_for_all_seeds: false, ..ForkPoint::FOR_ALL_SEEDS };
+            self.add_template(seed_key, ForkTemplate::start(process, fork_point));
         }
         let key = if self.find_template(seed_key).is_some() { seed_key } else { shared_key };
         self.find_template(key)?.fork(incarnation).ok()
     }
 
     fn find_template(&mut self, key: TemplateKey) -> Option<&mut ForkTemplate> {
-        let entry = self.templates.get_mut(&key)?;
-        entry.last_used = self.request_count;
-        entry.template.as_mut()
+        let cached = self.templates.get_mut(&key)?;
+        cached.last_request = self.request_count;
+        cached.template.as_mut()
     }
 
     /// Advances a template as far through the program's startup as possible, and caches it under `key`.
     fn add_template(&mut self, key: TemplateKey, mut template: Option<ForkTemplate>) {
         for _ in 0..MAX_TEMPLATE_ADVANCES {
-            let Some(advanced) = template.as_mut().and_then(ForkTemplate::advance_past_open) else { break };
-            self.retired.extend(template.replace(advanced));
+            let Some(successor) = template.as_mut().and_then(ForkTemplate::advance_past_open) else {
+                break;
+            };
+            self.retired_templates.extend(template.replace(successor));
         }
-        self.templates.insert(key, TemplateEntry { template, last_used: self.request_count });
+        self.templates.insert(key, CachedTemplate { template, last_request: self.request_count });
     }
 
     /// Records a request, and returns whether the same incarnation was requested before.
     fn was_requested_before(&mut self, incarnation: Incarnation) -> bool {
-        if self.requested.len() > MAX_REMEMBERED_REQUESTS {
-            self.requested.clear();
+        if self.requested_incarnations.len() > MAX_REMEMBERED_REQUESTS {
+            self.requested_incarnations.clear();
         }
-        !self.requested.insert(incarnation)
+        !self.requested_incarnations.insert(incarnation)
     }
 
     /// Returns whether there is room for another template. If necessary, removes a template that has not been used for long.
@@ -169,12 +171,13 @@ impl ForkServerState {
         if self.templates.len() < MAX_TEMPLATES {
             return true;
         }
-        let oldest = self.templates.iter().map(|(key, entry)| (entry.last_used, *key)).min();
-        let Some((_, key)) = oldest.filter(|(last_used, _)| last_used + EVICTION_AGE < self.request_count)
+        let oldest = self.templates.iter().map(|(key, cached)| (cached.last_request, *key)).min();
+        let Some((_, key)) =
+            oldest.filter(|(last_request, _)| last_request + MAX_IDLE_REQUESTS < self.request_count)
         else {
             return false;
         };
-        self.retired.extend(self.templates.swap_remove(&key).and_then(|entry| entry.template));
+        self.retired_templates.extend(self.templates.swap_remove(&key).and_then(|cached| cached.template));
         true
     }
 }
@@ -194,23 +197,23 @@ impl ForkPoint {
 /// A template: a stopped process from which others are forked.
 struct ForkTemplate {
     traced: TracedProcess,
-    stopped: StoppedBeforeCall,
+    stopped_process: StoppedBeforeCall,
     files: Vec<OpenFile>,
     keep_alive: KeepAlive,
 }
 
 impl ForkTemplate {
     /// Runs a process up to its fork point. Returns `None` if a fork would share memory, files or random numbers with the process.
-    fn start(mut process: TracedProcess, point: ForkPoint) -> Option<ForkTemplate> {
-        process.tracer.fork_point = Some(point);
+    fn start(mut process: TracedProcess, fork_point: ForkPoint) -> Option<ForkTemplate> {
+        process.tracer.fork_point = Some(fork_point);
         process.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT)).ok()?;
-        process.tracer.fork_point.filter(|point| point.is_reached)?;
+        process.tracer.fork_point.filter(|fork_point| fork_point.is_reached)?;
         let VirtualEnvironment { generators, memory, pid, .. } = process.tracer.root_environment();
         if generators.as_mut().is_some_and(|generators| !generators.are_unused(*pid, memory)) {
             return None;
         }
         let pid = *pid;
-        let stopped = StoppedBeforeCall::new(Tracee(pid))?;
+        let stopped_process = StoppedBeforeCall::new(Tracee(pid))?;
         let shares_memory = read_mappings(pid).ok()?.iter().any(|mapping| mapping.permissions == "rw-s");
         if shares_memory || !process.can_fork() {
             return None;
@@ -223,23 +226,24 @@ impl ForkTemplate {
                 files.push(OpenFile::from_proc(pid, fd as u64)?);
             }
         }
-        Some(ForkTemplate { traced: process, stopped, files, keep_alive: KeepAlive::default() })
+        Some(ForkTemplate { traced: process, stopped_process, files, keep_alive: KeepAlive::default() })
     }
 
     fn has_forks(&self) -> bool {
         KeepAlive::strong_count(&self.keep_alive) > 1
     }
 
-    /// Returns a template that has progressed past the call at which this one is stopped, if that call opens a file descriptor.
+    /// If this template is stopped at a call that opens a file descriptor, returns a new template that has run past the call.
     ///
     /// Succeeds only if the descriptor is closed again before the next fork point, as happens when Python imports asyncio.
     fn advance_past_open(&mut self) -> Option<ForkTemplate> {
-        let point = self.traced.tracer.fork_point.filter(|_| self.stopped.call.opens_shared_fd())?;
+        let fork_point =
+            self.traced.tracer.fork_point.filter(|_| self.stopped_process.call.opens_shared_fd())?;
         let incarnation = self.traced.tracer.root_environment().incarnation;
         let mut process = self.fork_and_trace(incarnation)?;
         let generators = self.traced.tracer.root_environment().generators.clone();
         process.tracer.root_environment().generators = generators;
-        ForkTemplate::start(process, ForkPoint { skips_first_stop: true, is_reached: false, ..point })
+        ForkTemplate::start(process, ForkPoint { skips_first_stop: true, is_reached: false, ..fork_point })
     }
 
     fn fork_and_trace(&mut self, incarnation: Incarnation) -> Option<TracedProcess> {
@@ -254,7 +258,7 @@ impl ForkTemplate {
         // Output of the template so far also counts as output of its forks.
         _ = self.traced.process.read_output();
         self.traced.pin_to(rustix::thread::sched_getcpu());
-        let child = self.stopped.fork()?;
+        let child = self.stopped_process.fork()?;
         let pid = Pid::from_raw(child.tracee.0).ok_or(io::ErrorKind::NotFound)?;
         let handle = ProcessHandle::Fork { pid, exit_status: None };
         let environment = self.traced.tracer.root_environment().for_fork(child.tracee.0, incarnation)?;

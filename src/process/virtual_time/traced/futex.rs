@@ -25,14 +25,14 @@ pub(super) enum FutexOp {
     Wait { value: u32, mask: u32 },
     /// Wakes up to `count` threads whose mask has a bit in common with `mask`.
     Wake { count: u32, mask: u32 },
-    /// Wakes up to `wake` threads, and moves up to `requeue` others to the futex `to`. Fails if the futex word differs from `expected`.
-    Requeue { wake: u32, requeue: u32, to: Futex, expected: Option<u32> },
-    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `other`. Depending on the old word, also wakes threads at
-    /// `other`.
-    WakeAndChange { wake: u32, wake_other: u32, other: Futex, change: WakeOp },
+    /// Wakes up to `wake_count` threads, and moves up to `requeue_count` more to `target`. Fails if the word differs from `expected`.
+    Requeue { wake_count: u32, requeue_count: u32, target: Futex, expected: Option<u32> },
+    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `second_futex`. Depending on the old word, also wakes threads at
+    /// `second_futex`.
+    WakeAndChange { wake_count: u32, second_wake_count: u32, second_futex: Futex, change: WakeOp },
 }
 
-/// How FUTEX_WAKE_OP changes the word at the second futex, and which old values of the word make it wake threads there.
+/// The encoded argument of FUTEX_WAKE_OP: a change to the word at the second futex, and a comparison that decides whether to wake threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WakeOp(u32);
 
@@ -46,25 +46,35 @@ impl FutexOp {
         if call.number != libc::SYS_futex {
             return None;
         }
-        let [address, operation, value, val2, address2, val3] = call.arguments;
+        let [address, operation, value, value2, address2, value3] = call.arguments;
         let is_shared = operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        let (value, val2, val3) = (value as u32, val2 as u32, val3 as u32);
-        let other = Futex { pid, address: address2, is_shared };
+        let (value, value2, value3) = (value as u32, value2 as u32, value3 as u32);
+        let second_futex = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let count = value.cast_signed().max(1).cast_unsigned();
-        let is_valid = value.cast_signed() >= 0 && val2.cast_signed() >= 0;
-        let requeue = |expected| FutexOp::Requeue { wake: value, requeue: val2, to: other, expected };
+        let is_valid = value.cast_signed() >= 0 && value2.cast_signed() >= 0;
+        let requeue = |expected| FutexOp::Requeue {
+            wake_count: value,
+            requeue_count: value2,
+            target: second_futex,
+            expected,
+        };
         let operation = match operation as i32 & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => FutexOp::Wait { value, mask: MATCH_ANY },
             libc::FUTEX_WAKE => FutexOp::Wake { count, mask: MATCH_ANY },
             libc::FUTEX_REQUEUE if is_valid => requeue(None),
-            libc::FUTEX_CMP_REQUEUE if is_valid => requeue(Some(val3)),
+            libc::FUTEX_CMP_REQUEUE if is_valid => requeue(Some(value3)),
             libc::FUTEX_WAKE_OP => {
-                let wake_other = val2.cast_signed().max(1).cast_unsigned();
-                FutexOp::WakeAndChange { wake: count, wake_other, other, change: WakeOp(val3) }
+                let second_wake_count = value2.cast_signed().max(1).cast_unsigned();
+                FutexOp::WakeAndChange {
+                    wake_count: count,
+                    second_wake_count,
+                    second_futex,
+                    change: WakeOp(value3),
+                }
             }
-            libc::FUTEX_WAIT_BITSET if val3 != 0 => FutexOp::Wait { value, mask: val3 },
-            libc::FUTEX_WAKE_BITSET if val3 != 0 => FutexOp::Wake { count, mask: val3 },
+            libc::FUTEX_WAIT_BITSET if value3 != 0 => FutexOp::Wait { value, mask: value3 },
+            libc::FUTEX_WAKE_BITSET if value3 != 0 => FutexOp::Wake { count, mask: value3 },
             _ => return None,
         };
         Some((Futex { pid, address, is_shared }, operation))
@@ -75,11 +85,11 @@ impl WakeOp {
     /// Applies the encoded operation (`FUTEX_OP` in futex(2)). Returns the new word, and whether the old word passes the comparison.
     pub(super) fn apply(self, word: u32) -> (u32, bool) {
         let signed_12_bits_at = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
-        let (operand, compared) = (signed_12_bits_at(12), signed_12_bits_at(0));
+        let (operand, comparand) = (signed_12_bits_at(12), signed_12_bits_at(0));
         let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
         // The highest bit means that the operand is a shift count.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
-        let changed = match (operation & 7).cast_signed() {
+        let new_word = match (operation & 7).cast_signed() {
             libc::FUTEX_OP_SET => operand,
             libc::FUTEX_OP_ADD => word.wrapping_add(operand),
             libc::FUTEX_OP_OR => word | operand,
@@ -87,15 +97,15 @@ impl WakeOp {
             _ => word ^ operand,
         };
         let word = word.cast_signed();
-        let wakes = match comparison.cast_signed() {
-            libc::FUTEX_OP_CMP_EQ => word == compared,
-            libc::FUTEX_OP_CMP_NE => word != compared,
-            libc::FUTEX_OP_CMP_LT => word < compared,
-            libc::FUTEX_OP_CMP_LE => word <= compared,
-            libc::FUTEX_OP_CMP_GT => word > compared,
-            _ => word >= compared,
+        let passes_comparison = match comparison.cast_signed() {
+            libc::FUTEX_OP_CMP_EQ => word == comparand,
+            libc::FUTEX_OP_CMP_NE => word != comparand,
+            libc::FUTEX_OP_CMP_LT => word < comparand,
+            libc::FUTEX_OP_CMP_LE => word <= comparand,
+            libc::FUTEX_OP_CMP_GT => word > comparand,
+            _ => word >= comparand,
         };
-        (changed, wakes)
+        (new_word, passes_comparison)
     }
 }
 
@@ -104,7 +114,7 @@ impl WakeOp {
 pub(super) struct Futexes {
     queues: IndexMap<Futex, Vec<Waiter>>,
     /// The futex of each waiting thread.
-    by_thread: IndexMap<ThreadId, Futex>,
+    futex_by_thread: IndexMap<ThreadId, Futex>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -116,48 +126,48 @@ struct Waiter {
 
 impl Futexes {
     pub(super) fn add(&mut self, thread: ThreadId, futex: Futex, value: u32, mask: u32) {
-        self.by_thread.insert(thread, futex);
+        self.futex_by_thread.insert(thread, futex);
         self.queues.entry(futex).or_default().push(Waiter { thread, value, mask });
     }
 
     pub(super) fn remove(&mut self, thread: ThreadId) {
-        if let Some(futex) = self.by_thread.swap_remove(&thread) {
-            self.retain(futex, &mut |waiter| waiter.thread != thread);
+        if let Some(futex) = self.futex_by_thread.swap_remove(&thread) {
+            self.retain_waiters(futex, &mut |waiter| waiter.thread != thread);
         }
     }
 
     /// Removes up to `count` waiting threads whose mask matches, and returns them.
     pub(super) fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> Vec<ThreadId> {
-        let mut woken = Vec::new();
-        self.retain(futex, &mut |waiter| {
-            let is_woken = woken.len() < count as usize && waiter.mask & mask != 0;
+        let mut woken_threads = Vec::new();
+        self.retain_waiters(futex, &mut |waiter| {
+            let is_woken = woken_threads.len() < count as usize && waiter.mask & mask != 0;
             if is_woken {
-                woken.push(waiter.thread);
+                woken_threads.push(waiter.thread);
             }
             !is_woken
         });
-        woken.iter().for_each(|thread| _ = self.by_thread.swap_remove(thread));
-        woken
+        woken_threads.iter().for_each(|thread| _ = self.futex_by_thread.swap_remove(thread));
+        woken_threads
     }
 
     /// Moves up to `count` waiting threads to another futex. Returns the number of moved threads.
-    pub(super) fn requeue(&mut self, from: Futex, count: u32, to: Futex) -> usize {
-        let mut moved = self.queues.swap_remove(&from).unwrap_or_default();
-        let remaining = moved.split_off(moved.len().min(count as usize));
-        if !remaining.is_empty() {
-            self.queues.insert(from, remaining);
+    pub(super) fn requeue(&mut self, from: Futex, count: u32, target: Futex) -> usize {
+        let mut moved_waiters = self.queues.swap_remove(&from).unwrap_or_default();
+        let remaining_waiters = moved_waiters.split_off(moved_waiters.len().min(count as usize));
+        if !remaining_waiters.is_empty() {
+            self.queues.insert(from, remaining_waiters);
         }
-        moved.iter().for_each(|waiter| _ = self.by_thread.insert(waiter.thread, to));
-        let count = moved.len();
+        moved_waiters.iter().for_each(|waiter| _ = self.futex_by_thread.insert(waiter.thread, target));
+        let count = moved_waiters.len();
         if count > 0 {
-            self.queues.entry(to).or_default().append(&mut moved);
+            self.queues.entry(target).or_default().append(&mut moved_waiters);
         }
         count
     }
 
     /// Removes and returns the threads that wait at a shared futex whose word has changed, ordered by futex and then by arrival.
     ///
-    /// When a thread ends, the kernel changes such words without a system call: for threads that join it, and for its robust mutexes.
+    /// When a thread ends, the kernel changes such words without a system call, to wake joining threads and to release robust mutexes.
     pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<ThreadId> {
         let mut waiters = Vec::new();
         for (futex, queue) in self.queues.iter().filter(|(futex, _)| futex.is_shared) {
@@ -166,12 +176,12 @@ impl Futexes {
             }
         }
         sort::by_key(&mut waiters, |(futex, _)| *futex);
-        let woken: Vec<ThreadId> = waiters.iter().map(|(_, thread)| *thread).collect();
-        woken.iter().for_each(|thread| self.remove(*thread));
-        woken
+        let woken_threads: Vec<ThreadId> = waiters.iter().map(|(_, thread)| *thread).collect();
+        woken_threads.iter().for_each(|thread| self.remove(*thread));
+        woken_threads
     }
 
-    fn retain(&mut self, futex: Futex, keep: &mut dyn FnMut(&Waiter) -> bool) {
+    fn retain_waiters(&mut self, futex: Futex, keep: &mut dyn FnMut(&Waiter) -> bool) {
         if let Some(queue) = self.queues.get_mut(&futex) {
             queue.retain(keep);
             if queue.is_empty() {
@@ -217,8 +227,8 @@ mod tests {
         let mut futexes = futexes(&[1, 2, 3]);
         futexes.add(4, SECOND, 0, MATCH_ANY);
         assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![1], 1));
-        let woken = (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY));
-        assert_eq!(woken, (vec![3], vec![4, 2]));
+        let woken_threads = (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY));
+        assert_eq!(woken_threads, (vec![3], vec![4, 2]));
     }
 
     #[test]

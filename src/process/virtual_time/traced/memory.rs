@@ -72,16 +72,16 @@ impl Memory {
         Ok(self.read_words(address, 2 * count.min(IOV_MAX) as usize)?.as_chunks().0.to_vec())
     }
 
-    /// Writes `nanos` as a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000).
-    pub(super) fn write_nanos(&self, address: u64, nanos: u64, unit: u64) -> io::Result<()> {
-        self.write_words(address, &[nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit])
+    /// Writes `nanos` as a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000).
+    pub(super) fn write_nanos(&self, address: u64, nanos: u64, unit_nanos: u64) -> io::Result<()> {
+        self.write_words(address, &[nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit_nanos])
     }
 
-    /// Reads a `timespec` (`unit` is 1) or a `timeval` (`unit` is 1,000), and returns it in nanoseconds.
-    pub(super) fn read_nanos(&self, address: u64, unit: u64) -> Option<u64> {
+    /// Reads a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000), and returns it in nanoseconds.
+    pub(super) fn read_nanos(&self, address: u64, unit_nanos: u64) -> Option<u64> {
         let [seconds, fraction] = self.read_words(address, 2).ok()?[..] else { return None };
         // The fields are signed. Negative values count as 0.
         let [seconds, fraction] = [seconds, fraction].map(|word| word.cast_signed().max(0).cast_unsigned());
-        Some(seconds.saturating_mul(NANOS_PER_SECOND).saturating_add(fraction.saturating_mul(unit)))
+        Some(seconds.saturating_mul(NANOS_PER_SECOND).saturating_add(fraction.saturating_mul(unit_nanos)))
     }
 }

@@ -9,52 +9,53 @@ const FREE_POLLS: u32 = 2_000;
 const POLLS_PER_SLEEP: u32 = 4;
 
 /// Duration of the sleep of a thread that polls without pause, in nanoseconds.
-pub(super) const FORCED_SLEEP: u64 = 100_000;
+pub(super) const THROTTLE_NANOS: u64 = 100_000;
 
-/// Longest sleep after a poll that counts as an iteration of a polling loop, in nanoseconds.
-const MAX_POLL_SLEEP: u64 = 2_500_000;
+/// A sleep after a poll counts as an iteration of a polling loop if it is at most this long.
+const POLL_SLEEP_NANOS: u64 = 2_500_000;
 /// Any wait with a timeout up to this many nanoseconds counts as an iteration of a polling loop, even without a poll.
-const MAX_TINY_WAIT: u64 = 200_000;
+const TINY_WAIT_NANOS: u64 = 200_000;
 
-/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP` nanoseconds.
+/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP_NANOS` nanoseconds.
 const EXACT_ITERATIONS: u32 = 100;
-const MAX_OVERSLEEP: u64 = 20_000_000;
+const MAX_OVERSLEEP_NANOS: u64 = 20_000_000;
 
 /// The recent system calls of a thread.
 #[derive(Debug, Default)]
 pub(super) struct PollHistory {
     /// Number of polls since the last wait. A poll is a yield, a call with a zero timeout, or a read that finds no data.
-    polls: u32,
+    poll_count: u32,
     /// Number of iterations of a polling loop so far.
-    iterations: u32,
+    iteration_count: u32,
 }
 
 impl PollHistory {
     /// Counts a poll. Returns whether the thread has to sleep now.
     pub(super) fn count_poll(&mut self) -> bool {
-        self.polls += 1;
-        let must_sleep = self.polls > FREE_POLLS;
+        self.poll_count += 1;
+        let must_sleep = self.poll_count > FREE_POLLS;
         if must_sleep {
-            self.polls -= POLLS_PER_SLEEP;
-            self.iterations = self.iterations.saturating_add(1);
+            self.poll_count -= POLLS_PER_SLEEP;
+            self.iteration_count = self.iteration_count.saturating_add(1);
         }
         must_sleep
     }
 
-    /// Records a wait. A short `timeout` (nanoseconds) counts as an iteration of a polling loop; any other wait resets the count.
-    pub(super) fn count_wait(&mut self, call: &Syscall, timeout: Option<u64>) {
-        let max_timeout = if self.polls > 0 && call.only_sleeps() { MAX_POLL_SLEEP } else { MAX_TINY_WAIT };
-        let is_iteration = timeout.is_some_and(|timeout| timeout <= max_timeout);
-        self.iterations = if is_iteration { self.iterations.saturating_add(1) } else { 0 };
-        self.polls = 0;
+    /// Records a wait. A short timeout counts as an iteration of a polling loop; any other wait resets the count.
+    pub(super) fn count_wait(&mut self, call: &Syscall, timeout_nanos: Option<u64>) {
+        let max_timeout =
+            if self.poll_count > 0 && call.is_pure_sleep() { POLL_SLEEP_NANOS } else { TINY_WAIT_NANOS };
+        let is_iteration = timeout_nanos.is_some_and(|nanos| nanos <= max_timeout);
+        self.iteration_count = if is_iteration { self.iteration_count.saturating_add(1) } else { 0 };
+        self.poll_count = 0;
     }
 
     pub(super) fn is_polling(&self) -> bool {
-        self.iterations >= EXACT_ITERATIONS
+        self.iteration_count >= EXACT_ITERATIONS
     }
 
-    /// Returns the nanoseconds by which to extend the next wait. `idle_time` is the time since the node's last input.
-    pub(super) fn oversleep(&self, idle_time: u64) -> u64 {
-        if self.is_polling() { (idle_time / 2).min(MAX_OVERSLEEP) } else { 0 }
+    /// Returns the nanoseconds by which to extend the next wait. `idle_nanos` is the time since the node's last input.
+    pub(super) fn oversleep(&self, idle_nanos: u64) -> u64 {
+        if self.is_polling() { (idle_nanos / 2).min(MAX_OVERSLEEP_NANOS) } else { 0 }
     }
 }

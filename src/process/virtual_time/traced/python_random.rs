@@ -1,7 +1,7 @@
 //! Reseeds Python's random number generators in processes that are [forked](super::fork_server) from a template.
 //!
 //! Python's module `random` seeds a generator on import, which happens early in most programs. A template that stopped there would save
-//! little time, so it runs on. Each fork then overwrites the generator with the state for its own seed. This is correct as long as the
+//! little time, so the template runs on. Each fork then overwrites the generator with the state for its own seed. This is correct as long as the
 //! template has not used the generator.
 //!
 //! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624 random words, and stores the
@@ -13,42 +13,42 @@ use super::memory::{Mapping, Memory, read_mappings};
 use crate::base::rng::Stream;
 
 /// Number of 32-bit words in the state of a generator.
-const WORDS: usize = 624;
+const STATE_WORDS: usize = 624;
 
 /// Number of random bytes with which Python seeds a generator.
-pub(super) const SEED_LENGTH: u64 = 4 * WORDS as u64;
+pub(super) const SEED_BYTES: u64 = 4 * STATE_WORDS as u64;
 
-/// Maximum number of bytes searched for a generator. The template of a larger program stops before its first random number.
+/// Maximum number of bytes searched for a generator. If a program has more memory, its template stops before the seeding.
 const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 /// A freshly seeded MT19937 in CPython's memory layout: the index of the next word, followed by the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Generator([u32; WORDS + 1]);
+struct Generator([u32; STATE_WORDS + 1]);
 
 impl Generator {
     /// Returns the state after seeding with these words (`init_by_array`).
-    fn seeded(seed: &[u32; WORDS]) -> Generator {
-        let mut state = [0; WORDS];
+    fn seeded(seed: &[u32; STATE_WORDS]) -> Generator {
+        let mut state = [0; STATE_WORDS];
         state[0] = 19_650_218;
         let mix = |previous: u32, factor: u32| (previous ^ (previous >> 30)).wrapping_mul(factor);
-        for index in 1..WORDS {
+        for index in 1..STATE_WORDS {
             state[index] = mix(state[index - 1], 1_812_433_253).wrapping_add(index as u32);
         }
         // Two passes, with the constants of the reference implementation. Only the first pass mixes in the seed.
         let mut index = 1;
-        for step in 0..2 * WORDS - 1 {
-            let (factor, added) = match seed.get(step) {
+        for step in 0..2 * STATE_WORDS - 1 {
+            let (factor, addend) = match seed.get(step) {
                 Some(word) => (1_664_525, word.wrapping_add(step as u32)),
                 None => (1_566_083_941, (index as u32).wrapping_neg()),
             };
-            state[index] = (state[index] ^ mix(state[index - 1], factor)).wrapping_add(added);
+            state[index] = (state[index] ^ mix(state[index - 1], factor)).wrapping_add(addend);
             index += 1;
-            if index == WORDS {
-                (state[0], index) = (state[WORDS - 1], 1);
+            if index == STATE_WORDS {
+                (state[0], index) = (state[STATE_WORDS - 1], 1);
             }
         }
         state[0] = 1 << 31;
-        let mut generator = [WORDS as u32; WORDS + 1];
+        let mut generator = [STATE_WORDS as u32; STATE_WORDS + 1];
         generator[1..].copy_from_slice(&state);
         Generator(generator)
     }
@@ -67,52 +67,54 @@ impl Generator {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Generators {
     /// Each generator with its address.
-    located: Vec<(u64, Generator)>,
+    locations: Vec<(u64, Generator)>,
     /// The generator that was seeded last. Its address is not known yet.
-    last: Option<Generator>,
+    newest: Option<Generator>,
     /// Whether a generator could not be found in memory, so that forks cannot be reseeded.
-    has_lost_track: bool,
+    has_lost_generator: bool,
 }
 
 impl Generators {
     /// Records that Python seeds a generator with these random bytes.
-    pub(super) fn seed(&mut self, bytes: &[u8], pid: i32, memory: &Memory) {
-        self.locate_last(pid, memory);
-        self.last = Generator::from_bytes(bytes);
-        self.has_lost_track |= self.last.is_none();
+    pub(super) fn record_seeding(&mut self, bytes: &[u8], pid: i32, memory: &Memory) {
+        self.locate_newest(pid, memory);
+        self.newest = Generator::from_bytes(bytes);
+        self.has_lost_generator |= self.newest.is_none();
     }
 
     /// Marks the generators seeded so far as lost, because exec has replaced the memory of the process.
     pub(super) fn on_exec(&mut self) {
-        self.has_lost_track |= self.last.is_some() || !self.located.is_empty();
+        self.has_lost_generator |= self.newest.is_some() || !self.locations.is_empty();
     }
 
     /// Searches the process's memory for the most recently seeded generator, and records its address.
-    fn locate_last(&mut self, pid: i32, memory: &Memory) {
-        if let Some(generator) = self.last.take() {
+    fn locate_newest(&mut self, pid: i32, memory: &Memory) {
+        if let Some(generator) = self.newest.take() {
             match find_in_memory(&generator, pid, memory) {
-                Ok(Some(address)) => self.located.push((address, generator)),
-                Ok(None) | Err(_) => self.has_lost_track = true,
+                Ok(Some(address)) => self.locations.push((address, generator)),
+                Ok(None) | Err(_) => self.has_lost_generator = true,
             }
         }
     }
 
     /// Returns whether no generator has been used since it was seeded. Only then can the process be forked for another seed.
     pub(super) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
-        self.locate_last(pid, memory);
+        self.locate_newest(pid, memory);
         let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
             // Python may have seeded the same generator again.
-            let is_replaced = self.located[index + 1..].iter().any(|(later, _)| later == address);
+            let is_replaced =
+                self.locations[index + 1..].iter().any(|(later_address, _)| later_address == address);
+            let expected_bytes = generator.to_bytes();
             is_replaced
-                || memory.read(*address, 4 * (WORDS + 1)).is_ok_and(|bytes| bytes == generator.to_bytes())
+                || memory.read(*address, expected_bytes.len()).is_ok_and(|bytes| bytes == expected_bytes)
         };
-        !self.has_lost_track && self.located.iter().enumerate().all(is_unused)
+        !self.has_lost_generator && self.locations.iter().enumerate().all(is_unused)
     }
 
     /// Seeds the generators of a forked process with the random numbers of its own seed, as Python would have done.
     pub(super) fn reseed(&self, memory: &Memory, rng: &mut Stream) -> io::Result<()> {
-        for (address, _) in &self.located {
-            let bytes = random_bytes(SEED_LENGTH, rng);
+        for (address, _) in &self.locations {
+            let bytes = random_bytes(SEED_BYTES, rng);
             let generator = Generator::from_bytes(&bytes).expect("there are as many bytes as in a seed");
             memory.write(*address, &generator.to_bytes())?;
         }
@@ -127,15 +129,15 @@ pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
     bytes
 }
 
-/// Returns the address of a generator, if it is in the memory of the process exactly once.
+/// Searches the memory of a process for a generator's state. Returns the address if there is exactly one match.
 fn find_in_memory(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u64>> {
     let mappings = read_mappings(pid)?;
-    let (needle, mut address, mut searched) = (generator.to_bytes(), None, 0);
+    let (pattern, mut address, mut searched_bytes) = (generator.to_bytes(), None, 0);
     // Search for the third word, because the first two are the same for all seeds.
-    let distinctive_word: [u8; 4] = needle[8..12].try_into().expect("the range has four bytes");
+    let distinctive_word: [u8; 4] = pattern[8..12].try_into().expect("the range has four bytes");
     for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
-        searched += end - start;
-        if searched > MAX_SEARCHED_BYTES {
+        searched_bytes += end - start;
+        if searched_bytes > MAX_SEARCHED_BYTES {
             return Ok(None);
         }
         // Pages that cannot be read hold no objects.
@@ -143,7 +145,7 @@ fn find_in_memory(generator: &Generator, pid: i32, memory: &Memory) -> io::Resul
         let words = bytes.as_chunks::<4>().0.iter().enumerate().skip(2);
         for (index, _) in words.filter(|(_, word)| **word == distinctive_word) {
             let offset = 4 * (index - 2);
-            if bytes[offset..].starts_with(&needle) && address.replace(start + offset as u64).is_some() {
+            if bytes[offset..].starts_with(&pattern) && address.replace(start + offset as u64).is_some() {
                 return Ok(None);
             }
         }

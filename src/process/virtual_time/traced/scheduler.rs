@@ -54,7 +54,7 @@ pub(super) struct PendingCall {
     pub(super) call: Syscall,
     pub(super) deadline: Option<u64>,
     /// Number of bytes that earlier attempts have transferred.
-    pub(super) transferred: u64,
+    pub(super) bytes_done: u64,
     /// Whether the thread has already waited for this call.
     pub(super) has_waited: bool,
 }
@@ -85,7 +85,7 @@ pub(super) enum Action {
     Attempt,
     /// The system call times out.
     TimeOut,
-    /// The thread waits, has yielded or has ended. Another one runs.
+    /// Another thread runs, because this one waits, has yielded or has ended.
     Switch,
 }
 
@@ -102,7 +102,7 @@ impl Scheduler {
     pub(super) fn remove(&mut self, id: ThreadId) {
         self.end_wait(id);
         self.threads.swap_remove(&id);
-        self.ready.retain(|(other, _)| *other != id);
+        self.ready.retain(|(ready_id, _)| *ready_id != id);
         self.retry_blocked();
     }
 
@@ -111,7 +111,7 @@ impl Scheduler {
     }
 
     /// Returns the threads that satisfy a predicate, the oldest first.
-    pub(super) fn threads_where(&self, predicate: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
+    pub(super) fn find_threads(&self, predicate: &dyn Fn(&Thread) -> bool) -> Vec<ThreadId> {
         let threads = self.threads.iter().filter(|(_, thread)| predicate(thread));
         let mut ids: Vec<ThreadId> = threads.map(|(id, _)| *id).collect();
         ids.sort_unstable();
@@ -125,16 +125,17 @@ impl Scheduler {
     /// Pops the next ready thread with its action. If none is ready, picks a blocked thread that is due for a retry.
     pub(super) fn take_next(&mut self) -> Option<(ThreadId, Action)> {
         if self.ready.is_empty() {
-            self.queue_retry(|_| true);
+            self.wake_for_retry(|_| true);
         }
         self.ready.pop_front()
     }
 
-    /// Wakes the oldest blocked thread whose call `matches` and is due for a retry. Returns whether a thread was woken.
-    pub(super) fn queue_retry(&mut self, matches: fn(&Syscall) -> bool) -> bool {
-        let call_matches =
-            |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| matches(&pending.call));
-        let Some((id, _)) = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && call_matches(id))
+    /// Wakes the oldest blocked thread that is due for a retry and has a wanted call. Returns whether a thread was woken.
+    pub(super) fn wake_for_retry(&mut self, is_wanted_call: fn(&Syscall) -> bool) -> bool {
+        let has_wanted_call =
+            |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| is_wanted_call(&pending.call));
+        let Some((id, _)) =
+            self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_wanted_call(id))
         else {
             return false;
         };
@@ -144,7 +145,7 @@ impl Scheduler {
 
     /// Makes a thread yield to all ready threads and to all blocked threads that are due for a retry. It later resumes with `action`.
     pub(super) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
-        while self.queue_retry(|_| true) {}
+        while self.wake_for_retry(|_| true) {}
         self.ready.push_back((id, action));
         Action::Switch
     }
@@ -170,8 +171,8 @@ impl Scheduler {
     /// Suspends a thread until it is woken or `deadline` (nanoseconds) passes. Extends the deadline if the thread is in a polling loop.
     pub(super) fn wait(&mut self, id: ThreadId, kind: WaitKind, mut deadline: Option<u64>) -> Action {
         if let Some(deadline) = &mut deadline {
-            let idle_time = self.now - self.last_input_at;
-            let oversleep = self.thread(id).polls.oversleep(idle_time);
+            let idle_nanos = self.now - self.last_input_at;
+            let oversleep = self.thread(id).polls.oversleep(idle_nanos);
             if oversleep > 0 {
                 self.original_deadlines.insert(id, *deadline);
                 self.has_overslept = true;
@@ -209,11 +210,11 @@ impl Scheduler {
     pub(super) fn on_input(&mut self) {
         self.retry_blocked();
         self.last_input_at = self.now;
-        while let Some((id, original)) = self.original_deadlines.pop() {
+        while let Some((id, original_deadline)) = self.original_deadlines.pop() {
             if let Some((_, Some(deadline))) = &mut self.thread(id).wait {
-                let extended = std::mem::replace(deadline, original);
-                self.deadlines.remove(&(extended, id));
-                self.deadlines.insert((original, id));
+                let extended_deadline = std::mem::replace(deadline, original_deadline);
+                self.deadlines.remove(&(extended_deadline, id));
+                self.deadlines.insert((original_deadline, id));
             }
         }
     }

@@ -12,10 +12,11 @@ pub(super) enum Recipient {
 }
 
 /// Signals that have no effect unless the program handles them.
-const IGNORED_BY_DEFAULT: u64 = bit(SIGCHLD) | bit(SIGCONT) | bit(SIGURG) | bit(SIGWINCH);
+const IGNORED_BY_DEFAULT: u64 =
+    signal_bit(SIGCHLD) | signal_bit(SIGCONT) | signal_bit(SIGURG) | signal_bit(SIGWINCH);
 
 /// Returns the bit of a signal in a signal set.
-const fn bit(signal: i32) -> u64 {
+const fn signal_bit(signal: i32) -> u64 {
     1 << (signal - 1)
 }
 
@@ -29,7 +30,8 @@ pub(super) struct Signals {
 }
 
 impl Signals {
-    pub(super) fn of_thread(thread: i32) -> Signals {
+    /// Reads the signal sets of a thread from /proc.
+    pub(super) fn read(thread: i32) -> Signals {
         Signals::parse(&read_proc(&format!("{thread}/status")))
     }
 
@@ -46,21 +48,21 @@ impl Signals {
 
     /// Returns whether a signal other than the watchdog's SIGSTOP is pending.
     pub(super) fn has_pending(self) -> bool {
-        self.pending & !bit(SIGSTOP) != 0
+        self.pending & !signal_bit(SIGSTOP) != 0
     }
 
     pub(super) fn is_blocked(self, signal: i32) -> bool {
-        self.blocked & bit(signal) != 0
+        self.blocked & signal_bit(signal) != 0
     }
 
     pub(super) fn is_caught(self, signal: i32) -> bool {
-        self.caught & bit(signal) != 0
+        self.caught & signal_bit(signal) != 0
     }
 
     /// Returns whether a pending signal would interrupt a system call.
     pub(super) fn would_interrupt(self) -> bool {
         // SIGSTOP comes from the watchdog.
-        let ignored = bit(SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
+        let ignored = signal_bit(SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
         self.pending & !self.blocked & !ignored != 0
     }
 }
@@ -76,7 +78,7 @@ mod tests {
             let lines = names.iter().zip(sets).map(|(name, set)| format!("{name}:\t{set:016x}\n"));
             Signals::parse(&lines.collect::<String>()).would_interrupt()
         };
-        let (alarm, child) = (bit(nix::libc::SIGALRM), bit(SIGCHLD));
+        let (alarm, child) = (signal_bit(nix::libc::SIGALRM), signal_bit(SIGCHLD));
         assert!(interrupts([alarm, 0, 0, 0, alarm]) && interrupts([0, alarm, 0, 0, 0]));
         assert!(!interrupts([0, alarm, alarm, 0, alarm]) && !interrupts([alarm, 0, 0, alarm, 0]));
         assert!(!interrupts([child, 0, 0, 0, 0]) && interrupts([child, 0, 0, 0, child]));

@@ -26,7 +26,7 @@ mod tcp;
 
 pub(super) use caller::{Caller, duplicate_file};
 pub(super) use calls::{SOCKET_CALLS, SocketOutcome};
-pub(super) use names::address_of;
+pub(super) use names::node_address;
 
 use packet::{Packet, PacketType};
 use tcp::Connection;
@@ -34,14 +34,14 @@ use tcp::Connection;
 /// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
 
-/// Distance between the first ephemeral ports of two incarnations of a node, so that a restarted node does not reuse old connections.
+/// Each restart shifts a node's first ephemeral port by this number, so that new connections are not mistaken for old ones.
 const PORTS_PER_INCARNATION: u32 = 2_003;
 
 /// Maximum number of datagrams or connections that wait at one socket. Further ones are dropped.
-const MAX_QUEUED: usize = 4_096;
+const MAX_QUEUED_PACKETS: usize = 4_096;
 
 /// Maximum length of a datagram, and of a segment of a connection, in bytes.
-const MAX_PAYLOAD: usize = 65_507;
+const MAX_PAYLOAD_BYTES: usize = 65_507;
 
 const UNBOUND: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
 
@@ -58,7 +58,7 @@ pub(super) struct SocketTable {
     /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
-    by_name: IndexMap<String, SocketId>,
+    ids_by_name: IndexMap<String, SocketId>,
     /// The simulator's end of each open socket pair, sorted by id. For a TCP connection, the `Connection` owns the end instead.
     simulator_ends: IndexMap<SocketId, UnixStream>,
     connections: BTreeMap<Endpoints, Connection>,
@@ -100,16 +100,16 @@ impl SocketTable {
         SocketTable {
             node: incarnation.node,
             sockets: Vec::new(),
-            by_name: IndexMap::default(),
+            ids_by_name: IndexMap::default(),
             simulator_ends: IndexMap::default(),
             connections: BTreeMap::new(),
-            next_port: incarnation.number.wrapping_mul(PORTS_PER_INCARNATION),
+            next_port: incarnation.restart_count.wrapping_mul(PORTS_PER_INCARNATION),
             routing_queue: VecDeque::new(),
             outgoing: Vec::new(),
         }
     }
 
-    /// Takes a message from the network. The program sees it after the next [`exchange`](SocketTable::exchange).
+    /// Queues a packet from the network. The program sees the packet after the next [`exchange`](SocketTable::exchange).
     pub(super) fn receive(&mut self, body: &str) {
         self.routing_queue.extend(Packet::parse(body));
     }
@@ -148,13 +148,13 @@ impl SocketTable {
     /// Sends the datagrams that the program has written with write(2), and releases closed sockets. Returns whether any packet was sent.
     fn drain_simulator_ends(&mut self) -> bool {
         let count_before = self.routing_queue.len();
-        self.simulator_ends.retain(|id, end| {
-            let (socket, events) = (&mut self.sockets[*id], poll_now(end));
+        self.simulator_ends.retain(|id, simulator_end| {
+            let (socket, events) = (&mut self.sockets[*id], poll_now(simulator_end));
             if let Some(remote) = socket.remote.filter(|_| events.contains(PollFlags::IN)) {
-                let mut buffer = vec![0; MAX_PAYLOAD];
+                let mut buffer = vec![0; MAX_PAYLOAD_BYTES];
                 // Clear the ECONNRESET left by a close with unread datagrams; it would fail the first read.
-                _ = end.take_error();
-                while let Ok(length @ 1..) = end.read(&mut buffer) {
+                _ = simulator_end.take_error();
+                while let Ok(length @ 1..) = simulator_end.read(&mut buffer) {
                     let packet = Packet::datagram(socket.local, remote, buffer[..length].to_vec());
                     self.routing_queue.push_back(packet);
                 }
@@ -175,12 +175,13 @@ impl SocketTable {
     /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether it was for this node.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
         if packet.kind == PacketType::Udp && packet.to.port() == names::DNS_PORT {
-            let answer = names::answer(&packet.data);
+            let answer = names::answer_query(&packet.data);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }
         if !self.is_local(*packet.to.ip()) {
-            self.outgoing.extend(names::node_at(*packet.to.ip()).map(|node| (node, packet.to_body())));
+            self.outgoing
+                .extend(names::address_to_node(*packet.to.ip()).map(|node| (node, packet.to_body())));
             return false;
         }
         let endpoints = (packet.to, packet.from);
@@ -190,18 +191,18 @@ impl SocketTable {
             socket.state == state
                 && addresses_overlap(socket.local, packet.to)
                 && socket.remote.is_none_or(|remote| remote == packet.from)
-                && socket.queue.len() < MAX_QUEUED
+                && socket.queue.len() < MAX_QUEUED_PACKETS
         });
         match (packet.kind, self.connections.get_mut(&endpoints), receiver) {
             (PacketType::Udp, _, Some(id)) => self.enqueue(id, packet),
             (PacketType::Udp, _, None) | (PacketType::Ack | PacketType::Reset, None, _) => {}
             (_, Some(connection), _) => {
-                let (was_established, header) =
+                let (was_established, connection_notice) =
                     (connection.is_established, Packet { data: Vec::new(), ..packet });
                 connection.receive(packet, now, &mut self.routing_queue);
                 if connection.socket.is_none() && connection.is_established && !was_established {
                     match receiver {
-                        Some(id) => self.enqueue(id, header),
+                        Some(id) => self.enqueue(id, connection_notice),
                         None => connection.reset(&mut self.routing_queue),
                     }
                 }
@@ -212,7 +213,7 @@ impl SocketTable {
                     Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue),
                 );
             }
-            // This side has closed first, and has nothing left to send.
+            // The connection is gone because the local program closed it first. Acknowledge the peer's `Close`.
             (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),
             (PacketType::Open | PacketType::Accept | PacketType::Data, None, _) => {
                 self.routing_queue.push_back(packet.reply(PacketType::Reset))
@@ -229,7 +230,7 @@ impl SocketTable {
     }
 
     fn is_local(&self, ip: Ipv4Addr) -> bool {
-        ip.is_loopback() || ip == address_of(self.node)
+        ip.is_loopback() || ip == node_address(self.node)
     }
 }
 
@@ -255,8 +256,8 @@ fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
 }
 
 /// Polls a socket without blocking, and returns its events (`IN`, `OUT`, `HUP`).
-fn poll_now(end: &UnixStream) -> PollFlags {
-    let mut files = [PollFd::new(end, PollFlags::IN | PollFlags::OUT)];
+fn poll_now(simulator_end: &UnixStream) -> PollFlags {
+    let mut files = [PollFd::new(simulator_end, PollFlags::IN | PollFlags::OUT)];
     _ = poll(&mut files, Some(&Timespec::default()));
     files[0].revents()
 }

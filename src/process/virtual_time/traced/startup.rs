@@ -7,11 +7,11 @@ use rustix::thread::sched_getcpu;
 use super::TracedProcess;
 use super::environment::VirtualEnvironment;
 use super::fork_server::ForkedProcess;
-use super::sockets::{SocketTable, address_of, duplicate_file};
+use super::sockets::{SocketTable, duplicate_file, node_address};
 use super::tracer::Ptracer;
 use crate::process::Program;
 use crate::process::guard::{Launch, program_stopped_at_start};
-use crate::process::process_tree::{ProcessTimeout, state_of};
+use crate::process::process_tree::{ProcessTimeout, read_thread_state};
 use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::stepped_process::{
@@ -55,21 +55,22 @@ impl TracedProcess {
         incarnation: Incarnation,
     ) -> Result<TracedProcess, UnsupportedProgram> {
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
-        let (name, address) = (incarnation.node.to_string(), address_of(incarnation.node).to_string());
+        let (name, address) = (incarnation.node.to_string(), node_address(incarnation.node).to_string());
         if launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
         let process = Process::start(&program_stopped_at_start(program, launch), &variables)
             .map_err(UnsupportedProgram::NotStarted)?;
-        let mut traced = TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
+        let mut traced_process =
+            TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
         if launch == Launch::WithSockets {
-            if let Err(error) = duplicate_file(traced.tracer.root_environment().pid, 0) {
+            if let Err(error) = duplicate_file(traced_process.tracer.root_environment().pid, 0) {
                 return Err(UnsupportedProgram::Unready(format!("{SOCKETS_DENIED} ({error})")));
             }
-            traced.tracer.root_environment().hides_pid = true;
-            traced.tracer.sockets = Some(SocketTable::new(incarnation));
+            traced_process.tracer.root_environment().hides_pid = true;
+            traced_process.tracer.sockets = Some(SocketTable::new(incarnation));
         }
-        Ok(traced)
+        Ok(traced_process)
     }
 
     /// Takes over a forked process. All later calls must come from the same thread, as ptrace requires.
@@ -77,20 +78,20 @@ impl TracedProcess {
     /// # Errors
     /// If the process cannot be traced.
     pub(super) fn from_fork(fork: ForkedProcess) -> Result<TracedProcess, UnsupportedProgram> {
-        let mut traced = TracedProcess::attach(fork.process, |_| Ok(fork.environment))?;
-        traced.keep_alive = Some(fork.keep_alive);
-        traced.tracer.check_sandbox();
-        Ok(traced)
+        let mut traced_process = TracedProcess::attach(fork.process, |_| Ok(fork.environment))?;
+        traced_process.keep_alive = Some(fork.keep_alive);
+        traced_process.tracer.check_sandbox();
+        Ok(traced_process)
     }
 
     /// Traces a process that has stopped itself, or will do so soon.
     fn attach(
         mut process: Process,
-        environment: impl FnOnce(i32) -> io::Result<VirtualEnvironment>,
+        create_environment: impl FnOnce(i32) -> io::Result<VirtualEnvironment>,
     ) -> Result<TracedProcess, UnsupportedProgram> {
         let mut timeout = ProcessTimeout::start(STARTUP_TIMEOUT);
         let pid = loop {
-            match process.handle.pid().filter(|pid| state_of(*pid) == 'T') {
+            match process.handle.pid().filter(|pid| read_thread_state(*pid) == 'T') {
                 Some(pid) => break pid,
                 None if process.handle.exit_status().is_some() || timeout.is_expired(&process.handle) => {
                     _ = process.read_output();
@@ -102,15 +103,16 @@ impl TracedProcess {
                 None => std::thread::sleep(POLL_INTERVAL),
             }
         };
-        let tracer = environment(pid).and_then(Ptracer::attach).map_err(|error| match error.kind() {
-            io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => {
-                UnsupportedProgram::Unready(PTRACE_DENIED.to_owned())
-            }
-            io::ErrorKind::Other => {
-                UnsupportedProgram::Unready(format!("cannot run in virtual time: {error}"))
-            }
-            _ => UnsupportedProgram::NotStarted(error),
-        })?;
+        let tracer =
+            create_environment(pid).and_then(Ptracer::attach).map_err(|error| match error.kind() {
+                io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => {
+                    UnsupportedProgram::Unready(PTRACE_DENIED.to_owned())
+                }
+                io::ErrorKind::Other => {
+                    UnsupportedProgram::Unready(format!("cannot run in virtual time: {error}"))
+                }
+                _ => UnsupportedProgram::NotStarted(error),
+            })?;
         tracer.pin_to(sched_getcpu());
         Ok(TracedProcess {
             process,
@@ -123,7 +125,7 @@ impl TracedProcess {
         })
     }
 
-    /// Runs the program until it waits for input or sends a packet. Its sleeps until then are skipped, and the run still starts at time 0.
+    /// Runs the program until it waits for input or sends a packet. Sleeps are skipped, and virtual time is then reset to 0.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.

@@ -1,8 +1,8 @@
 //! The virtual clock of a process. Programs read the time with functions that the kernel maps into each process (the vDSO). The simulator
 //! overwrites these functions with code that returns the virtual time.
 //!
-//! Computing takes no time, because a run must not depend on the speed of the machine. Each read of the clock takes [`READ_TIME`], so that
-//! a loop that waits for the clock ends.
+//! Computing takes no time, because a run must not depend on the speed of the machine. Each read of the clock takes
+//! [`NANOS_PER_CLOCK_READ`], so that a loop that waits for the clock ends.
 
 use std::io;
 
@@ -19,7 +19,7 @@ const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
 const WALL_START: u64 = 2_114_380_800 * NANOS_PER_SECOND;
 
 /// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
-const READ_TIME: u32 = 2_000;
+const NANOS_PER_CLOCK_READ: u32 = 2_000;
 
 /// Maximum number of clock reads by which a process may run ahead of its node. The reading thread then sleeps until the node catches up.
 const MAX_READS_AHEAD: u32 = 1_000;
@@ -76,10 +76,10 @@ pub(super) struct VdsoClock {
     /// Address of the immediate operand that holds the time in the patched `clock_gettime`.
     now_address: u64,
     /// Address of the counter of clock reads since the last `set`: the top eight bytes of the stack, which are otherwise unused.
-    reads_address: u64,
+    read_counter_address: u64,
     /// Offset of this node's clock in nanoseconds. Clocks differ between nodes as between real machines, because some programs seed their
     /// random numbers with the time.
-    skew: u64,
+    skew_nanos: u64,
     /// The virtual time, in nanoseconds.
     now: u64,
     /// Number of clock reads whose cost has already been added to `now`.
@@ -87,41 +87,43 @@ pub(super) struct VdsoClock {
 }
 
 impl VdsoClock {
-    /// Patches the time functions in the vDSO of a process, so that they return virtual time plus `skew` nanoseconds.
+    /// Patches the time functions in the vDSO of a process, so that they return virtual time plus `skew_nanos` nanoseconds.
     ///
     /// # Errors
     /// If the memory of the process cannot be accessed, or contains no functions that read the clock.
-    pub(super) fn install(pid: i32, memory: &Memory, skew: u64) -> io::Result<VdsoClock> {
-        let missing = |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
+    pub(super) fn install(pid: i32, memory: &Memory, skew_nanos: u64) -> io::Result<VdsoClock> {
+        let not_found_error =
+            |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
         let mappings = read_mappings(pid)?;
         let find_mapping = |name: &str| mappings.iter().find(|mapping| mapping.name.ends_with(name));
-        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| missing("vDSO"))?;
-        let stack_end = find_mapping("[stack]").ok_or_else(|| missing("stack"))?.end;
+        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| not_found_error("vDSO"))?;
+        let stack_end = find_mapping("[stack]").ok_or_else(|| not_found_error("stack"))?.end;
         let vdso = ElfImage(memory.read(start, (end - start) as usize)?);
-        let clock_gettime =
-            vdso.find_function(VdsoFunction::SYMBOLS[0].0).ok_or_else(|| missing("clock functions"))?;
-        let reads_address = stack_end - 8;
+        let clock_gettime = vdso
+            .find_function(VdsoFunction::SYMBOLS[0].0)
+            .ok_or_else(|| not_found_error("clock functions"))?;
+        let read_counter_address = stack_end - 8;
         for (name, function) in VdsoFunction::SYMBOLS {
             let Some(offset) = vdso.find_function(name) else { continue };
-            let code = function.machine_code(reads_address, clock_gettime.wrapping_sub(offset));
+            let code = function.machine_code(read_counter_address, clock_gettime.wrapping_sub(offset));
             memory.write(start + offset, &code)?;
         }
         let now_address = start + clock_gettime + NOW_OFFSET;
-        Ok(VdsoClock { now_address, reads_address, skew, now: 0, charged_reads: 0 })
+        Ok(VdsoClock { now_address, read_counter_address, skew_nanos, now: 0, charged_reads: 0 })
     }
 
     /// Patches the new vDSO after exec, keeping the time and the skew. Call `set` on the result before the process runs.
     pub(super) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
-        Ok(VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew)? })
+        Ok(VdsoClock { now: self.now, ..VdsoClock::install(pid, memory, self.skew_nanos)? })
     }
 
     /// Sets the virtual time that the process sees, in nanoseconds, and resets its counter of clock reads.
     pub(super) fn set(&mut self, memory: &Memory, now: u64) -> io::Result<()> {
         self.now = now;
         if std::mem::take(&mut self.charged_reads) > 0 {
-            memory.write(self.reads_address, &[0; 8])?;
+            memory.write(self.read_counter_address, &[0; 8])?;
         }
-        memory.write(self.now_address, &(now + self.skew).to_le_bytes())
+        memory.write(self.now_address, &(now + self.skew_nanos).to_le_bytes())
     }
 
     /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.
@@ -129,7 +131,7 @@ impl VdsoClock {
         (self.charged_reads >= MAX_READS_AHEAD.into()).then_some(self.now)
     }
 
-    /// Advances the clock by [`READ_TIME`] for each read through the vDSO that has not been charged yet.
+    /// Advances the clock by [`NANOS_PER_CLOCK_READ`] for each read through the vDSO that has not been charged yet.
     pub(super) fn charge_for_vdso_reads(&mut self, memory: &Memory) {
         self.charge_up_to(self.read_count(memory));
     }
@@ -139,21 +141,21 @@ impl VdsoClock {
         let reads = self.read_count(memory) + 1;
         self.charge_up_to(reads);
         // This fails only if the process has ended.
-        _ = memory.write(self.reads_address, &reads.to_le_bytes());
+        _ = memory.write(self.read_counter_address, &reads.to_le_bytes());
     }
 
     fn read_count(&self, memory: &Memory) -> u64 {
-        memory.read_u32(self.reads_address).unwrap_or(0).into()
+        memory.read_u32(self.read_counter_address).unwrap_or(0).into()
     }
 
     fn charge_up_to(&mut self, reads: u64) {
-        self.now += reads.saturating_sub(self.charged_reads) * u64::from(READ_TIME);
+        self.now += reads.saturating_sub(self.charged_reads) * u64::from(NANOS_PER_CLOCK_READ);
         self.charged_reads = reads;
     }
 
     /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
     pub(super) fn rebase(&mut self, elapsed: u64) {
-        self.skew += elapsed;
+        self.skew_nanos += elapsed;
         self.now -= elapsed;
     }
 
@@ -164,12 +166,12 @@ impl VdsoClock {
 
     /// Returns what a clock shows, in nanoseconds.
     pub(super) fn read(&self, kind: ClockKind) -> u64 {
-        kind.start() + self.skew + self.now
+        kind.start() + self.skew_nanos + self.now
     }
 
     /// Returns the virtual time at which a clock shows `reading` nanoseconds.
     pub(super) fn to_virtual_time(&self, kind: ClockKind, reading: u64) -> u64 {
-        reading.saturating_sub(kind.start() + self.skew)
+        reading.saturating_sub(kind.start() + self.skew_nanos)
     }
 }
 
@@ -186,8 +188,9 @@ impl VdsoFunction {
 
     /// Assembles the machine code that replaces this function (System V x86-64 ABI: arguments in rdi and rsi, result in rax).
     ///
-    /// `reads_address` points to the counter of clock reads. `clock_gettime_offset` is the distance from this function to `clock_gettime`.
-    fn machine_code(self, reads_address: u64, clock_gettime_offset: u64) -> Vec<u8> {
+    /// `read_counter_address` points to the counter of clock reads. `clock_gettime_offset` is the distance from this function to
+    /// `clock_gettime`.
+    fn machine_code(self, read_counter_address: u64, clock_gettime_offset: u64) -> Vec<u8> {
         let mut code = Vec::with_capacity(128);
         let mut emit = |bytes: &[u8]| code.extend_from_slice(bytes);
         // Encodes `call clock_gettime` at byte `offset`. The displacement is relative to the end of the 5-byte instruction.
@@ -197,17 +200,17 @@ impl VdsoFunction {
         };
         match self {
             VdsoFunction::ClockGettime => {
-                // mov r8, reads_address; inc qword [r8]; mov rax, [r8]
+                // mov r8, read_counter_address; inc qword [r8]; mov rax, [r8]
                 emit(&[0x49, 0xb8]);
-                emit(&reads_address.to_le_bytes());
+                emit(&read_counter_address.to_le_bytes());
                 emit(&[0x49, 0xff, 0x00, 0x49, 0x8b, 0x00]);
                 // cmp eax, MAX_READS_AHEAD; jb compute; mov eax, SYS_clock_gettime; syscall; ret
                 emit(&[0x3d]);
                 emit(&MAX_READS_AHEAD.to_le_bytes());
                 emit(&[0x72, 8, 0xb8, 228, 0, 0, 0, 0x0f, 0x05, 0xc3]);
-                // compute: imul rax, rax, READ_TIME; mov rcx, now; add rax, rcx
+                // compute: imul rax, rax, NANOS_PER_CLOCK_READ; mov rcx, now; add rax, rcx
                 emit(&[0x48, 0x69, 0xc0]);
-                emit(&READ_TIME.to_le_bytes());
+                emit(&NANOS_PER_CLOCK_READ.to_le_bytes());
                 emit(&[0x48, 0xb9]);
                 emit(&[0; 8]);
                 emit(&[0x48, 0x01, 0xc8]);

@@ -56,10 +56,10 @@ const RESTART_WITH_REAL_DEADLINE: i64 = -516;
 const INTERRUPTED: i64 = -libc::EINTR as i64;
 
 /// Length of the `syscall` instruction, in bytes.
-const SYSCALL_LENGTH: u64 = 2;
+const SYSCALL_INSTRUCTION_BYTES: u64 = 2;
 
 /// Size of the x86-64 red zone: the bytes below the stack pointer that the program may be using.
-const RED_ZONE: u64 = 128;
+const RED_ZONE_BYTES: u64 = 128;
 
 /// Returns whether a thread is stopped before the kernel has begun its system call.
 pub(super) fn is_at_entry(registers: &user_regs_struct) -> bool {
@@ -129,7 +129,7 @@ impl Tracee {
         _ = ptrace::syscall(self.pid(), Signal::try_from(signal).ok());
     }
 
-    /// Makes the thread stop again before it blocks or leaves the kernel.
+    /// Requests another stop, which occurs before the thread blocks or leaves the kernel.
     pub(super) fn interrupt(self) {
         _ = ptrace::interrupt(self.pid());
     }
@@ -183,7 +183,7 @@ impl Tracee {
 
     /// Returns the 16-byte aligned address of `length` scratch bytes below the stack's red zone. Valid while the thread is stopped.
     pub(super) fn scratch_address(self, length: usize) -> u64 {
-        self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE - length as u64) & !15)
+        self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE_BYTES - length as u64) & !15)
     }
 
     /// Injects `call` into a thread that is stopped in a system call. The original call is left as interrupted, ready to restart.
@@ -191,18 +191,23 @@ impl Tracee {
     /// # Errors
     /// The error of the call, or an error if the thread has ended.
     pub(super) fn inject(self, call: &Syscall) -> io::Result<i64> {
-        let mut saved = ptrace::getregs(self.pid())?;
-        if is_at_entry(&saved) {
-            let has_timeout = Syscall::from_registers(&saved).has_timeout();
-            saved.rax =
+        let mut saved_registers = ptrace::getregs(self.pid())?;
+        if is_at_entry(&saved_registers) {
+            let has_timeout = Syscall::from_registers(&saved_registers).has_timeout();
+            saved_registers.rax =
                 if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }.cast_unsigned();
         }
-        self.execute(call, rewind_to_syscall(saved), saved)
+        self.execute(call, rewind_to_syscall(saved_registers), saved_registers)
     }
 
-    /// Makes the thread execute `call`. `before.rip` must point to a `syscall` instruction. Leaves the thread with the registers `after`.
-    fn execute(self, call: &Syscall, before: user_regs_struct, after: user_regs_struct) -> io::Result<i64> {
-        let mut registers = user_regs_struct { rax: call.number.cast_unsigned(), ..before };
+    /// Makes the thread execute `call`. `initial.rip` must point to a `syscall` instruction. Afterwards the registers are `restored`.
+    fn execute(
+        self,
+        call: &Syscall,
+        initial: user_regs_struct,
+        restored: user_regs_struct,
+    ) -> io::Result<i64> {
+        let mut registers = user_regs_struct { rax: call.number.cast_unsigned(), ..initial };
         call.write_arguments(&mut registers);
         ptrace::setregs(self.pid(), registers)?;
         let mut deferred_signals = Vec::new();
@@ -211,7 +216,7 @@ impl Tracee {
             self.resume_until_call(0);
             let stop = self.wait();
             let registers = ptrace::getregs(self.pid())?;
-            let has_returned = registers.rip != before.rip && !is_at_entry(&registers);
+            let has_returned = registers.rip != initial.rip && !is_at_entry(&registers);
             match stop {
                 TraceStop::Syscall if has_returned && registers.rax.cast_signed() != RESTART_ALWAYS => {
                     break registers.rax.cast_signed();
@@ -220,7 +225,7 @@ impl Tracee {
                 _ => {}
             }
         };
-        self.stop_outside_call(after);
+        self.stop_outside_call(restored);
         deferred_signals.into_iter().for_each(|signal| _ = kill(self.pid(), Signal::try_from(signal).ok()));
         if result < 0 { Err(io::Error::from_raw_os_error(-result as i32)) } else { Ok(result) }
     }
@@ -229,7 +234,7 @@ impl Tracee {
 /// Returns the registers with which a thread executes its `syscall` instruction again.
 fn rewind_to_syscall(registers: user_regs_struct) -> user_regs_struct {
     let user_regs_struct { orig_rax, rip, .. } = registers;
-    user_regs_struct { rax: orig_rax, orig_rax: u64::MAX, rip: rip - SYSCALL_LENGTH, ..registers }
+    user_regs_struct { rax: orig_rax, orig_rax: u64::MAX, rip: rip - SYSCALL_INSTRUCTION_BYTES, ..registers }
 }
 
 /// A single-threaded process that is held just before a system call. Other calls can be injected in the meantime.

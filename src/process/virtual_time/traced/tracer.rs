@@ -36,7 +36,7 @@ pub(super) struct Ptracer {
     pub(super) child_count: u64,
     pub(super) scheduler: Scheduler,
     /// The thread whose turn it is.
-    current: Option<(ThreadId, Action)>,
+    current_turn: Option<(ThreadId, Action)>,
     /// Number of system calls since the last switch between threads.
     calls_in_turn: u32,
     /// CPU time of the current thread when the watchdog first found it computing.
@@ -92,7 +92,7 @@ impl Ptracer {
             processes,
             child_count: 0,
             scheduler,
-            current: None,
+            current_turn: None,
             calls_in_turn: 0,
             compute_started_at: None,
             may_have_signals: false,
@@ -126,12 +126,12 @@ impl Ptracer {
             if self.exit_status.is_some() || self.error.is_some() {
                 return Progress::Ended;
             }
-            let Some((id, action)) = self.current.take().or_else(|| self.next_turn()) else {
+            let Some((id, action)) = self.current_turn.take().or_else(|| self.next_turn()) else {
                 let is_at_fork_point = self.fork_point.is_some_and(|point| point.is_reached);
                 return if is_at_fork_point { Progress::AtForkPoint } else { Progress::Idle };
             };
-            let next = self.perform(id, action);
-            self.current = (next != Action::Switch).then_some((id, next));
+            let next_action = self.perform(id, action);
+            self.current_turn = (next_action != Action::Switch).then_some((id, next_action));
             if self.compute_started_at.is_some() {
                 break;
             }
@@ -145,9 +145,9 @@ impl Ptracer {
         if self.may_have_signals && !self.scheduler.has_ready() {
             self.wake_signalled();
         }
-        let next = self.scheduler.take_next();
-        self.may_have_signals &= next.is_some();
-        next
+        let turn = self.scheduler.take_next();
+        self.may_have_signals &= turn.is_some();
+        turn
     }
 
     /// Carries out an action, and returns the next one for the same thread.
@@ -161,7 +161,7 @@ impl Ptracer {
                 thread.tracee.set_result(result);
                 self.resume(id, 0)
             }
-            Action::Attempt => self.attempt(id),
+            Action::Attempt => self.attempt_call(id),
             Action::TimeOut => self.time_out(id),
             Action::Switch => Action::Switch,
         }

@@ -1,7 +1,7 @@
-//! Ends the tracer's wait for a thread that does not stop by itself: it computes, or is blocked in a system call that is not trapped.
+//! Ends the tracer's wait for a thread that does not stop by itself, because the thread computes or blocks in an untrapped system call.
 //!
 //! waitpid(2) has no timeout. So a background thread periodically checks all tracers, and sends SIGSTOP to a process that a tracer has been
-//! waiting for too long. The tracer discards this signal, so the program never notices it.
+//! waiting for too long. The tracer discards this signal, so the program notices nothing.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,25 +14,25 @@ use nix::unistd::Pid;
 use super::tracee::{TraceStop, Tracee};
 use crate::process::child::spawn_io_thread;
 use crate::process::lock;
-use crate::process::process_tree::{list_threads, state_of};
+use crate::process::process_tree::{list_threads, read_thread_state};
 
 /// Real time between two checks by the watchdog thread.
 const CHECK_INTERVAL: Duration = Duration::from_millis(3);
 
 /// One entry per tracer. The watchdog thread exits when the list is empty.
-static WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
+static WATCHED_WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 
 /// A tracer's handle to the watchdog.
 #[derive(Debug)]
 pub(super) struct Watchdog {
     /// The waitpid(2) call in progress, packed as `seq << 32 | thread id`, or 0 if there is none.
     current_wait: Arc<AtomicU64>,
-    seq: u64,
+    wait_count: u64,
 }
 
 struct WatchedWait {
     current_wait: Weak<AtomicU64>,
-    last_seen: u64,
+    wait_at_last_check: u64,
     was_signalled: bool,
 }
 
@@ -42,23 +42,23 @@ impl Watchdog {
     /// # Errors
     /// If the system refuses to start a thread.
     pub(super) fn new() -> io::Result<Watchdog> {
-        let mut waits = lock(&WAITS);
+        let mut waits = lock(&WATCHED_WAITS);
         if waits.is_empty() {
             spawn_io_thread(run_watchdog)?;
         }
         let current_wait = Arc::default();
         waits.push(WatchedWait {
             current_wait: Arc::downgrade(&current_wait),
-            last_seen: 0,
+            wait_at_last_check: 0,
             was_signalled: false,
         });
-        Ok(Watchdog { current_wait, seq: 0 })
+        Ok(Watchdog { current_wait, wait_count: 0 })
     }
 
-    /// Waits for the next stop of a thread, which comes within some milliseconds.
+    /// Waits for the next stop of a thread. The watchdog forces a stop after a few milliseconds.
     pub(super) fn wait(&mut self, tracee: Tracee) -> TraceStop {
-        self.seq += 1;
-        self.current_wait.store(self.seq << 32 | tracee.0 as u64, Ordering::Relaxed);
+        self.wait_count += 1;
+        self.current_wait.store(self.wait_count << 32 | tracee.0 as u64, Ordering::Relaxed);
         let stop = tracee.wait();
         self.current_wait.store(0, Ordering::Relaxed);
         stop
@@ -68,8 +68,8 @@ impl Watchdog {
 fn run_watchdog() {
     loop {
         std::thread::sleep(CHECK_INTERVAL);
-        let mut waits = lock(&WAITS);
-        waits.retain_mut(WatchedWait::check);
+        let mut waits = lock(&WATCHED_WAITS);
+        waits.retain_mut(WatchedWait::interrupt_if_stalled);
         if waits.is_empty() {
             return;
         }
@@ -78,19 +78,19 @@ fn run_watchdog() {
 
 impl WatchedWait {
     /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check. Returns false if the tracer is gone.
-    fn check(&mut self) -> bool {
+    fn interrupt_if_stalled(&mut self) -> bool {
         let Some(current_wait) = self.current_wait.upgrade() else { return false };
         let wait = current_wait.load(Ordering::Relaxed);
-        let (is_stalled, thread) = (wait != 0 && wait == self.last_seen, wait as i32);
-        if is_stalled && self.was_signalled && state_of(thread) != 'R' {
+        let (is_stalled, thread) = (wait != 0 && wait == self.wait_at_last_check, wait as i32);
+        if is_stalled && self.was_signalled && read_thread_state(thread) != 'R' {
             // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
-            let others = list_threads(thread).into_iter().skip(1);
-            let zombies = others.filter(|other| *other != thread && state_of(*other) == 'Z');
+            let siblings = list_threads(thread).into_iter().skip(1);
+            let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());
         } else if is_stalled {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
-        (self.last_seen, self.was_signalled) = (wait, is_stalled);
+        (self.wait_at_last_check, self.was_signalled) = (wait, is_stalled);
         true
     }
 }

@@ -79,20 +79,20 @@ impl Caller<'_> {
         // The two 32-bit descriptors are read as one word.
         let pair = self.environment.memory.read_words(address, 1)?[0];
         let (program_fd, simulator_fd) = (pair & 0xffff_ffff, pair >> 32);
-        let end = duplicate_file(self.environment.pid, simulator_fd);
+        let simulator_end = duplicate_file(self.environment.pid, simulator_fd);
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[simulator_fd]))?;
-        let end = end?;
-        end.set_nonblocking(true)?;
-        Ok((program_fd, end))
+        let simulator_end = simulator_end?;
+        simulator_end.set_nonblocking(true)?;
+        Ok((program_fd, simulator_end))
     }
 
     /// Replaces the call's socket with a new socket pair, keeping its descriptor and flags. Returns the simulator's end.
     pub(super) fn replace_socket(&self) -> io::Result<UnixStream> {
         let flags = self.file_flags();
-        let (fd, end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
+        let (fd, simulator_end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
         let arguments = [fd, self.call.arguments[0], (flags & libc::O_CLOEXEC) as u64];
         self.tracee.inject(&Syscall::new(libc::SYS_dup3, &arguments))?;
-        self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| end)
+        self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| simulator_end)
     }
 
     /// Duplicates the program's descriptor of the call's socket. While the duplicate exists, a close(2) by the program goes unnoticed.

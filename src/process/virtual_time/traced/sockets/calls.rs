@@ -13,8 +13,8 @@ use super::caller::{Caller, fail};
 use super::packet::{Packet, PacketType};
 use super::tcp::Connection;
 use super::{
-    EPHEMERAL_PORTS, Endpoints, Socket, SocketId, SocketState, SocketTable, UNBOUND, address_of,
-    addresses_overlap, names, poll_now,
+    EPHEMERAL_PORTS, Endpoints, Socket, SocketId, SocketState, SocketTable, UNBOUND, addresses_overlap,
+    names, node_address, poll_now,
 };
 use crate::base::hash::IndexMap;
 
@@ -50,13 +50,13 @@ impl SocketTable {
         let [fd, address, length, ..] = caller.call.arguments;
         let number = caller.call.number;
         match number {
-            libc::SYS_socket => return self.open(caller),
+            libc::SYS_socket => return self.create_socket(caller),
             libc::SYS_uname => return self.uname(caller),
             // io_uring could open real sockets without a trapped system call.
             libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
             _ => {}
         }
-        let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.by_name.get(&name)) else {
+        let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.ids_by_name.get(&name)) else {
             let is_daemon = number == libc::SYS_connect && connects_to_system_daemon(caller)?;
             return if is_daemon { fail(libc::ENOENT) } else { Ok(PassThrough(None)) };
         };
@@ -98,9 +98,9 @@ impl SocketTable {
     }
 
     /// Emulates socket(2). An IPv4 TCP or UDP socket is backed by a Unix socket pair; AF_UNIX is left to the kernel.
-    fn open(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        let [family, kind, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
-        let (state, unix_type) = match (family, kind & !SOCKET_FLAGS, protocol) {
+    fn create_socket(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [family, type_and_flags, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
+        let (state, unix_type) = match (family, type_and_flags & !SOCKET_FLAGS, protocol) {
             (libc::AF_UNIX, ..) => return Ok(PassThrough(None)),
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
                 (SocketState::Unconnected, libc::SOCK_STREAM)
@@ -113,8 +113,9 @@ impl SocketTable {
             (libc::AF_INET, ..) => return fail(libc::EPROTONOSUPPORT),
             _ => return fail(libc::EAFNOSUPPORT),
         };
-        let (fd, id, end) = self.add_socket(caller, state, unix_type | (kind & SOCKET_FLAGS))?;
-        self.simulator_ends.insert(id, end);
+        let (fd, id, simulator_end) =
+            self.add_socket(caller, state, unix_type | (type_and_flags & SOCKET_FLAGS))?;
+        self.simulator_ends.insert(id, simulator_end);
         Ok(Returns(fd))
     }
 
@@ -125,11 +126,11 @@ impl SocketTable {
         state: SocketState,
         type_and_flags: i32,
     ) -> io::Result<(i64, SocketId, UnixStream)> {
-        let ((fd, end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
-        self.by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
+        let ((fd, simulator_end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
+        self.ids_by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
         let (queue, options) = (VecDeque::new(), IndexMap::default());
         self.sockets.push(Socket { state, local: UNBOUND, remote: None, queue, error: None, options });
-        Ok((fd.cast_signed(), id, end))
+        Ok((fd.cast_signed(), id, simulator_end))
     }
 
     /// Emulates uname(2): runs the real call, then overwrites the 65-byte `nodename` field with the node's name.
@@ -175,11 +176,11 @@ impl SocketTable {
             socket.option(libc::SOL_SOCKET, libc::SO_REUSEPORT).is_some_and(|value| value != [0; 4])
         };
         let socket = &self.sockets[id];
-        let mut others = self.simulator_ends.keys().map(|other| &self.sockets[*other]);
-        others.any(|other| {
-            is_udp(other) == is_udp(socket)
-                && addresses_overlap(other.local, address)
-                && !(has_reuse_port(other) && has_reuse_port(socket))
+        let mut open_sockets = self.simulator_ends.keys().map(|other_id| &self.sockets[*other_id]);
+        open_sockets.any(|other_socket| {
+            is_udp(other_socket) == is_udp(socket)
+                && addresses_overlap(other_socket.local, address)
+                && !(has_reuse_port(other_socket) && has_reuse_port(socket))
         })
     }
 
@@ -195,12 +196,13 @@ impl SocketTable {
         self.ensure_bound(id)?;
         let Socket { mut local, state, .. } = self.sockets[id];
         let is_dns_query = state == SocketState::Udp && remote.port() == names::DNS_PORT;
-        let reaches_node = names::node_at(*remote.ip()).is_some() && !local.ip().is_loopback();
+        let reaches_node = names::address_to_node(*remote.ip()).is_some() && !local.ip().is_loopback();
         if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
         }
         if local.ip().is_unspecified() {
-            local.set_ip(if remote.ip().is_loopback() { Ipv4Addr::LOCALHOST } else { address_of(self.node) });
+            let is_loopback = remote.ip().is_loopback();
+            local.set_ip(if is_loopback { Ipv4Addr::LOCALHOST } else { node_address(self.node) });
         }
         Ok((local, remote))
     }
@@ -211,9 +213,9 @@ impl SocketTable {
         if let Some(errno) = socket.error.take() {
             return fail(errno);
         }
-        let in_progress = |errno| if caller.is_blocking() { Ok(Blocks(None)) } else { fail(errno) };
+        let block_or_fail = |errno| if caller.is_blocking() { Ok(Blocks(None)) } else { fail(errno) };
         match (socket.state, caller.read_address(caller.call.arguments[1])?) {
-            (SocketState::Connecting, _) => return in_progress(libc::EALREADY),
+            (SocketState::Connecting, _) => return block_or_fail(libc::EALREADY),
             (SocketState::JustConnected, _) => socket.state = SocketState::Connected,
             (SocketState::Connected | SocketState::Listening, _) => return fail(libc::EISCONN),
             (SocketState::Udp | SocketState::Unconnected, None) => socket.remote = None,
@@ -222,7 +224,7 @@ impl SocketTable {
                 (self.sockets[id].local, self.sockets[id].remote) = (endpoints.0, Some(endpoints.1));
                 if state != SocketState::Udp {
                     self.begin_handshake(id, endpoints, caller)?;
-                    return in_progress(libc::EINPROGRESS);
+                    return block_or_fail(libc::EINPROGRESS);
                 }
             }
         }
@@ -234,10 +236,11 @@ impl SocketTable {
         if self.connections.contains_key(&endpoints) {
             return fail(libc::EADDRNOTAVAIL);
         }
-        let end = self.simulator_ends.shift_remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
+        let simulator_end =
+            self.simulator_ends.shift_remove(&id).map_or_else(|| self.reopen(id, caller), Ok)?;
         let mut connection =
             Connection::new(endpoints, PacketType::Open, caller.now, &mut self.routing_queue);
-        (connection.socket, connection.end) = (Some(id), Some(end));
+        (connection.socket, connection.simulator_end) = (Some(id), Some(simulator_end));
         // Fill the send buffer with padding until the socket is no longer writable. The connection discards the padding after the
         // handshake.
         let mut program_end = caller.program_end()?;
@@ -251,9 +254,10 @@ impl SocketTable {
 
     /// Gives a socket a new pair of Unix sockets, because a failed connection has closed the old one. Returns the simulator's end.
     fn reopen(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<UnixStream> {
-        let end = caller.replace_socket()?;
-        self.by_name.extend(caller.environment.file_name(caller.call.arguments[0]).map(|name| (name, id)));
-        Ok(end)
+        let simulator_end = caller.replace_socket()?;
+        self.ids_by_name
+            .extend(caller.environment.file_name(caller.call.arguments[0]).map(|name| (name, id)));
+        Ok(simulator_end)
     }
 
     /// Emulates accept(2) and accept4(2): creates a socket for the oldest connection in the listener's backlog.
@@ -266,10 +270,13 @@ impl SocketTable {
                 self.simulator_ends.get(&listener).is_some_and(|end| !poll_now(end).contains(PollFlags::HUP));
             return if is_open { self.sockets[listener].wait_for_queue(caller) } else { fail(libc::EINVAL) };
         };
-        let (fd, id, end) = self.add_socket(caller, SocketState::Connected, libc::SOCK_STREAM | flags)?;
+        let (fd, id, simulator_end) =
+            self.add_socket(caller, SocketState::Connected, libc::SOCK_STREAM | flags)?;
         (self.sockets[id].local, self.sockets[id].remote) = (to, Some(from));
         match self.connections.get_mut(&(to, from)) {
-            Some(connection) => (connection.socket, connection.end) = (Some(id), Some(end)),
+            Some(connection) => {
+                (connection.socket, connection.simulator_end) = (Some(id), Some(simulator_end))
+            }
             None => self.sockets[id].error = Some(libc::ECONNRESET),
         }
         caller.write_address(address, length, from).map(|()| Returns(fd))
@@ -280,8 +287,8 @@ impl Socket {
     /// Pops the oldest queued packet. If it is the last one, drains the marker bytes that make the program's socket readable.
     pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
         if self.queue.len() == 1 {
-            let mut end = caller.program_end()?;
-            while ioctl_fionread(&end)? > 0 && end.read(&mut [0; 64])? > 0 {}
+            let mut program_end = caller.program_end()?;
+            while ioctl_fionread(&program_end)? > 0 && program_end.read(&mut [0; 64])? > 0 {}
         }
         Ok(self.queue.pop_front())
     }

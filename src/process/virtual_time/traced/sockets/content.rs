@@ -5,7 +5,7 @@ use std::io::Read;
 use flate2::read::{GzDecoder, ZlibDecoder};
 use serde_json::{Map, Value as Json};
 
-/// Maximum length of data that are decoded, in bytes.
+/// Maximum length of a payload that is decoded, in bytes.
 const MAX_DECODED_BYTES: usize = 16 << 10;
 
 /// Maximum nesting depth of MessagePack and Protocol Buffers.
@@ -36,9 +36,9 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
     find_embedded_json(data).or_else(|| match as_text(data) {
         Some(text) => split_words(text),
         None => {
-            let mut rest = data;
-            let document = parse_message_pack(&mut rest, 0)
-                .filter(|document| rest.is_empty() && (document.is_array() || document.is_object()));
+            let mut unparsed_data = data;
+            let document = parse_message_pack(&mut unparsed_data, 0)
+                .filter(|document| unparsed_data.is_empty() && (document.is_array() || document.is_object()));
             document.or_else(|| parse_protobuf(data, 0))
         }
     })
@@ -144,8 +144,8 @@ fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
 
 /// Reads a base-128 varint from the start of `data`.
 fn read_varint(data: &mut &[u8]) -> Option<u64> {
-    let last = data.iter().take(10).position(|byte| *byte < 0x80)?;
-    Some(data.split_off(..=last)?.iter().rev().fold(0, |number, byte| number << 7 | u64::from(byte & 0x7f)))
+    let length = data.iter().take(10).position(|byte| *byte < 0x80)? + 1;
+    Some(data.split_off(..length)?.iter().rev().fold(0, |number, byte| number << 7 | u64::from(byte & 0x7f)))
 }
 
 #[cfg(test)]

@@ -7,10 +7,10 @@ use nix::libc::{self, mmsghdr, msghdr};
 
 use super::caller::{Caller, fail};
 use super::packet::Packet;
-use super::{MAX_PAYLOAD, SocketId, SocketOutcome, SocketTable};
+use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable};
 
 /// Maximum number of datagrams in one call, as on Linux.
-const MAX_BATCH: u32 = 1_024;
+const MAX_BATCH_DATAGRAMS: u32 = 1_024;
 
 /// The pointers that a send or receive call passes for one datagram. 0 means absent.
 struct DatagramLayout {
@@ -28,20 +28,20 @@ impl SocketTable {
     pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         let mut result = 0;
         for index in 0..caller.batch_size() {
-            let layout = caller.layout(index)?;
+            let layout = caller.decode_layout(index)?;
             let explicit_peer = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
             let Some(remote) = explicit_peer.or(self.sockets[id].remote) else {
                 return fail(libc::EDESTADDRREQ);
             };
             let mut data = Vec::new();
             for [address, length] in &layout.buffers {
-                if *length as usize > MAX_PAYLOAD - data.len() {
+                if *length as usize > MAX_PAYLOAD_BYTES - data.len() {
                     return fail(libc::EMSGSIZE);
                 }
                 data.extend(caller.read(*address, *length as usize)?);
             }
             let (from, to) = self.find_route(id, remote)?;
-            result = caller.report_length(index, &layout, data.len())?;
+            result = caller.record_length(index, &layout, data.len())?;
             self.routing_queue.push_back(Packet::datagram(from, to, data));
         }
         Ok(SocketOutcome::Returns(result))
@@ -62,21 +62,22 @@ impl SocketTable {
             let is_consuming = flags & libc::MSG_PEEK == 0;
             let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
             let Some(Packet { from, data, .. }) = packet else { break };
-            let (layout, mut rest) = (caller.layout(index)?, &data[..]);
+            let (layout, mut unread_data) = (caller.decode_layout(index)?, &data[..]);
             for [address, capacity] in &layout.buffers {
-                let part;
-                (part, rest) = rest.split_at(rest.len().min(*capacity as usize));
-                caller.write(*address, part)?;
+                let chunk;
+                (chunk, unread_data) = unread_data.split_at(unread_data.len().min(*capacity as usize));
+                caller.write(*address, chunk)?;
             }
             caller.write_address(layout.peer, layout.peer_length, from)?;
             if layout.header != 0 {
-                let result_flags = if rest.is_empty() { 0 } else { libc::MSG_TRUNC };
+                let result_flags = if unread_data.is_empty() { 0 } else { libc::MSG_TRUNC };
                 caller.write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &[0; 8])?;
                 let flags_address = layout.header + offset_of!(msghdr, msg_flags) as u64;
                 caller.write(flags_address, &result_flags.to_le_bytes())?;
             }
-            let length = if flags & libc::MSG_TRUNC == 0 { data.len() - rest.len() } else { data.len() };
-            result = Some(caller.report_length(index, &layout, length)?);
+            let length =
+                if flags & libc::MSG_TRUNC == 0 { data.len() - unread_data.len() } else { data.len() };
+            result = Some(caller.record_length(index, &layout, length)?);
         }
         result.map_or_else(|| socket.wait_for_queue(caller), |result| Ok(SocketOutcome::Returns(result)))
     }
@@ -88,7 +89,7 @@ impl Caller<'_> {
     }
 
     fn batch_size(&self) -> u64 {
-        if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH).into() } else { 1 }
+        if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH_DATAGRAMS).into() } else { 1 }
     }
 
     fn receive_flags(&self) -> i32 {
@@ -100,14 +101,14 @@ impl Caller<'_> {
     }
 
     /// Decodes the call's pointers for one datagram. `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
-    fn layout(&self, index: u64) -> io::Result<DatagramLayout> {
+    fn decode_layout(&self, index: u64) -> io::Result<DatagramLayout> {
         let (memory, [_, address, length, _, peer, peer_length]) =
             (&self.environment.memory, self.call.arguments);
-        let basic = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
+        let plain = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
         match self.call.number {
-            libc::SYS_read => Ok(basic),
-            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..basic }),
-            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..basic }),
+            libc::SYS_read => Ok(plain),
+            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..plain }),
+            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..plain }),
             _ if self.call.is_read() => fail(libc::ESPIPE),
             _ => {
                 let header = address + index * size_of::<mmsghdr>() as u64;
@@ -123,7 +124,7 @@ impl Caller<'_> {
 
     /// Returns the call's result after a datagram of `length` bytes. A batch call stores `length` in `msg_len`, and returns the number of
     /// datagrams so far.
-    fn report_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
+    fn record_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
         if !self.is_batch() {
             return Ok(length as i64);
         }

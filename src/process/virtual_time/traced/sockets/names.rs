@@ -7,19 +7,19 @@ use crate::base::id::NodeId;
 pub(super) const DNS_PORT: u16 = 53;
 
 /// Returns the address of a node: n3 is 10.0.3.1, and n256 is 10.1.0.1.
-pub(in super::super) fn address_of(node: NodeId) -> Ipv4Addr {
+pub(in super::super) fn node_address(node: NodeId) -> Ipv4Addr {
     let [.., high, low] = node.0.to_be_bytes();
     Ipv4Addr::new(10, high, low, 1)
 }
 
 /// Returns the node that an address belongs to.
-pub(super) fn node_at(address: Ipv4Addr) -> Option<NodeId> {
+pub(super) fn address_to_node(address: Ipv4Addr) -> Option<NodeId> {
     let [10, high, low, 1] = address.octets() else { return None };
     Some(NodeId(u16::from_be_bytes([high, low]).into()))
 }
 
 /// Answers a DNS query by its first label, so `n3` and `n3.example.com` both resolve to n3. `None` if the query is malformed.
-pub(super) fn answer(query: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn answer_query(query: &[u8]) -> Option<Vec<u8>> {
     const HEADER_BYTES: usize = 12;
     const TYPE_A: [u8; 2] = [0, 1];
     const NXDOMAIN: u8 = 3;
@@ -28,7 +28,7 @@ pub(super) fn answer(query: &[u8]) -> Option<Vec<u8>> {
     let question = name.get(..name_length + 4)?;
     let first_label = str::from_utf8(name.get(1..=usize::from(name[0]))?).ok()?;
     let node = first_label.to_ascii_lowercase().parse::<NodeId>().ok();
-    let address = node.filter(|_| question[name_length..].starts_with(&TYPE_A)).map(address_of);
+    let address = node.filter(|_| question[name_length..].starts_with(&TYPE_A)).map(node_address);
     let code = if node.is_some() { 0 } else { NXDOMAIN };
     // The id; flags of an authoritative response; the numbers of questions, answers and other records.
     let mut response =

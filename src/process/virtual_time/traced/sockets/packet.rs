@@ -50,7 +50,7 @@ const TCP_HEADER_BYTES: u32 = 40;
 /// The body of a packet's message.
 #[derive(Serialize, Deserialize)]
 struct PacketBody {
-    /// The type with the lower of the two ports, which is usually that of the service: `udp:7946`.
+    /// The packet type and the lower of the two ports, such as `udp:7946`. The lower port usually identifies the service.
     #[serde(rename = "type")]
     name: String,
     /// The decoded data, in which reports look for values.
@@ -97,7 +97,7 @@ impl Packet {
     pub(super) fn parse(body: &str) -> Option<Packet> {
         let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
         let (name, _) = name.split_once(':')?;
-        let (kind, _) = *TYPE_NAMES.iter().find(|(_, other)| *other == name)?;
+        let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
         // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
         let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);

@@ -13,16 +13,16 @@ use rustix::event::PollFlags;
 
 use super::super::time::NANOS_PER_SECOND;
 use super::packet::{Packet, PacketType};
-use super::{Endpoints, MAX_PAYLOAD, SocketId, poll_now};
+use super::{Endpoints, MAX_PAYLOAD_BYTES, SocketId, poll_now};
 use crate::base::hash::IndexMap;
 
 /// Initial retransmission timeout, in nanoseconds. Exponential backoff has a low cap, so that connections recover while a cluster settles.
-const INITIAL_RETRANSMIT_TIMEOUT: u64 = NANOS_PER_SECOND * 2 / 5;
-const MAX_RETRANSMIT_TIMEOUT: u64 = 8 * INITIAL_RETRANSMIT_TIMEOUT;
+const INITIAL_RETRANSMIT_NANOS: u64 = NANOS_PER_SECOND * 2 / 5;
+const MAX_RETRANSMIT_NANOS: u64 = 8 * INITIAL_RETRANSMIT_NANOS;
 
 /// Nanoseconds without a reply until a handshake or an established connection fails with ETIMEDOUT, as on Linux.
-const CONNECT_TIMEOUT: u64 = 127 * NANOS_PER_SECOND;
-const DATA_TIMEOUT: u64 = 925 * NANOS_PER_SECOND;
+const CONNECT_TIMEOUT_NANOS: u64 = 127 * NANOS_PER_SECOND;
+const DATA_TIMEOUT_NANOS: u64 = 925 * NANOS_PER_SECOND;
 
 /// Maximum number of unacknowledged bytes, and of unacknowledged segments.
 const WINDOW_BYTES: usize = 1 << 20;
@@ -31,9 +31,9 @@ const WINDOW_SEGMENTS: usize = 1_024;
 #[derive(Debug)]
 pub(super) struct Connection {
     endpoints: Endpoints,
-    /// The program's socket, and the simulator's end of it. `None` until the program accepts the connection.
+    /// The program's socket, and the simulator's end of the socket pair. `None` until the program accepts the connection.
     pub(super) socket: Option<SocketId>,
-    pub(super) end: Option<UnixStream>,
+    pub(super) simulator_end: Option<UnixStream>,
     /// Padding bytes still to discard. They were written to the program's socket to keep it unwritable during the handshake.
     pub(super) padding_bytes_left: usize,
     pub(super) is_established: bool,
@@ -61,12 +61,12 @@ impl Connection {
         endpoints: Endpoints,
         handshake: PacketType,
         now: u64,
-        network: &mut VecDeque<Packet>,
+        outbox: &mut VecDeque<Packet>,
     ) -> Connection {
         let mut connection = Connection {
             endpoints,
             socket: None,
-            end: None,
+            simulator_end: None,
             padding_bytes_left: 0,
             is_established: false,
             has_ended: false,
@@ -75,7 +75,7 @@ impl Connection {
             unacked: VecDeque::new(),
             has_sent_close: false,
             retransmit_at: None,
-            retransmit_timeout: INITIAL_RETRANSMIT_TIMEOUT,
+            retransmit_timeout: INITIAL_RETRANSMIT_NANOS,
             unanswered_nanos: 0,
             // A passive open has already received the peer's segment 0.
             expected_seq: u64::from(handshake == PacketType::Accept),
@@ -83,12 +83,12 @@ impl Connection {
             has_received_close: false,
             is_ack_pending: false,
         };
-        connection.send(handshake, Vec::new(), now, network);
+        connection.send(handshake, Vec::new(), now, outbox);
         connection
     }
 
     /// Handles a packet of the peer.
-    pub(super) fn receive(&mut self, packet: Packet, now: u64, network: &mut VecDeque<Packet>) {
+    pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
         self.unanswered_nanos = 0;
         if packet.kind == PacketType::Reset {
             let error = if self.is_established { ECONNRESET } else { ECONNREFUSED };
@@ -100,9 +100,9 @@ impl Connection {
         if acks_new_segments && has_peer_handshake {
             self.unacked.retain(|segment| segment.seq >= packet.ack);
             self.is_established = true;
-            if self.retransmit_timeout > INITIAL_RETRANSMIT_TIMEOUT {
+            if self.retransmit_timeout > INITIAL_RETRANSMIT_NANOS {
                 // The link works again, and the later segments were probably lost as well.
-                network.extend(self.unacked.iter().cloned());
+                outbox.extend(self.unacked.iter().cloned());
             }
             self.restart_timer(now);
         }
@@ -114,45 +114,47 @@ impl Connection {
         }
     }
 
-    /// Moves data from and to the program, and sends what is due. Returns whether the program may see a change.
-    pub(super) fn exchange(&mut self, now: u64, network: &mut VecDeque<Packet>) -> bool {
+    /// Moves data from and to the program, and sends due acknowledgements and retransmissions.
+    /// Returns whether the program may see a change.
+    pub(super) fn exchange(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_changed = false;
         if !self.has_ended
-            && let Some(end) = self.end.take()
+            && let Some(simulator_end) = self.simulator_end.take()
         {
-            let events = poll_now(&end);
+            let events = poll_now(&simulator_end);
             if self.is_established {
-                has_changed = self.deliver(&end, network);
-                has_changed |= events.contains(PollFlags::IN) && self.send_program_data(&end, now, network);
+                has_changed = self.deliver(&simulator_end, outbox);
+                has_changed |=
+                    events.contains(PollFlags::IN) && self.send_program_data(&simulator_end, now, outbox);
             }
             let has_more_to_send = self.is_established && !(self.has_sent_close && self.unacked.is_empty());
             self.has_ended |= events.contains(PollFlags::HUP) && !has_more_to_send;
-            self.end = Some(end);
+            self.simulator_end = Some(simulator_end);
         }
         if std::mem::take(&mut self.is_ack_pending) {
-            network.push_back(self.packet(PacketType::Ack, Vec::new()));
+            outbox.push_back(self.build_packet(PacketType::Ack, Vec::new()));
         }
         if !self.has_ended && self.retransmit_at.is_some_and(|deadline| deadline <= now) {
-            self.retransmit(now, network);
+            self.retransmit(now, outbox);
         }
         has_changed
     }
 
-    /// Passes the segments that are next in order to the program, as far as its socket has room. Returns whether it passed any data.
-    fn deliver(&mut self, mut end: &UnixStream, network: &mut VecDeque<Packet>) -> bool {
+    /// Writes segments to the program's socket in order, until one is missing or the socket is full. Returns whether any was delivered.
+    fn deliver(&mut self, mut stream: &UnixStream, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_delivered = false;
         while let Some(segment) = self.reorder_buffer.get_mut(&self.expected_seq) {
             if segment.kind == PacketType::Close {
                 self.has_received_close = true;
-                _ = end.shutdown(Shutdown::Write);
+                _ = stream.shutdown(Shutdown::Write);
             } else if !segment.data.is_empty() {
-                match end.write(&segment.data) {
+                match stream.write(&segment.data) {
                     Ok(count) => _ = segment.data.drain(..count),
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                     // The program has closed its socket. Send the reset only after all its data is acknowledged.
                     Err(_) => {
                         if self.has_sent_close && self.unacked.is_empty() {
-                            self.reset(network);
+                            self.reset(outbox);
                         }
                         break;
                     }
@@ -167,20 +169,25 @@ impl Connection {
         has_delivered
     }
 
-    /// Sends what the program has written, as far as the window has room. Returns whether it took anything from the socket.
-    fn send_program_data(&mut self, mut end: &UnixStream, now: u64, network: &mut VecDeque<Packet>) -> bool {
-        let (mut buffer, mut has_read) = (vec![0; MAX_PAYLOAD], false);
+    /// Sends the data that the program has written, until the window is full. Returns whether anything was read from the socket.
+    fn send_program_data(
+        &mut self,
+        mut stream: &UnixStream,
+        now: u64,
+        outbox: &mut VecDeque<Packet>,
+    ) -> bool {
+        let (mut buffer, mut has_read) = (vec![0; MAX_PAYLOAD_BYTES], false);
         while !self.has_sent_close && !self.is_window_full() {
-            match end.read(&mut buffer) {
+            match stream.read(&mut buffer) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Ok(0) | Err(_) => {
                     self.has_sent_close = true;
-                    self.send(PacketType::Close, Vec::new(), now, network);
+                    self.send(PacketType::Close, Vec::new(), now, outbox);
                 }
                 Ok(count) if count <= self.padding_bytes_left => self.padding_bytes_left -= count,
                 Ok(count) => {
                     let data = buffer[std::mem::take(&mut self.padding_bytes_left)..count].to_vec();
-                    self.send(PacketType::Data, data, now, network);
+                    self.send(PacketType::Data, data, now, outbox);
                 }
             }
             has_read = true;
@@ -194,39 +201,39 @@ impl Connection {
     }
 
     /// Sends the oldest unacknowledged segment again, or gives the connection up.
-    fn retransmit(&mut self, now: u64, network: &mut VecDeque<Packet>) {
+    fn retransmit(&mut self, now: u64, outbox: &mut VecDeque<Packet>) {
         self.unanswered_nanos += self.retransmit_timeout;
-        let give_up_after = if self.is_established { DATA_TIMEOUT } else { CONNECT_TIMEOUT };
+        let give_up_after = if self.is_established { DATA_TIMEOUT_NANOS } else { CONNECT_TIMEOUT_NANOS };
         if self.unanswered_nanos >= give_up_after {
             (self.has_ended, self.error) = (true, Some(ETIMEDOUT));
             return;
         }
-        network.extend(self.unacked.front().cloned());
-        self.retransmit_timeout = (2 * self.retransmit_timeout).min(MAX_RETRANSMIT_TIMEOUT);
+        outbox.extend(self.unacked.front().cloned());
+        self.retransmit_timeout = (2 * self.retransmit_timeout).min(MAX_RETRANSMIT_NANOS);
         self.retransmit_at = Some(now + self.retransmit_timeout);
     }
 
     pub(super) fn restart_timer(&mut self, now: u64) {
-        self.retransmit_timeout = INITIAL_RETRANSMIT_TIMEOUT;
-        self.retransmit_at = (!self.unacked.is_empty()).then_some(now + INITIAL_RETRANSMIT_TIMEOUT);
+        self.retransmit_timeout = INITIAL_RETRANSMIT_NANOS;
+        self.retransmit_at = (!self.unacked.is_empty()).then_some(now + INITIAL_RETRANSMIT_NANOS);
     }
 
     /// Aborts the connection.
-    pub(super) fn reset(&mut self, network: &mut VecDeque<Packet>) {
-        network.push_back(self.packet(PacketType::Reset, Vec::new()));
+    pub(super) fn reset(&mut self, outbox: &mut VecDeque<Packet>) {
+        outbox.push_back(self.build_packet(PacketType::Reset, Vec::new()));
         (self.has_ended, self.is_ack_pending) = (true, false);
     }
 
     /// Sends the next segment.
-    fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, network: &mut VecDeque<Packet>) {
-        let segment = self.packet(kind, data);
+    fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, outbox: &mut VecDeque<Packet>) {
+        let segment = self.build_packet(kind, data);
         (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);
         self.retransmit_at.get_or_insert(now + self.retransmit_timeout);
         self.unacked.push_back(segment.clone());
-        network.push_back(segment);
+        outbox.push_back(segment);
     }
 
-    fn packet(&self, kind: PacketType, data: Vec<u8>) -> Packet {
+    fn build_packet(&self, kind: PacketType, data: Vec<u8>) -> Packet {
         let (from, to) = self.endpoints;
         Packet { kind, from, to, seq: self.next_seq, ack: self.expected_seq, data }
     }

@@ -17,15 +17,15 @@ impl Ptracer {
         if let Some(pending) = self.scheduler.thread(id).pending {
             return pending;
         }
-        let deadline = self.environment(id).deadline_of(&call);
-        let pending = PendingCall { call, deadline, transferred: 0, has_waited: false };
+        let deadline = self.environment(id).call_deadline(&call);
+        let pending = PendingCall { call, deadline, bytes_done: 0, has_waited: false };
         *self.scheduler.thread(id).pending.insert(pending)
     }
 
-    /// Records a call whose timeout, in nanoseconds, is not among its arguments.
-    pub(super) fn begin_with_timeout(&mut self, id: ThreadId, call: Syscall, timeout: Option<u64>) {
-        let deadline = timeout.map(|timeout| self.scheduler.now.saturating_add(timeout));
-        let pending = PendingCall { call, deadline, transferred: 0, has_waited: false };
+    /// Records a socket call, whose timeout comes from a socket option and not from an argument.
+    pub(super) fn begin_socket_call(&mut self, id: ThreadId, call: Syscall, timeout_nanos: Option<u64>) {
+        let deadline = timeout_nanos.map(|nanos| self.scheduler.now.saturating_add(nanos));
+        let pending = PendingCall { call, deadline, bytes_done: 0, has_waited: false };
         self.scheduler.thread(id).pending.get_or_insert(pending);
     }
 
@@ -35,16 +35,16 @@ impl Ptracer {
         Action::Attempt
     }
 
-    /// Carries out a call with a timeout of zero. It counts as a poll if it finds nothing.
+    /// Carries out a call with a timeout of zero. An empty result counts as a poll.
     pub(super) fn poll_without_waiting(&mut self, id: ThreadId, call: Syscall) -> Action {
-        // A deadline of 0 marks the call as a poll: `attempt` then treats an interrupted call as an empty result.
-        let pending = PendingCall { call, deadline: Some(0), transferred: 0, has_waited: false };
+        // A deadline of 0 marks the call as a poll: `attempt_call` then treats an interrupted call as an empty result.
+        let pending = PendingCall { call, deadline: Some(0), bytes_done: 0, has_waited: false };
         self.scheduler.thread(id).pending = Some(pending);
         Action::Attempt
     }
 
     /// Lets the kernel carry out the pending call of a thread that is stopped at its entry.
-    pub(super) fn attempt(&mut self, id: ThreadId) -> Action {
+    pub(super) fn attempt_call(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
         // With an interrupt pending, the call completes or returns at once instead of blocking.
@@ -58,7 +58,7 @@ impl Ptracer {
         let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
         let is_poll = pending.deadline == Some(0) && !pending.has_waited;
         if is_poll && (is_blocked || result == 0) {
-            tracee.set_result(call.time_out(&self.environment(id).memory));
+            tracee.set_result(call.complete_as_timed_out(&self.environment(id).memory));
             self.scheduler.thread(id).pending = None;
             return self.count_poll(id);
         }
@@ -69,12 +69,11 @@ impl Ptracer {
             tracee.prepare_restart(&registers);
             return self.scheduler.wait_in_call(id, WaitKind::Blocked);
         }
-        if let Some(rest) = call.remaining_transfer(result) {
+        if let Some(remaining_call) = call.remaining_transfer(result) {
             // The interrupt may have cut the transfer short.
-            thread.pending =
-                Some(PendingCall { transferred: pending.transferred + result as u64, ..pending });
-            thread.stops_at_next_call = !rest.is_trapped();
-            rest.write_arguments(&mut registers);
+            thread.pending = Some(PendingCall { bytes_done: pending.bytes_done + result as u64, ..pending });
+            thread.stops_at_next_call = !remaining_call.is_trapped();
+            remaining_call.write_arguments(&mut registers);
             registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
             tracee.set_registers(registers);
             self.scheduler.retry_blocked();
@@ -97,10 +96,10 @@ impl Ptracer {
         let thread = self.scheduler.thread(id);
         thread.stops_at_next_call = false;
         if let Some(pending) = thread.pending.take()
-            && pending.transferred > 0
+            && pending.bytes_done > 0
         {
             thread.tracee.replace_call(&pending.call);
-            thread.tracee.set_result(pending.transferred as i64 + result.max(0));
+            thread.tracee.set_result(pending.bytes_done as i64 + result.max(0));
         }
     }
 
@@ -115,22 +114,23 @@ impl Ptracer {
     /// Ends the wait of a thread at its deadline.
     pub(super) fn time_out(&mut self, id: ThreadId) -> Action {
         let Some(pending) = self.scheduler.thread(id).pending else { return Action::Continue };
-        if pending.transferred > 0 {
+        if pending.bytes_done > 0 {
             self.end_call(id, 0);
             return Action::Continue;
         }
         if !pending.call.is_sleep() {
             self.write_remaining_time(id, &pending);
         }
-        Action::Return(pending.call.time_out(&self.environment(id).memory))
+        Action::Return(pending.call.complete_as_timed_out(&self.environment(id).memory))
     }
 
     /// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and select(2).
     fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
-        if let (Some((address, unit)), Some(deadline)) = (pending.call.remainder_address(), pending.deadline)
+        if let (Some((address, unit_nanos)), Some(deadline)) =
+            (pending.call.remaining_time_address(), pending.deadline)
         {
             let environment = self.environment(id);
-            _ = environment.memory.write_nanos(address, environment.time_until(deadline), unit);
+            _ = environment.memory.write_nanos(address, environment.time_until(deadline), unit_nanos);
         }
     }
 }

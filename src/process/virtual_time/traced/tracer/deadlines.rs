@@ -13,7 +13,7 @@ use super::Ptracer;
 const KERNEL_TIMER_DELAY: Duration = Duration::from_millis(1);
 
 impl Ptracer {
-    /// Advances the clocks. They are monotonic, so they stand still if a fault has set the node's clock back.
+    /// Advances the clocks of all processes. The clocks never go back, even if a fault has set the node's clock back.
     pub(in super::super) fn advance_to(&mut self, now: u64) {
         self.scheduler.now = self.scheduler.now.max(now);
         self.processes.values_mut().for_each(|process| process.advance_to(now));
@@ -39,11 +39,11 @@ impl Ptracer {
         [wait, retransmission, timer].iter().filter_map(|deadline| *deadline).min()
     }
 
-    /// Returns the earliest timer of all processes as `(deadline, process number, pid, timer)`. The process number breaks ties.
+    /// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`. The process index breaks ties.
     fn first_timer(&self) -> Option<(u64, u64, i32, KernelTimer)> {
         let timers = self.processes.values().filter_map(|process| {
             let (deadline, timer) = process.timers.first_deadline()?;
-            Some((deadline, process.number, process.pid, timer))
+            Some((deadline, process.process_index, process.pid, timer))
         });
         timers.min()
     }
@@ -64,7 +64,7 @@ impl Ptracer {
     fn fire_timer(&mut self, pid: i32, timer: KernelTimer) {
         let Some(process) = self.processes.get_mut(&pid) else { return };
         let expiry = process.timers.expire(timer);
-        let threads = self.scheduler.threads_where(&|thread| {
+        let threads = self.scheduler.find_threads(&|thread| {
             thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
         });
         let Some(&id) = threads.first() else { return };

@@ -47,7 +47,7 @@ impl Ptracer {
                 Action::Continue
             }
             TraceStop::Signal(signal) => {
-                if Signals::of_thread(tracee.0).is_caught(signal) {
+                if Signals::read(tracee.0).is_caught(signal) {
                     self.abort_call(id);
                 }
                 Action::Deliver(signal)
@@ -82,10 +82,10 @@ impl Ptracer {
                 self.scheduler.remove(id);
                 self.wake_changed_futexes();
                 // If only the main thread remains and its exit was deferred, let it exit now.
-                if let [last] = self.scheduler.threads_where(&|thread| thread.pid == pid)[..]
-                    && self.scheduler.thread(last).wait == Some((WaitKind::Process(pid), None))
+                if let [last_thread] = self.scheduler.find_threads(&|thread| thread.pid == pid)[..]
+                    && self.scheduler.thread(last_thread).wait == Some((WaitKind::Process(pid), None))
                 {
-                    self.scheduler.wake(last, Action::Continue);
+                    self.scheduler.wake(last_thread, Action::Continue);
                 }
                 Action::Switch
             }
@@ -116,16 +116,15 @@ impl Ptracer {
 
     /// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in vfork(2).
     fn remove_threads(&mut self, pid: i32) {
-        for id in self.scheduler.threads_where(&|thread| thread.pid == pid) {
+        for id in self.scheduler.find_threads(&|thread| thread.pid == pid) {
             self.scheduler.remove(id);
         }
-        for id in self.scheduler.threads_where(&|thread| thread.wait == Some((WaitKind::Process(pid), None)))
-        {
+        for id in self.scheduler.find_threads(&|thread| thread.wait == Some((WaitKind::Process(pid), None))) {
             self.scheduler.wake(id, Action::Continue);
         }
     }
 
-    /// Handles a thread that the watchdog has stopped. This happens at random times, so it must not change what the program does.
+    /// Handles a thread that the watchdog has stopped. Such stops occur at random times, so they must not affect the program.
     fn handle_watchdog(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let Some(registers) = thread.tracee.registers() else { return Action::Continue };
@@ -149,15 +148,15 @@ impl Ptracer {
     /// Wakes the oldest waiting thread for which a signal is pending.
     pub(super) fn wake_signalled(&mut self) {
         // A thread in sigtimedwait(2) has priority over threads that merely have the signal unblocked.
-        if self.scheduler.queue_retry(|call| call.number == SYS_rt_sigtimedwait) {
+        if self.scheduler.wake_for_retry(|call| call.number == SYS_rt_sigtimedwait) {
             return;
         }
         self.may_have_signals = false;
         let is_interruptible =
             |thread: &Thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _)));
-        for id in self.scheduler.threads_where(&is_interruptible) {
+        for id in self.scheduler.find_threads(&is_interruptible) {
             let tracee = self.scheduler.thread(id).tracee;
-            let signals = Signals::of_thread(tracee.0);
+            let signals = Signals::read(tracee.0);
             self.may_have_signals |= signals.has_pending();
             if signals.would_interrupt() {
                 // A signal interrupts a call only after the call has begun.

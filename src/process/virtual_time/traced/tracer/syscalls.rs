@@ -5,7 +5,7 @@ use nix::libc::{self, EAGAIN, EFAULT};
 use super::super::alarms::TimerCallResult;
 use super::super::calls::{SIGNAL_CALLS, Syscall, SyscallTimeout};
 use super::super::futex::{Futex, FutexOp, MATCH_ANY};
-use super::super::polling::FORCED_SLEEP;
+use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::signals::Signals;
 use super::super::sockets::{Caller, SOCKET_CALLS, SocketOutcome};
@@ -64,8 +64,8 @@ impl Ptracer {
             let is_poll = call.timeout(&self.environment(id).memory) == SyscallTimeout::After(0);
             return if is_poll { self.poll_without_waiting(id, call) } else { self.begin_attempt(id, call) };
         }
-        if let Some(translated) = self.processes.values().find_map(|process| process.with_real_pid(&call)) {
-            call = translated;
+        if let Some(real_call) = self.processes.values().find_map(|process| process.with_real_pid(&call)) {
+            call = real_call;
             tracee.replace_call(&call);
         }
         match call.number {
@@ -75,7 +75,7 @@ impl Ptracer {
             }
             // Defer the main thread's exit: waitpid(2) would not report it until all other threads have exited.
             libc::SYS_exit
-                if tracee.0 == pid && self.scheduler.threads_where(&|thread| thread.pid == pid).len() > 1 =>
+                if tracee.0 == pid && self.scheduler.find_threads(&|thread| thread.pid == pid).len() > 1 =>
             {
                 self.scheduler.wait(id, WaitKind::Process(pid), None)
             }
@@ -86,10 +86,10 @@ impl Ptracer {
             number if SIGNAL_CALLS.contains(&number) => {
                 self.may_have_signals = true;
                 // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
-                if let Some((signal, redirected)) = call.redirect_to_main_thread(pid)
-                    && !Signals::of_thread(pid).is_blocked(signal)
+                if let Some((signal, redirected_call)) = call.redirect_to_main_thread(pid)
+                    && !Signals::read(pid).is_blocked(signal)
                 {
-                    tracee.replace_call(&redirected);
+                    tracee.replace_call(&redirected_call);
                 }
                 Action::Continue
             }
@@ -107,11 +107,11 @@ impl Ptracer {
             Ok(SocketOutcome::Returns(result)) => Action::Return(result),
             Ok(SocketOutcome::PassThrough(None)) => return None,
             Ok(SocketOutcome::PassThrough(timeout)) => {
-                self.begin_with_timeout(id, call, timeout);
+                self.begin_socket_call(id, call, timeout);
                 Action::Attempt
             }
             Ok(SocketOutcome::Blocks(timeout)) => {
-                self.begin_with_timeout(id, call, timeout);
+                self.begin_socket_call(id, call, timeout);
                 tracee.postpone_call();
                 self.scheduler.wait_in_call(id, WaitKind::Blocked)
             }
@@ -131,7 +131,10 @@ impl Ptracer {
         match environment.emulate_timer_call(call) {
             Some(TimerCallResult::Returns(result)) => return Action::Return(result),
             Some(TimerCallResult::DisarmTimerfd) => {
-                return return_result(self.inject(id, &[0; 32], &|zeros| call.to_disarm_call(zeros)));
+                return match self.inject(id, &[0; 32], &|zeros_address| call.to_disarm_call(zeros_address)) {
+                    Ok(result) => Action::Return(result),
+                    Err(error) => return_errno(error.raw_os_error().unwrap_or(EFAULT)),
+                };
             }
             None => {}
         }
@@ -142,7 +145,7 @@ impl Ptracer {
         self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
     }
 
-    /// Emulates a read of /dev/urandom or /dev/random. Returns `None` for other files, after a caveat if they are nondeterministic.
+    /// Emulates a read of /dev/urandom or /dev/random. Returns `None` for other files. Records a caveat for other random sources.
     fn read_special_file(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
         let environment = self.environment(id);
         match environment.file_name(call.arguments[0])?.as_str() {
@@ -156,7 +159,7 @@ impl Ptracer {
     /// Records an unsuccessful poll. The thread yields or, after too many polls, sleeps so that virtual time advances.
     pub(super) fn count_poll(&mut self, id: ThreadId) -> Action {
         match self.scheduler.thread(id).polls.count_poll() {
-            true => self.scheduler.wait(id, WaitKind::Throttled, Some(self.scheduler.now + FORCED_SLEEP)),
+            true => self.scheduler.wait(id, WaitKind::Throttled, Some(self.scheduler.now + THROTTLE_NANOS)),
             false => self.scheduler.yield_to_others(id, Action::Continue),
         }
     }
@@ -164,7 +167,7 @@ impl Ptracer {
     /// Emulates a futex operation on the scheduler's wait queues.
     fn handle_futex(&mut self, id: ThreadId, call: Syscall, futex: Futex, operation: FutexOp) -> Action {
         let memory = &self.environment(id).memory;
-        let woken = match operation {
+        let woken_count = match operation {
             FutexOp::Wait { value, .. } | FutexOp::Requeue { expected: Some(value), .. }
                 if memory.read_u32(futex.address) != Some(value) =>
             {
@@ -176,29 +179,31 @@ impl Ptracer {
                 return self.scheduler.wait_in_call(id, WaitKind::Parked);
             }
             FutexOp::Wake { count, mask } => self.wake_futex(futex, count, mask),
-            FutexOp::Requeue { wake, requeue, to, .. } => {
-                self.wake_futex(futex, wake, MATCH_ANY) + self.scheduler.futexes.requeue(futex, requeue, to)
+            FutexOp::Requeue { wake_count, requeue_count, target, .. } => {
+                self.wake_futex(futex, wake_count, MATCH_ANY)
+                    + self.scheduler.futexes.requeue(futex, requeue_count, target)
             }
-            FutexOp::WakeAndChange { wake, wake_other, other, change } => {
-                let Some(word) = memory.read_u32(other.address) else { return return_errno(EFAULT) };
-                let (changed, wakes_other) = change.apply(word);
+            FutexOp::WakeAndChange { wake_count, second_wake_count, second_futex, change } => {
+                let Some(word) = memory.read_u32(second_futex.address) else { return return_errno(EFAULT) };
+                let (new_word, passes_comparison) = change.apply(word);
                 // This need not be atomic, because no other thread is running.
-                _ = memory.write(other.address, &changed.to_le_bytes());
-                let wake_other = if wakes_other { wake_other } else { 0 };
-                self.wake_futex(futex, wake, MATCH_ANY) + self.wake_futex(other, wake_other, MATCH_ANY)
+                _ = memory.write(second_futex.address, &new_word.to_le_bytes());
+                let second_wake_count = if passes_comparison { second_wake_count } else { 0 };
+                self.wake_futex(futex, wake_count, MATCH_ANY)
+                    + self.wake_futex(second_futex, second_wake_count, MATCH_ANY)
             }
         };
         // Other processes may have mapped the same shared futex at a different address.
         if futex.is_shared && self.processes.len() > 1 {
             self.wake_changed_futexes();
         }
-        Action::Return(woken as i64)
+        Action::Return(woken_count as i64)
     }
 
     fn wake_futex(&mut self, futex: Futex, count: u32, mask: u32) -> usize {
-        let woken = self.scheduler.futexes.wake(futex, count, mask);
-        woken.iter().for_each(|id| self.scheduler.wake(*id, Action::Return(0)));
-        woken.len()
+        let woken_threads = self.scheduler.futexes.wake(futex, count, mask);
+        woken_threads.iter().for_each(|id| self.scheduler.wake(*id, Action::Return(0)));
+        woken_threads.len()
     }
 
     pub(super) fn wake_changed_futexes(&mut self) {
@@ -210,23 +215,18 @@ impl Ptracer {
 
     /// Returns whether the process stops before this call, to become a template.
     fn is_fork_point(&mut self, call: &Syscall) -> bool {
-        let Some(point) = &mut self.fork_point else { return false };
+        let Some(fork_point) = &mut self.fork_point else { return false };
         let environment = &self.processes[&self.root_pid];
         let depends_on_seed = environment.draws_random(call) && !environment.is_safe_for_all_seeds(call);
         let may_wait =
-            call.may_wait_for_input() || call.only_sleeps() || call.number == libc::SYS_sched_yield;
-        let must_stop = call.prevents_fork() || may_wait || (point.is_for_all_seeds && depends_on_seed);
-        point.is_reached = must_stop && !std::mem::take(&mut point.skips_first_stop);
-        point.is_reached
+            call.may_wait_for_input() || call.is_pure_sleep() || call.number == libc::SYS_sched_yield;
+        let must_stop = call.prevents_fork() || may_wait || (fork_point.is_for_all_seeds && depends_on_seed);
+        fork_point.is_reached = must_stop && !std::mem::take(&mut fork_point.skips_first_stop);
+        fork_point.is_reached
     }
 }
 
 /// Returns the action that fails a system call with `errno`.
-pub(super) fn return_errno(errno: i32) -> Action {
+fn return_errno(errno: i32) -> Action {
     Action::Return((-errno).into())
-}
-
-/// Converts a result to the action that returns its value, or its negated errno, from a system call.
-pub(super) fn return_result(result: std::io::Result<i64>) -> Action {
-    result.map_or_else(|error| return_errno(error.raw_os_error().unwrap_or(EFAULT)), Action::Return)
 }
