@@ -10,11 +10,11 @@ use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use super::byte_budget::{ByteBudget, BytePermit};
 use super::guard;
 use super::line::MAX_EXCERPT_BYTES;
 use super::process_handle::ProcessHandle;
 use super::rate_limit::{LineAction, OutputRateLimiter};
+use super::semaphore::{Permit, Semaphore};
 use super::stderr::{copy_stderr, looks_like_error, open_log};
 use crate::base::id::NodeId;
 use crate::node::wire::LONGEST_LINE;
@@ -81,7 +81,7 @@ pub(super) struct NodeOutput {
     pub(super) incarnation: u32,
     pub(super) event: StdoutEvent,
     /// Counts this output against the process's byte budget until the runner has handled it.
-    pub(super) permit: BytePermit,
+    pub(super) permit: Permit,
 }
 
 /// An event on the stdout of a process.
@@ -102,6 +102,11 @@ pub(super) enum StdoutEvent {
 }
 
 impl StdoutEvent {
+    /// Returns whether an earlier `PartialLine` is now complete or skipped.
+    pub(super) fn ends_line(&self) -> bool {
+        matches!(self, StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood)
+    }
+
     fn text_bytes(&self) -> usize {
         match self {
             StdoutEvent::Line(text) | StdoutEvent::PartialLine(text) => text.len(),
@@ -114,9 +119,9 @@ impl StdoutEvent {
 #[derive(Debug)]
 pub(super) struct RealTimeProcess {
     pub(super) handle: ProcessHandle,
-    stdin_queue: SyncSender<(Vec<u8>, BytePermit)>,
+    stdin_queue: SyncSender<(Vec<u8>, Permit)>,
     /// Limits the bytes that are queued for stdin.
-    stdin_budget: ByteBudget,
+    stdin_budget: Semaphore,
     /// The thread that reads stderr. It returns the last non-empty lines.
     stderr_thread: Option<JoinHandle<Vec<String>>>,
 }
@@ -141,14 +146,14 @@ impl RealTimeProcess {
         let log = open_log(&program.logs, node, incarnation)?;
         let (handle, (stdin, stdout, stderr)) = ProcessHandle::spawn(program, &[])?;
         let (stdin_queue, receiver) = sync_channel(MAX_UNREAD_LINES);
-        let (sender, budget) = (sender.clone(), ByteBudget::default());
+        let (sender, budget) = (sender.clone(), Semaphore::default());
         let emit = move |event: StdoutEvent| {
-            let permit = budget.reserve(event.text_bytes());
+            let permit = budget.acquire_line(event.text_bytes());
             sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()
         };
         // From here on, an early return drops `process`, which kills the program.
         let mut process =
-            RealTimeProcess { handle, stdin_queue, stdin_budget: ByteBudget::default(), stderr_thread: None };
+            RealTimeProcess { handle, stdin_queue, stdin_budget: Semaphore::default(), stderr_thread: None };
         spawn_io_thread(move || write_stdin(stdin, receiver))?;
         spawn_io_thread(move || read_stdout(stdout, emit))?;
         process.stderr_thread = Some(spawn_io_thread(move || copy_stderr(stderr, node, log))?);
@@ -157,9 +162,7 @@ impl RealTimeProcess {
 
     /// Queues a line for the process's stdin, without blocking.
     pub(super) fn write_line(&self, line: Vec<u8>) -> Result<(), StdinError> {
-        let Some(permit) = self.stdin_budget.try_reserve(line.len()) else {
-            return Err(StdinError::QueueFull);
-        };
+        let permit = self.stdin_budget.try_acquire_line(line.len()).ok_or(StdinError::QueueFull)?;
         match self.stdin_queue.try_send((line, permit)) {
             Ok(()) => Ok(()),
             Err(TrySendError::Disconnected(_)) => Err(StdinError::Closed),
@@ -212,7 +215,7 @@ pub(super) fn spawn_io_thread<T: Send + 'static>(
     std::thread::Builder::new().spawn(work)
 }
 
-fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>, BytePermit)>) {
+fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>, Permit)>) {
     for (line, _permit) in lines {
         if stdin.write_all(&line).and_then(|()| stdin.flush()).is_err() {
             return;

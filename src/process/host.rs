@@ -3,11 +3,11 @@
 use std::io::{self, Write as _};
 use std::time::Duration;
 
-use super::byte_budget::{BytePermit, MAX_QUEUED_BYTES};
 use super::child::{EXIT_TIMEOUT, MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
 use super::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
 use super::process_tree::{CpuUsage, ProcessTimeout};
 use super::rate_limit::MAX_LINES_PER_SECOND;
+use super::semaphore::{MAX_QUEUED_BYTES, Permit};
 use super::startup::StartupStage;
 use super::stderr::{exit_cause, format_stderr_tail};
 use super::violations::kind_during_startup;
@@ -126,20 +126,19 @@ impl Runner<'_> {
         if incarnation != self.host(node).incarnation {
             return Ok(());
         }
+        let host = &mut self.hosts[node.index()];
+        if event.ends_line() {
+            host.partial_line = None;
+        }
         match event {
             StdoutEvent::NotStarted(error) => return Err(error),
-            StdoutEvent::PartialLine(text) => self.hosts[node.index()].partial_line = Some(text),
+            StdoutEvent::PartialLine(text) => host.partial_line = Some(text),
+            StdoutEvent::Line(line) => self.handle_line(node, &line, permit),
             StdoutEvent::TooLong => {
-                self.hosts[node.index()].partial_line = None;
                 let text = "printed a line of more than 4 MiB, which was skipped; send smaller messages";
                 self.report_violation(node, "too long", text.to_owned());
             }
-            StdoutEvent::Line(line) => {
-                self.hosts[node.index()].partial_line = None;
-                self.handle_line(node, &line, permit);
-            }
             StdoutEvent::Flood => {
-                self.hosts[node.index()].partial_line = None;
                 let text = format!(
                     "floods: printed more than {MAX_LINES_PER_SECOND} lines in one second, and the other lines of that second were \
                      skipped; send only new values, and wait before each retry"
@@ -185,7 +184,7 @@ impl Runner<'_> {
         while !timeouts.is_empty() {
             // The run is over, so the content of the lines that complete during this wait is ignored.
             if let Ok(output) = self.output_receiver.recv_timeout(Duration::from_millis(5))
-                && let StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood = output.event
+                && output.event.ends_line()
             {
                 timeouts.retain(|(node, _)| *node != output.node);
             }
@@ -267,7 +266,7 @@ impl Runner<'_> {
     }
 
     /// Parses and validates a line that a node has printed, and routes the message to a client, a node or a service.
-    fn handle_line(&mut self, node: NodeId, line: &[u8], permit: BytePermit) {
+    fn handle_line(&mut self, node: NodeId, line: &[u8], permit: Permit) {
         if self.program.wire.sent {
             log_message(self.now(), "send", node, line);
         }

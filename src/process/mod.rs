@@ -33,7 +33,6 @@ use crate::sim::{Counters, Observer, Setup, TraceEvent, WhenBusy};
 use crate::watch::recording::Observations;
 use crate::workload::{Entry, Problem};
 
-mod byte_budget;
 mod child;
 mod client_requests;
 mod erased_workload;
@@ -49,6 +48,7 @@ mod process_handle;
 mod process_tree;
 mod rate_limit;
 mod routing;
+mod semaphore;
 mod services;
 pub(crate) mod sized_values;
 mod startup;

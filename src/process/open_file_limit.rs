@@ -3,18 +3,19 @@
 //! Each node needs several file descriptors. On most systems the soft limit is 1,024, and the hard limit is much higher.
 
 use std::io;
-use std::sync::{Condvar, Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-
-use super::lock;
 
 /// Number of open files that are reserved for the rest of the program.
 const RESERVED_FILES: u64 = 64;
 
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
 pub(super) const FILES_PER_NODE: u64 = 3;
+
+/// A number of files above any limit. Reserving this many files excludes all other runs.
+pub(super) const ALL_FILES: u64 = 1 << 40;
 
 /// The soft RLIMIT_NOFILE before [`raise_to_hard_limit`]. Holds `None` if it was unlimited or could not be raised.
 static ORIGINAL_LIMIT: OnceLock<Option<u64>> = OnceLock::new();
@@ -29,8 +30,7 @@ pub(super) fn raise_to_hard_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
 }
 
-/// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit.
-/// `None` if the limit was not raised.
+/// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit. `None` if it was not raised.
 pub(super) fn original_limit() -> Option<u64> {
     *ORIGINAL_LIMIT.get()?
 }
@@ -52,69 +52,4 @@ pub(super) fn is_exhaustion(error: &io::Error) -> bool {
 pub fn max_parallel_runs(nodes: usize) -> usize {
     let files_per_run = FILES_PER_NODE * nodes as u64;
     usize::try_from(raise_to_hard_limit() / files_per_run.max(1)).unwrap_or(usize::MAX).max(1)
-}
-
-/// A semaphore for the file descriptors of parallel runs. A run never blocks if no other run is active.
-#[derive(Debug, Default)]
-pub(super) struct FileSemaphore {
-    usage: Mutex<FileUsage>,
-    files_freed: Condvar,
-}
-
-#[derive(Debug, Default)]
-struct FileUsage {
-    run_count: u32,
-    files: u64,
-}
-
-/// The open files that are reserved for a run. Dropping this value frees them.
-#[derive(Debug)]
-pub(super) struct FilePermit<'a> {
-    semaphore: &'a FileSemaphore,
-    files: u64,
-}
-
-/// A number of files above any limit. Reserving this many files excludes all other runs.
-pub(super) const ALL_FILES: u64 = 1 << 40;
-
-impl FileSemaphore {
-    /// Reserves `files` out of `limit` file descriptors. Blocks until that many are free, or until no other run is active.
-    pub(super) fn acquire(&self, files: u64, limit: u64) -> FilePermit<'_> {
-        let usage = lock(&self.usage);
-        let is_full = |usage: &mut FileUsage| usage.run_count > 0 && usage.files + files > limit;
-        let mut usage = self.files_freed.wait_while(usage, is_full).unwrap_or_else(PoisonError::into_inner);
-        usage.run_count += 1;
-        usage.files += files;
-        FilePermit { semaphore: self, files }
-    }
-}
-
-impl Drop for FilePermit<'_> {
-    fn drop(&mut self) {
-        let FileSemaphore { usage, files_freed } = self.semaphore;
-        let mut usage = lock(usage);
-        usage.run_count -= 1;
-        usage.files -= self.files;
-        files_freed.notify_all();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_run_waits_until_enough_files_are_free() {
-        let semaphore = FileSemaphore::default();
-        let first = semaphore.acquire(10, 4);
-        std::thread::scope(|scope| {
-            let second = scope.spawn(|| semaphore.acquire(2, 4));
-            std::thread::sleep(std::time::Duration::from_millis(20));
-            assert!(!second.is_finished());
-            drop(first);
-            let second = second.join().unwrap();
-            drop((semaphore.acquire(2, 4), second));
-        });
-        assert_eq!(semaphore.usage.lock().unwrap().run_count, 0);
-    }
 }

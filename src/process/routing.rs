@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::byte_budget::BytePermit;
 use super::child::MAX_UNREAD_LINES;
 use super::host::WriteOutcome;
 use super::line::Address;
+use super::semaphore::Permit;
 use super::services::ServiceMessage;
 use super::{Body, Runner, RunnerEvent};
 use crate::base::id::NodeId;
@@ -40,19 +40,12 @@ pub(super) struct PeerMessage {
     sender: Address,
     body: Body,
     /// Counts the message against its sender's byte budget until it arrives.
-    _permit: Arc<BytePermit>,
+    _permit: Arc<Permit>,
 }
 
 impl Runner<'_> {
     /// Sends a message printed by `node` through the network model. `sender` is its `src` field, which may differ from `node`.
-    pub(super) fn send(
-        &mut self,
-        node: NodeId,
-        sender: Address,
-        dst: NodeId,
-        body: Body,
-        permit: BytePermit,
-    ) {
+    pub(super) fn send(&mut self, node: NodeId, sender: Address, dst: NodeId, body: Body, permit: Permit) {
         self.counters.sent += 1;
         let now = self.now();
         let delivery = match sender {

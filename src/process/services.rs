@@ -1,9 +1,9 @@
 //! Requests of nodes to Maelstrom's services, and the responses. No fault affects the services or their links.
 
-use super::byte_budget::BytePermit;
 use super::host::WriteOutcome;
 use super::line::{Address, with_in_reply_to};
 use super::routing::InFlight;
+use super::semaphore::Permit;
 use super::{Body, Runner, RunnerEvent};
 use crate::base::id::NodeId;
 use crate::node::service::Service;
@@ -19,12 +19,12 @@ pub(super) struct ServiceMessage {
     incarnation: u32,
     body: Body,
     /// Counts the request against the node's byte budget until the response arrives.
-    _permit: BytePermit,
+    _permit: Permit,
 }
 
 impl Runner<'_> {
     /// Sends a node's request to a service through the network model.
-    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, body: Body, permit: BytePermit) {
+    pub(super) fn ask_service(&mut self, node: NodeId, service: Service, body: Body, permit: Permit) {
         self.counters.sent += 1;
         let incarnation = self.host(node).incarnation;
         let request = ServiceMessage { node, service, incarnation, body, _permit: permit };

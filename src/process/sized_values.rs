@@ -43,7 +43,7 @@ pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     Value::of(&text).expect("the text is shorter than the limit of values")
 }
 
-/// Returns an error message if most of these sizes are too large for a text, or if their total exceeds `max_read_bytes`.
+/// Returns an error message if at least half of these sizes are too large for a text, or if their total exceeds `max_read_bytes`.
 pub(crate) fn size_problem(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
     let megabytes = |bytes: u64| format!("{:.1} MB", bytes as f64 / 1e6);
     let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();

@@ -19,7 +19,8 @@ use std::sync::{Mutex, OnceLock};
 
 use super::erased_workload::ErasedWorkload;
 use super::guard::Launch;
-use super::open_file_limit::{self, FileSemaphore};
+use super::open_file_limit;
+use super::semaphore::Semaphore;
 use super::{Logs, Program, Wire, lock};
 use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
@@ -126,7 +127,7 @@ pub struct ProgramPool {
     spawner: Worker<(), io::Result<Lockstep>>,
     /// Number of open files needed for each node.
     files_per_node: u64,
-    file_semaphore: FileSemaphore,
+    file_semaphore: Semaphore,
     /// The resource exhaustion error (processes, files or memory) that made a run fail.
     shortage: OnceLock<io::Error>,
     /// Seeds that have been run. Only the first run of a seed writes logs.
@@ -206,7 +207,7 @@ impl ProgramPool {
             spawner,
             files_per_node: open_file_limit::FILES_PER_NODE
                 + if may_speak_lockstep { 0 } else { pids.len() as u64 },
-            file_semaphore: FileSemaphore::default(),
+            file_semaphore: Semaphore::default(),
             shortage: OnceLock::new(),
             logged_seeds: Mutex::default(),
         };

@@ -69,9 +69,9 @@ impl Lockstep {
             .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
-    /// Sends the program an `init_fields` that offers the lockstep protocol.
+    /// Sends the program an `init` that offers the lockstep protocol.
     ///
-    /// Returns `None` if the program declines. Otherwise returns whether a later `init_fields` resets its state.
+    /// Returns `None` if the program declines. Otherwise returns whether a later `init` resets its state.
     ///
     /// # Errors
     /// If the program cannot be started.

@@ -46,7 +46,6 @@ const MEMORY_CHECK_PERIOD: u32 = 64;
 
 /// The process of a node.
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "there is only one for each process")]
 pub(in crate::process) enum SteppedProcess {
     /// The program speaks the lockstep protocol.
     Lockstep(Lockstep),

@@ -15,7 +15,7 @@ use crate::process::{guard, open_file_limit};
 use crate::watch::descriptions::seconds;
 
 impl ExternalNode {
-    /// Starts the node's process, and sends it `init_body`.
+    /// Starts the node's process, and sends it `init`.
     pub(in crate::process) fn start_process(
         &mut self,
         state: &SharedRunState,
@@ -61,7 +61,7 @@ impl ExternalNode {
         self.step(&client.to_string(), &body, ctx);
     }
 
-    /// Continues the startup of a node according to its answers: first sends `topology_body`, then the queued requests.
+    /// Continues the startup of a node according to its answers: first sends `topology`, then the queued requests.
     fn continue_startup(&mut self, ctx: &mut Context<'_, ExternalNode>) {
         let me = ctx.me();
         let stage = ctx.config().lock().nodes[me.index()].stage;

@@ -179,8 +179,8 @@ impl VirtualEnvironment {
 
     /// Returns a pid that is the same in every run.
     ///
-    /// getpid(2) reports this pid only while `may_compute_seed` or `hides_pid` is set. Otherwise the real pid is safer, because programs
-    /// such as Java name files after their pid.
+    /// getpid(2) reports this pid only while `may_compute_seed` or `hides_pid` is set. At other times it reports the real pid, because
+    /// programs such as Java name files after their pid.
     fn virtual_pid(&self) -> u64 {
         FIRST_VIRTUAL_PID * (1 + self.process_index % 128)
             + u64::from(self.incarnation.node.0) * PIDS_PER_NODE

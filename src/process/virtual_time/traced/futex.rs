@@ -27,8 +27,8 @@ pub(super) enum FutexOp {
     Wake { count: u32, mask: u32 },
     /// Wakes up to `wake_count` threads, and moves up to `requeue_count` more to `target`. Fails if the word differs from `expected`.
     Requeue { wake_count: u32, requeue_count: u32, target: Futex, expected: Option<u32> },
-    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `second_futex`. Depending on the old word, also wakes threads at
-    /// `second_futex`.
+    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `second_futex`. Depending on the old word, also wakes
+    /// threads at `second_futex`.
     WakeAndChange { wake_count: u32, second_wake_count: u32, second_futex: Futex, change: WakeOp },
 }
 

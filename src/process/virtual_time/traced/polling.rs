@@ -16,7 +16,7 @@ const POLL_SLEEP_NANOS: u64 = 2_500_000;
 /// Any wait with a timeout up to this many nanoseconds counts as an iteration of a polling loop, even without a poll.
 const TINY_WAIT_NANOS: u64 = 200_000;
 
-/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP_NANOS` nanoseconds.
+/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP_NANOS`.
 const EXACT_ITERATIONS: u32 = 100;
 const MAX_OVERSLEEP_NANOS: u64 = 20_000_000;
 

@@ -213,7 +213,7 @@ impl SocketTable {
                     Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue),
                 );
             }
-            // The connection is gone because the local program closed it first. Acknowledge the peer's `Close`.
+            // The local program has closed the connection first, and has nothing left to send.
             (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),
             (PacketType::Open | PacketType::Accept | PacketType::Data, None, _) => {
                 self.routing_queue.push_back(packet.reply(PacketType::Reset))
