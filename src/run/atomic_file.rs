@@ -35,13 +35,13 @@ impl Draft {
     /// # Errors
     /// If the path is not writable.
     pub(crate) fn create(path: &Path) -> io::Result<Draft> {
-        let direct = |file| Ok(Draft { file, paths: None });
+        let write_directly = |file| Ok(Draft { file, paths: None });
         match std::fs::metadata(path) {
             Ok(target) => match stdout_or_stderr(&target) {
-                Some(file) => direct(file),
+                Some(file) => write_directly(file),
                 // Opening the file checks the permission: a read-only file must not be replaced.
                 None => match OpenOptions::new().write(true).open(path)? {
-                    file if !target.is_file() => direct(file),
+                    file if !target.is_file() => write_directly(file),
                     // For a symbolic link the target is replaced, not the link.
                     _ => Draft::with_temp_file(path.canonicalize()?, Some(target.permissions())),
                 },
@@ -49,7 +49,7 @@ impl Draft {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             // `File::create` follows a dangling symbolic link, and returns the right error for a path that ends with a slash.
             Err(_) if path.is_symlink() || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
-                direct(File::create(path)?)
+                write_directly(File::create(path)?)
             }
             Err(_) => Draft::with_temp_file(path.to_owned(), None),
         }
@@ -57,8 +57,8 @@ impl Draft {
 
     /// Creates a hidden temporary file next to `path`. `permissions` are those of the existing target, if there is one.
     fn with_temp_file(path: PathBuf, permissions: Option<Permissions>) -> io::Result<Draft> {
-        let create = |attempt: u32| {
-            let name = format!(".rumormill-{}-{attempt}.part", std::process::id());
+        let create = |number: u32| {
+            let name = format!(".rumormill-{}-{number}.part", std::process::id());
             let temp_path = path.with_file_name(name);
             (OpenOptions::new().write(true).create_new(true).open(&temp_path), temp_path)
         };

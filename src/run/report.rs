@@ -2,6 +2,9 @@
 //!
 //! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol and no workload.
 
+use serde_json::value::RawValue;
+
+use crate::base::hash::IndexMap;
 use crate::base::ratio::Quotient;
 use crate::base::text::{format_count, printable, wrapped};
 use crate::base::time::Span;
@@ -32,7 +35,10 @@ const MAX_PRINTED_STORIES: usize = 3;
 /// Maximum number of problems in the text report. The JSON report has all of them.
 const MAX_PRINTED_PROBLEMS: usize = 5;
 
-/// Whether the command line changed the scenario. The digest in `expect` is only checked if it did not.
+/// The fields of a JSON object in their original order, with unparsed values.
+pub(super) type RawFields<'a> = IndexMap<String, &'a RawValue>;
+
+/// Whether the command line changed the scenario. The digest in `expect` is checked only for an unchanged scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overridden {
     /// The run uses the scenario file as it is.
@@ -84,16 +90,15 @@ impl<'a> Report<'a> {
             unmet[0] += if expected == Verdict::Fail { FIXED_BUG_ADVICE } else { "" };
             return Report { scenario, summary, replay, unmet, storm_unmet: Vec::new(), notes: Vec::new() };
         }
-        unmet.extend(missed_bounds(&expect.bounds, summary));
+        unmet.extend(describe_missed_bounds(&expect.bounds, summary));
         let storm_unmet =
-            missed_bounds(&expect.storm, summary).map(|text| format!("the storm: {text}")).collect();
+            describe_missed_bounds(&expect.storm, summary).map(|text| format!("the storm: {text}")).collect();
         let mut notes = Vec::new();
-        if overridden == Overridden::No {
-            match digest_mismatch(expect, &summary.digest.to_string()) {
-                None => {}
-                Some(DigestMismatch::SameEngine(text)) => unmet.push(text),
-                Some(DigestMismatch::OtherEngine(text)) => notes.push(text),
-            }
+        if overridden == Overridden::No
+            && let Some(mismatch) = describe_digest_mismatch(expect, &summary.digest.to_string())
+        {
+            // Digests depend on the engine, so a mismatch with the digest of another engine is only a note.
+            if expect.engine == Some(ENGINE) { unmet.push(mismatch) } else { notes.push(mismatch) }
         }
         Report { scenario, summary, replay, unmet, storm_unmet, notes }
     }
@@ -118,9 +123,9 @@ impl<'a> Report<'a> {
     }
 
     /// Returns the full text report.
-    pub fn text(&self, paint: ColourMode) -> String {
+    pub fn text(&self, colour: ColourMode) -> String {
         let mut text = String::new();
-        self.write_header(&mut text, paint);
+        self.write_header(&mut text, colour);
         self.write_problems(&mut text);
         text.push('\n');
         self.write_figures(&mut text);
@@ -129,9 +134,9 @@ impl<'a> Report<'a> {
     }
 
     /// Returns the text report without figures: the verdict, the problems and the digest.
-    pub fn short_text(&self, paint: ColourMode) -> String {
+    pub fn short_text(&self, colour: ColourMode) -> String {
         let mut text = String::new();
-        self.write_header(&mut text, paint);
+        self.write_header(&mut text, colour);
         self.write_problems(&mut text);
         self.write_footer(&mut text);
         text
@@ -140,14 +145,10 @@ impl<'a> Report<'a> {
     /// Returns the results as the EDN map that Maelstrom prints at the end of a test.
     pub fn map(&self) -> String {
         let mut text = String::new();
-        let edn =
-            edn::pretty(&serde_json::to_string(&self.results()).expect("results can be written as JSON"));
+        let results = Results::new(self.scenario, self.summary);
+        let edn = edn::pretty(&serde_json::to_string(&results).expect("results can be written as JSON"));
         edn.lines().for_each(|line| write_line(&mut text, &printable(line)));
         text
-    }
-
-    fn results(&self) -> Results<'_> {
-        Results::new(self.scenario, self.summary)
     }
 
     fn write_footer(&self, text: &mut String) {
@@ -159,14 +160,14 @@ impl<'a> Report<'a> {
     }
 
     /// Writes the verdict with the summary sentence, then what was run, then the strict verdict and Maelstrom's.
-    fn write_header(&self, text: &mut String, paint: ColourMode) {
+    fn write_header(&self, text: &mut String, colour: ColourMode) {
         // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
         let verdict = match (self.exit_code(), self.summary.verdict) {
             (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
             (_, verdict) => verdict,
         };
         let verdict_word = verdict.to_string().to_uppercase();
-        let coloured = match (paint, verdict) {
+        let coloured = match (colour, verdict) {
             (ColourMode::Plain, _) => verdict_word.clone(),
             (ColourMode::Colour, Verdict::Pass) => format!("\x1b[1;32m{verdict_word}\x1b[0m"),
             (ColourMode::Colour, Verdict::Unknown) => format!("\x1b[1;33m{verdict_word}\x1b[0m"),
@@ -175,7 +176,7 @@ impl<'a> Report<'a> {
         let Scenario { name, workload, protocol, .. } = self.scenario;
         // Omit a generated name ("WORKLOAD-PROTOCOL", from `test`), because the header already shows both parts.
         let generated_names = [&protocol.name, self.scenario.protocol_or_program()]
-            .map(|nodes| format!("{}-{nodes}", workload.name));
+            .map(|protocol| format!("{}-{protocol}", workload.name));
         let name = if generated_names.contains(name) { String::new() } else { format!("{name}: ") };
         let headline =
             printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.to_summary().sentence));
@@ -185,7 +186,7 @@ impl<'a> Report<'a> {
         write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
     }
 
-    /// Returns the remark behind the verdict word, such as " (as expected)"; empty if the verdict needs none.
+    /// Returns the remark after the verdict, such as " (as expected)"; empty if the verdict needs none.
     fn verdict_remark(&self) -> String {
         let verdict = self.summary.verdict;
         let is_expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
@@ -261,9 +262,9 @@ impl<'a> Report<'a> {
         }
         let explanations = &self.summary.stories;
         for explanation in explanations.iter().take(MAX_PRINTED_STORIES) {
-            explanation
-                .lines()
-                .for_each(|line| write_line(text, &wrapped(&format!("    {}", printable(line)), 8)));
+            for line in explanation.lines() {
+                write_line(text, &wrapped(&format!("    {}", printable(line)), 8));
+            }
         }
         if explanations.len() > MAX_PRINTED_STORIES {
             let omitted = explanations.len() - MAX_PRINTED_STORIES;
@@ -284,9 +285,9 @@ impl<'a> Report<'a> {
     fn write_figures(&self, text: &mut String) {
         let Summary { stats, counters, ended, .. } = self.summary;
         self.write_workload_rows(text);
-        self.write_row(text, "operations", &stats.line());
+        write_row(text, "operations", &stats.line());
         if let Some(load) = load::AchievedLoad::new(self.scenario, self.summary) {
-            self.write_row(text, "load", &load.describe());
+            write_row(text, "load", &load.describe());
         }
         let per_op = Quotient::of(counters.sent, counters.invocations).as_f64();
         let per_value = match self.summary.metric("msgs_per_value") {
@@ -297,15 +298,13 @@ impl<'a> Report<'a> {
         let messages = match counters.sent {
             0 => format!("none between {endpoints}"),
             sent => {
-                format!(
-                    "{sent} between {endpoints}, {per_value}{per_op:.2} per operation; {}",
-                    describe_message_outcomes(counters)
-                )
+                let outcomes = describe_message_outcomes(counters);
+                format!("{sent} between {endpoints}, {per_value}{per_op:.2} per operation; {outcomes}")
             }
         };
-        self.write_row(text, "messages", &messages);
+        write_row(text, "messages", &messages);
         let faults = storm::summarize_faults(&self.summary.faults, &self.scenario.deviations, counters);
-        self.write_row(text, "storm", &faults);
+        write_row(text, "storm", &faults);
         for fault in storm::describe_faults(self.summary) {
             let fault =
                 self.scenario.regions.as_ref().map_or(fault.clone(), |regions| regions.name_nodes(&fault));
@@ -314,14 +313,14 @@ impl<'a> Report<'a> {
         let seconds = ended.as_nanos() as f64 / 1e9;
         // Runs with real processes count no events.
         match counters.events {
-            0 => self.write_row(text, "time", &format!("{seconds:.3} s")),
-            events => self.write_row(text, "time", &format!("{seconds:.3} s simulated, {events} events")),
+            0 => write_row(text, "time", &format!("{seconds:.3} s")),
+            events => write_row(text, "time", &format!("{seconds:.3} s simulated, {events} events")),
         }
     }
 
     fn write_workload_rows(&self, text: &mut String) {
         for (label, row) in &self.summary.rows {
-            self.write_row(text, label, row);
+            write_row(text, label, row);
             if *label == time_to_all::LABEL {
                 self.write_shares_within(text);
             }
@@ -338,15 +337,14 @@ impl<'a> Report<'a> {
         limits.dedup();
         for limit in limits {
             if let Metric::Number(share) = times.within(limit) {
-                let row = format!("{:.3} % within {limit}", 100.0 * share);
-                self.write_row(text, "", &row);
+                write_row(text, "", &format!("{:.3} % within {limit}", 100.0 * share));
             }
         }
     }
+}
 
-    fn write_row(&self, text: &mut String, label: &str, value: &str) {
-        write_line(text, &wrapped(&format!("{label:<15} {}", printable(value)), 16));
-    }
+fn write_row(text: &mut String, label: &str, value: &str) {
+    write_line(text, &wrapped(&format!("{label:<15} {}", printable(value)), 16));
 }
 
 fn write_line(text: &mut String, line: &str) {
@@ -366,22 +364,14 @@ const FIXED_BUG_ADVICE: &str = ". If you fixed the bug, change `expect` in the f
 /// Maelstrom's verdict for a run that it would abort.
 const ABORTED: &str = "aborted";
 
-/// A difference between a run's digest and the one in `expect`, with the sentence that explains it.
-enum DigestMismatch {
-    /// The same engine made both digests, so the scenario, the node or the program has changed.
-    SameEngine(String),
-    /// Another engine made the expected digest. The difference means nothing: the digest depends on the engine.
-    OtherEngine(String),
-}
-
-/// Compares a run's digest with the one in `expect`. Returns `None` if they are equal or no digest is expected.
-fn digest_mismatch(expect: &Expect, digest: &str) -> Option<DigestMismatch> {
+/// Explains why a run's digest may differ from the one in `expect`. Returns `None` if they are equal or no digest is expected.
+fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
     let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
     if expect.engine == Some(ENGINE) {
-        return Some(DigestMismatch::SameEngine(format!(
+        return Some(format!(
             "expected the digest {pinned}, but it is {digest}: the scenario, the node or the program has changed since. If the \
              change is intended, write the new digest into `expect`, or remove `digest` there"
-        )));
+        ));
     }
     let origin = match expect.engine {
         Some(engine) => format!("it is from engine {engine}, and this program has engine {ENGINE}"),
@@ -389,14 +379,14 @@ fn digest_mismatch(expect: &Expect, digest: &str) -> Option<DigestMismatch> {
             format!("`expect` does not say which engine it is from, and this program has engine {ENGINE}")
         }
     };
-    Some(DigestMismatch::OtherEngine(format!(
+    Some(format!(
         "the digest {pinned} in `expect` was not checked: {origin}. The verdict and the bounds were checked. To check the digest, \
          too, write \"digest\": \"{digest}\", \"engine\": {ENGINE}"
-    )))
+    ))
 }
 
 /// Returns the bounds that a run does not meet, one sentence each.
-fn missed_bounds<'a>(bounds: &'a Bounds, summary: &'a Summary) -> impl Iterator<Item = String> + 'a {
+fn describe_missed_bounds(bounds: &Bounds, summary: &Summary) -> impl Iterator<Item = String> {
     valid_bounds(bounds).filter_map(|(name, bound)| {
         let metric = summary.metric(name).unwrap_or(Metric::None);
         let actual = match metric {

@@ -5,12 +5,13 @@
 //! holds the lines, and the statistics over all runs.
 
 pub use crate::former_names::sweep::*;
-use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::sync_channel;
-use std::sync::{Condvar, Mutex, PoisonError};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::Builder;
+
+use super::cancellation::has_cancelled;
 
 pub(crate) mod answer;
 pub mod checksum;
@@ -32,7 +33,7 @@ pub mod vary;
 
 pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
 
-/// Maximum number of seeds that workers may run ahead of the oldest unfinished seed. This bounds the reorder buffer.
+/// Maximum number of seeds that workers may run ahead of the oldest undelivered seed. This bounds the reorder buffer.
 const MAX_SEEDS_AHEAD: u64 = 4_096;
 
 /// Runs every seed on up to `jobs` threads and passes the outcomes to `on_outcome`, in the order of the seeds.
@@ -50,18 +51,44 @@ pub fn sweep<T: Send, E: Send>(
     run: impl Fn(u64) -> Result<T, E> + Sync,
     mut on_outcome: impl FnMut(T) -> Result<(), E>,
 ) -> Result<(), E> {
-    let queue = SeedQueue::new(seeds.end.saturating_sub(seeds.start));
+    let count = seeds.end.saturating_sub(seeds.start);
+    let mut reorder_buffer = Vec::new();
+    reorder_buffer.resize_with(count.min(MAX_SEEDS_AHEAD) as usize, || Mutex::new(None));
+    let run_and_store = |offset| {
+        let outcome = run(seeds.start + offset);
+        *lock(&reorder_buffer[slot_index(offset)]) = Some(outcome);
+    };
+    let mut result = Ok(());
+    run_in_order(count, jobs, stop, &run_and_store, &mut |offset| {
+        let outcome = lock(&reorder_buffer[slot_index(offset)]).take().expect("the seed has finished");
+        result = outcome.and_then(&mut on_outcome);
+        if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    result
+}
+
+/// Calls `run` for the offsets `0..count` on worker threads, and then `deliver` for each, in order, on the calling thread.
+///
+/// This is not generic, so that the threads and the channel are compiled once for all types of outcomes.
+fn run_in_order(
+    count: u64,
+    jobs: usize,
+    stop: &AtomicBool,
+    run: &(dyn Fn(u64) + Sync),
+    deliver: &mut dyn FnMut(u64) -> ControlFlow<()>,
+) {
+    let queue = SeedQueue { count, state: Mutex::default(), changed: Condvar::new() };
     let (sender, receiver) = sync_channel(4 * jobs.max(1));
     std::thread::scope(|scope| {
         // Wakes blocked workers when this scope exits, including on an error or a panic.
         let _guard = CloseOnDrop(&queue);
         let spawn_worker = |_| {
-            let (sender, queue, run) = (sender.clone(), &queue, &run);
+            let (sender, queue) = (sender.clone(), &queue);
             Builder::new().spawn_scoped(scope, move || {
                 let _guard = CloseOnDrop(queue);
                 while let Some(offset) = queue.pop(stop) {
-                    let outcome = run(seeds.start + offset);
-                    if super::cancellation::has_cancelled() || sender.send((offset, outcome)).is_err() {
+                    run(offset);
+                    if has_cancelled() || sender.send(offset).is_err() {
                         return;
                     }
                 }
@@ -71,26 +98,34 @@ pub fn sweep<T: Send, E: Send>(
         drop(sender);
         if worker_count == 0 {
             while let Some(offset) = queue.pop(stop) {
-                queue.set_delivered(offset + 1);
-                let outcome = run(seeds.start + offset);
-                if super::cancellation::has_cancelled() {
-                    break;
+                run(offset);
+                if has_cancelled() || deliver(offset).is_break() {
+                    return;
                 }
-                on_outcome(outcome?)?;
+                queue.set_delivered(offset + 1);
             }
-            return Ok(());
         }
-        let (mut reorder_buffer, mut next_offset) = (BTreeMap::new(), 0);
-        for (offset, outcome) in receiver {
-            reorder_buffer.insert(offset, outcome);
-            while let Some(outcome) = reorder_buffer.remove(&next_offset) {
+        let (mut is_finished, mut next_offset) = (vec![false; MAX_SEEDS_AHEAD as usize], 0);
+        for offset in receiver {
+            is_finished[slot_index(offset)] = true;
+            while std::mem::take(&mut is_finished[slot_index(next_offset)]) {
+                if deliver(next_offset).is_break() {
+                    return;
+                }
                 next_offset += 1;
                 queue.set_delivered(next_offset);
-                on_outcome(outcome?)?;
             }
         }
-        Ok(())
-    })
+    });
+}
+
+/// Returns the index of a seed in the reorder buffer, which is a ring. [`SeedQueue::pop`] blocks until the slot is free.
+fn slot_index(offset: u64) -> usize {
+    (offset % MAX_SEEDS_AHEAD) as usize
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The work queue of a sweep. It yields each seed once, as an offset from the first seed.
@@ -100,6 +135,7 @@ struct SeedQueue {
     changed: Condvar,
 }
 
+#[derive(Default)]
 struct SeedProgress {
     /// The next offset to give to a worker.
     next: u64,
@@ -112,19 +148,11 @@ struct SeedProgress {
 struct CloseOnDrop<'a>(&'a SeedQueue);
 
 impl SeedQueue {
-    fn new(count: u64) -> SeedQueue {
-        SeedQueue {
-            count,
-            state: Mutex::new(SeedProgress { next: 0, delivered: 0, is_closed: false }),
-            changed: Condvar::new(),
-        }
-    }
-
     /// Returns the next offset, or `None` if no seed is left or the sweep was stopped.
     ///
-    /// Blocks while that offset is [`MAX_SEEDS_AHEAD`] ahead of the oldest unfinished one.
+    /// Blocks while that offset is [`MAX_SEEDS_AHEAD`] ahead of the oldest undelivered one.
     fn pop(&self, stop: &AtomicBool) -> Option<u64> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = lock(&self.state);
         while !state.is_closed && state.next - state.delivered >= MAX_SEEDS_AHEAD {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
@@ -136,7 +164,7 @@ impl SeedQueue {
     }
 
     fn set_delivered(&self, delivered: u64) {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).delivered = delivered;
+        lock(&self.state).delivered = delivered;
         self.changed.notify_all();
     }
 }
@@ -144,7 +172,7 @@ impl SeedQueue {
 impl Drop for CloseOnDrop<'_> {
     /// Closes the queue and wakes blocked workers. Workers still finish the seeds that they have taken.
     fn drop(&mut self) {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner).is_closed = true;
+        lock(&self.0.state).is_closed = true;
         self.0.changed.notify_all();
     }
 }

@@ -6,10 +6,10 @@
 //!
 //! Long lists are truncated. Their lengths are reported as separate figures, and `--json` has all elements.
 
-use indexmap::{IndexMap, IndexSet};
 use serde_json::value::RawValue;
 
-use crate::base::hash::BuildWordHasher;
+use super::RawFields;
+use crate::base::hash::IndexSet;
 
 mod value;
 
@@ -22,7 +22,7 @@ const MAX_LISTED_SCALARS: usize = 12;
 /// Maximum number of elements shown of a list of maps.
 const MAX_LISTED_MAPS: usize = 3;
 
-/// Keys that Maelstrom's results do not have. They are left out.
+/// Keys that are left out, because Maelstrom's results lack them.
 const OMITTED_KEYS: [&str; 2] = ["strict", "spread"];
 /// Keys whose strings are printed as keywords.
 const KEYWORD_KEYS: [&str; 7] =
@@ -70,34 +70,33 @@ enum Edn {
 /// An element of a collection, as (key, value). Only the elements of maps have keys.
 type Element = (Option<Edn>, Edn);
 
-type ResultFields<'a> = IndexMap<String, &'a RawValue, BuildWordHasher>;
-
 impl Edn {
     /// Converts a value of the results; `key` is the key that holds it.
     fn from_json(json: &str, key: &str) -> Edn {
         if VALUE_KEYS.contains(&key) {
             return Edn::convert_value(json, key);
         }
-        if let Ok(fields) = serde_json::from_str::<ResultFields<'_>>(json) {
+        if let Ok(fields) = serde_json::from_str::<RawFields<'_>>(json) {
             return Edn::from_object(fields, key);
         }
         let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) else {
             return Edn::Scalar(convert_scalar(json, key));
         };
-        let item = |item: &&RawValue| match Edn::from_json(item.get(), key) {
+        let convert_item = |item: &&RawValue| match Edn::from_json(item.get(), key) {
             // Maelstrom prints a list within a list as a vector.
             Edn::Collection("(", elements, _) => (None, Edn::Collection("[", elements, "]")),
-            other => (None, other),
+            form => (None, form),
         };
-        if SET_KEYS.contains(&key) {
-            return Edn::Collection("#{", items.iter().map(item).collect(), "}");
+        let elements = items.iter().map(convert_item).collect();
+        match SET_KEYS.contains(&key) {
+            true => Edn::Collection("#{", elements, "}"),
+            false => Edn::Collection("(", truncate(elements), ")"),
         }
-        Edn::Collection("(", truncate(items.iter().map(item)), ")")
     }
 
     /// Converts an object of the results to a map; `parent_key` is the key that holds the object.
-    fn from_object(fields: ResultFields<'_>, parent_key: &str) -> Edn {
-        let mut used_keywords: IndexSet<String, BuildWordHasher> = IndexSet::default();
+    fn from_object(fields: RawFields<'_>, parent_key: &str) -> Edn {
+        let mut used_keywords = IndexSet::default();
         let mut entries = Vec::new();
         for (name, value) in fields.iter().filter(|(name, _)| !OMITTED_KEYS.contains(&name.as_str())) {
             // Two JSON keys can map to the same keyword (`a_b`, `a-b`). The second one is then written as a string.
@@ -111,31 +110,35 @@ impl Edn {
 
     /// Converts a value from a client or node, or a list of such values. `key` selects the type of the collection.
     fn convert_value(json: &str, key: &str) -> Edn {
-        let items = serde_json::from_str::<Vec<&RawValue>>(json);
-        match items {
-            Ok(pairs) if key == PAIRS_KEY => {
-                let pair = |item: &&RawValue| {
-                    let [value, count] = serde_json::from_str::<[&RawValue; 2]>(item.get()).ok()?;
-                    Some((Some(value::convert(value.get())), value::convert(count.get())))
-                };
-                Edn::map(truncate(pairs.iter().filter_map(pair)))
+        let items = match serde_json::from_str::<Vec<&RawValue>>(json) {
+            Ok(items) if !VECTOR_KEYS.contains(&key) => items,
+            Ok(_) | Err(_) => return value::convert(json),
+        };
+        let mut elements = Vec::new();
+        for item in items {
+            if key != PAIRS_KEY {
+                elements.push((None, value::convert(item.get())));
+            } else if let Ok([value, count]) = serde_json::from_str::<Vec<&RawValue>>(item.get()).as_deref() {
+                elements.push((Some(value::convert(value.get())), value::convert(count.get())));
             }
-            Ok(items) if !VECTOR_KEYS.contains(&key) => Edn::Collection(
-                "(",
-                truncate(items.iter().map(|item| (None, value::convert(item.get())))),
-                ")",
-            ),
-            Ok(_) | Err(_) => value::convert(json),
+        }
+        if key == PAIRS_KEY {
+            Edn::map(truncate(elements))
+        } else {
+            Edn::Collection("(", truncate(elements), ")")
         }
     }
 
     /// Creates a map. EDN forbids duplicate keys, so the last value wins.
     fn map(fields: Vec<Element>) -> Edn {
-        let mut elements: IndexMap<String, Element, BuildWordHasher> = IndexMap::default();
+        let (mut keys, mut elements) = (IndexSet::default(), Vec::new());
         for (key, value) in fields {
-            elements.insert(key.as_ref().map(Edn::to_line).unwrap_or_default(), (key, value));
+            match keys.insert_full(key.as_ref().map(Edn::to_line).unwrap_or_default()) {
+                (_, true) => elements.push((key, value)),
+                (index, false) => elements[index] = (key, value),
+            }
         }
-        Edn::Collection("{", elements.into_values().collect(), "}")
+        Edn::Collection("{", elements, "}")
     }
 
     /// Formats this form on a single line.
@@ -148,10 +151,8 @@ impl Edn {
                     None => value.to_line(),
                 };
                 let separator = if *open == "{" { ", " } else { " " };
-                format!(
-                    "{open}{}{close}",
-                    elements.iter().map(format_element).collect::<Vec<_>>().join(separator)
-                )
+                let elements: Vec<String> = elements.iter().map(format_element).collect();
+                format!("{open}{}{close}", elements.join(separator))
             }
         }
     }
@@ -208,8 +209,7 @@ fn convert_scalar(json: &str, key: &str) -> String {
 }
 
 /// Truncates a long list, and appends `...` to it.
-fn truncate(elements: impl Iterator<Item = Element>) -> Vec<Element> {
-    let mut elements: Vec<_> = elements.collect();
+fn truncate(mut elements: Vec<Element>) -> Vec<Element> {
     let has_maps = elements.iter().any(|(_, element)| matches!(element, Edn::Collection("{", _, _)));
     let limit = if has_maps { MAX_LISTED_MAPS } else { MAX_LISTED_SCALARS };
     if elements.len() > limit {

@@ -4,6 +4,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::{FORMAT, Report, load, map};
+use crate::base::hash::IndexMap;
 use crate::run::Stats;
 use crate::sim::ENGINE;
 use crate::workload::{Metric, Verdict};
@@ -12,7 +13,7 @@ impl Report<'_> {
     /// Returns the report as JSON. `deterministic` is `None` if determinism was not checked.
     pub fn json(&self, deterministic: Option<bool>) -> String {
         let faults = serde_json::value::to_raw_value(&self.summary.faults);
-        let results = self.results();
+        let results = map::Results::new(self.scenario, self.summary);
         let json = JsonReport {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -72,7 +73,7 @@ struct JsonReport<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     load: Option<load::AchievedLoad>,
     workload: Box<RawValue>,
-    figures: indexmap::IndexMap<String, Metric, crate::base::hash::BuildWordHasher>,
+    figures: IndexMap<String, Metric>,
     faults: Box<RawValue>,
     ended_ns: u64,
     #[serde(skip_serializing_if = "Option::is_none")]

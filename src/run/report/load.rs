@@ -37,13 +37,15 @@ impl AchievedLoad {
         };
         let busy_text = "this machine was too busy to send requests".to_owned();
         let busy_delay = Span::from_nanos(total_delay.as_nanos().saturating_sub(waiting_delay.as_nanos()));
-        let causes = [(waiting_text, waiting_delay), (busy_text, busy_delay)];
-        let share = |span: Span| span.as_secs_f64() / duration.as_secs_f64();
-        let causes = causes.into_iter().filter(|(_, delay)| share(*delay) >= MIN_REPORTED_SHARE);
-        let causes =
-            causes.map(|(cause, delay)| format!("{cause} for {:.0} % of the time", 100.0 * share(delay)));
-        let why = causes.collect::<Vec<_>>().join("; ");
-        Some(AchievedLoad { rate, reached: pace.rate(), clients, why: (!why.is_empty()).then_some(why) })
+        let mut causes = Vec::new();
+        for (cause, delay) in [(waiting_text, waiting_delay), (busy_text, busy_delay)] {
+            let share = delay.as_secs_f64() / duration.as_secs_f64();
+            if share >= MIN_REPORTED_SHARE {
+                causes.push(format!("{cause} for {:.0} % of the time", 100.0 * share));
+            }
+        }
+        let why = (!causes.is_empty()).then(|| causes.join("; "));
+        Some(AchievedLoad { rate, reached: pace.rate(), clients, why })
     }
 
     /// Returns the load in one line of text.

@@ -79,21 +79,20 @@ fn availability_verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
 
 impl Net {
     fn new(summary: &Summary) -> Net {
-        let Summary { counters, greetings, .. } = summary;
-        // `greetings` counts the setup messages, such as `init`, and their replies.
-        let client_sent = greetings + counters.invocations + counters.answers;
+        let Summary { counters, greetings: setup_messages, .. } = summary;
+        let client_sent = setup_messages + counters.invocations + counters.answers;
         let client_received = client_sent - counters.requests_dropped;
-        let with_per_op = |counts: NetCounts| {
-            let per_op = Quotient::of(counts.msg_count, counters.invocations);
-            NetCounts { msgs_per_op: (counters.invocations > 0).then_some(per_op), ..counts }
+        let with_per_op = |sent, received| {
+            let per_op = Quotient::of(sent, counters.invocations);
+            NetCounts {
+                msgs_per_op: (counters.invocations > 0).then_some(per_op),
+                ..NetCounts::new(sent, received)
+            }
         };
         Net {
-            all: with_per_op(NetCounts::new(
-                counters.sent + client_sent,
-                counters.delivered + client_received,
-            )),
+            all: with_per_op(counters.sent + client_sent, counters.delivered + client_received),
             clients: NetCounts::new(client_sent, client_received),
-            servers: with_per_op(NetCounts::new(counters.sent, counters.delivered)),
+            servers: with_per_op(counters.sent, counters.delivered),
             valid: Verdict::Pass.into(),
         }
     }

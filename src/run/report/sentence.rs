@@ -30,15 +30,12 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
     let nodes = format_count(nodes, "node");
     let faults = describe_faults(faults);
     let Some(report) = report else {
-        return format!("A run of {nodes}, without a result{}.", after_clause(&faults));
+        return format!("A run of {nodes}, without a result{}.", format_cause(&faults));
     };
     let problem = report.problems.first().map(|problem| shorten_problem(&problem.text));
     match report.verdict {
         Verdict::Unknown => {
-            format!(
-                "This run proves nothing: {}.",
-                problem.unwrap_or_else(|| "there is nothing to judge".into())
-            )
+            format!("This run proves nothing: {}.", problem.as_deref().unwrap_or("there is nothing to judge"))
         }
         Verdict::Fail => describe_failure(report, problem.as_deref(), &nodes, faults),
         Verdict::Pass => {
@@ -71,7 +68,7 @@ fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, 
         }
         _ => faults,
     };
-    let after_cause = after_clause(&cause);
+    let after_cause = format_cause(&cause);
     match (lost_of_total, problem.map(as_sentence_start)) {
         (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
             "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{after_cause}. {problem}."
@@ -81,7 +78,7 @@ fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, 
     }
 }
 
-/// Returns the main clause for a passing run. The figures that the report has show which workload it was.
+/// Returns the main clause for a passing run. The workload is inferred from the figures in the report.
 fn describe_pass(report: &ReportSummary, nodes: &str) -> String {
     let duration = |key: &str| report.figure(key).map(format_duration);
     if let (Some(total), Some(median)) =
@@ -114,11 +111,8 @@ fn describe_detection(report: &ReportSummary) -> String {
     let slowest = report.figure("all_know_max_ns").map(format_duration);
     let alarms = match report.figure("false_alarms") {
         None | Some(0.0) => String::new(),
-        Some(count) => format!(
-            " On the way there {} {}.",
-            if count == 1.0 { "was" } else { "were" },
-            format_count(count as u64, "false alarm")
-        ),
+        Some(1.0) => " On the way there was 1 false alarm.".to_owned(),
+        Some(count) => format!(" On the way there were {}.", format_count(count as u64, "false alarm")),
     };
     alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
 }
@@ -141,11 +135,12 @@ fn as_sentence_start(text: &str) -> String {
     if is_word { capitalized(text) } else { text.to_owned() }
 }
 
-fn after_clause(faults: &str) -> String {
-    if faults.is_empty() { String::new() } else { format!(", after {faults}") }
+/// Returns ", after CAUSE", or "" if the cause is empty.
+fn format_cause(cause: &str) -> String {
+    if cause.is_empty() { String::new() } else { format!(", after {cause}") }
 }
 
-/// Describes up to [`MAX_DESCRIBED_FAULTS`] faults individually. Any more are counted by kind: "2 crashes and a partition".
+/// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually. Otherwise counts all faults by kind: "2 crashes and a partition".
 fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
     let article = |name: &str| match name {
@@ -180,7 +175,7 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let kinds: Vec<String> = counts.iter().map(describe_kind).collect();
     match kinds.split_last() {
         Some((last, [])) => last.clone(),
-        Some((last, rest)) => format!("{} and {last}", rest.join(", ")),
+        Some((last, leading)) => format!("{} and {last}", leading.join(", ")),
         None => String::new(),
     }
 }
@@ -195,9 +190,12 @@ pub(crate) fn format_duration(nanos: f64) -> String {
     };
     let number = nanos / nanos_per_unit;
     let decimals = usize::from(number < 100.0) + usize::from(number < 10.0);
-    let text = format!("{number:.decimals$}");
-    let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
-    format!("{text} {unit}")
+    format!("{} {unit}", trim_decimal_zeros(&format!("{number:.decimals$}")))
+}
+
+/// Removes trailing zeros after the decimal point: "1.50" becomes "1.5", and "2.00" becomes "2".
+pub(crate) fn trim_decimal_zeros(number: &str) -> &str {
+    if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ fn format_counts<'a>(names: impl Iterator<Item = &'a str>) -> String {
 pub(super) fn count_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<(&'a str, usize)> {
     let mut counts: Vec<(&str, usize)> = Vec::new();
     for name in names {
-        match counts.iter_mut().find(|(other, _)| *other == name) {
+        match counts.iter_mut().find(|(counted_name, _)| *counted_name == name) {
             Some((_, count)) => *count += 1,
             None => counts.push((name, 1)),
         }

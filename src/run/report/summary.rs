@@ -5,6 +5,7 @@ use serde_json::Value as Json;
 
 use super::Report;
 use super::sentence::describe_run;
+use crate::base::figure::key as figure_key;
 use crate::workload::Verdict;
 
 /// A report that does not borrow from the run.
@@ -19,7 +20,7 @@ pub struct ReportSummary {
     pub sentence: String,
     /// The strict verdict.
     pub verdict: Verdict,
-    /// The remark behind the verdict word, such as " (as expected)"; often empty.
+    /// The remark after the verdict, such as " (as expected)"; often empty.
     pub expected: String,
     /// A sentence with the strict verdict and the one that Maelstrom would have given.
     pub verdicts: String,
@@ -69,9 +70,9 @@ pub struct ReportedProblem {
 /// A figure of the report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReportedFigure {
-    /// Its key in the output of `--json`.
+    /// The key in the output of `--json`.
     pub key: String,
-    /// Its value in the output of `--json`.
+    /// The value in the output of `--json`.
     pub value: Json,
     /// The value as text, with its unit.
     pub text: String,
@@ -87,20 +88,17 @@ impl Report<'_> {
             let value = problem.value.as_ref().map(|value| value.text().into_owned());
             ReportedProblem { text: problem.text.clone(), value }
         });
-        let figures =
-            self.summary.by_key(self.scenario, std::iter::empty()).into_iter().map(|(key, metric)| {
-                let definition = self
-                    .summary
-                    .metrics
-                    .iter()
-                    .find(|(figure, _)| crate::base::figure::key(figure.name, figure.unit) == key);
-                ReportedFigure {
-                    key,
-                    value: serde_json::to_value(metric).expect("a figure can be written as JSON"),
-                    text: metric.to_string(),
-                    about: definition.map_or(String::new(), |(figure, _)| figure.about.to_owned()),
-                }
+        let mut figures = Vec::new();
+        for (key, metric) in self.summary.by_key(self.scenario, std::iter::empty()) {
+            let definition =
+                self.summary.metrics.iter().find(|(figure, _)| figure_key(figure.name, figure.unit) == key);
+            figures.push(ReportedFigure {
+                key,
+                value: serde_json::to_value(metric).expect("a figure can be written as JSON"),
+                text: metric.to_string(),
+                about: definition.map_or(String::new(), |(figure, _)| figure.about.to_owned()),
             });
+        }
         let mut text = String::new();
         self.write_figures(&mut text);
         let report = ReportSummary {
@@ -116,7 +114,7 @@ impl Report<'_> {
             warnings: self.summary.warnings.clone(),
             notes: self.notes.clone(),
             text,
-            figures: figures.collect(),
+            figures,
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
         };

@@ -1,35 +1,35 @@
 //! The warnings of the text report. A scenario with a thousand faults may have a thousand warnings of one kind.
 
-use indexmap::IndexMap;
-
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexSet;
 
 /// Maximum number of kinds of warnings in the text report. The JSON report has all warnings.
 const MAX_KINDS: usize = 10;
 
-/// Returns the first warning of each kind, with the number of others of this kind.
+/// Returns a line for each kind of warning: the first such warning, and how many more there are.
 pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
-    let mut kinds: IndexMap<String, (&str, usize), BuildWordHasher> = IndexMap::default();
+    let (mut kinds, mut lines, mut counts) = (IndexSet::default(), Vec::new(), [0_usize; MAX_KINDS]);
     for warning in warnings {
-        let (_first, count) = kinds.entry(grouping_key(warning)).or_insert((warning, 0));
+        let (index, is_new) = kinds.insert_full(grouping_key(warning));
+        let Some(count) = counts.get_mut(index) else { continue };
         *count += 1;
+        lines.extend(is_new.then(|| warning.clone()));
     }
-    let omitted = kinds.len().saturating_sub(MAX_KINDS);
-    let describe = |(warning, count): (&str, usize)| match count {
-        1 => warning.to_owned(),
-        _ => format!("{warning} (and {} more like this)", count - 1),
-    };
-    let rest = (omitted > 0).then(|| format!("and {omitted} more kinds of warnings (--json lists them)"));
-    kinds.into_values().take(MAX_KINDS).map(describe).chain(rest).collect()
+    for (line, count) in lines.iter_mut().zip(counts).filter(|(_, count)| *count > 1) {
+        *line += &format!(" (and {} more like this)", count - 1);
+    }
+    if kinds.len() > MAX_KINDS {
+        lines.push(format!("and {} more kinds of warnings (--json lists them)", kinds.len() - MAX_KINDS));
+    }
+    lines
 }
 
 /// Returns the key that groups similar warnings: the text without its `[index]` and, for a deviation, without the trailing ` (...)`.
 fn grouping_key(warning: &str) -> String {
-    let Some((list_name, rest)) = warning.split_once('[') else { return warning.to_owned() };
-    let rest = rest.split_once(']').map_or(rest, |(_, rest)| rest);
-    let rest =
-        rest.rsplit_once(" (").filter(|_| list_name == "deviations").map_or(rest, |(reason, _)| reason);
-    format!("{list_name}{rest}")
+    let Some((list_name, text)) = warning.split_once('[') else { return warning.to_owned() };
+    let text = text.split_once(']').map_or(text, |(_, text)| text);
+    let text =
+        text.rsplit_once(" (").filter(|_| list_name == "deviations").map_or(text, |(reason, _)| reason);
+    format!("{list_name}{text}")
 }
 
 #[cfg(test)]
@@ -38,9 +38,8 @@ mod tests {
 
     #[test]
     fn warnings_of_one_kind_are_counted() {
-        let no_effect = |grouping_key: &'static str| {
-            (0..300).map(move |index| format!("faults[{index}] ({grouping_key}) had no effect"))
-        };
+        let no_effect =
+            |kind: &'static str| (0..300).map(move |index| format!("faults[{index}] ({kind}) had no effect"));
         let warnings: Vec<String> =
             no_effect("partition").chain(["too few results".to_owned()]).chain(no_effect("cut")).collect();
         assert_eq!(

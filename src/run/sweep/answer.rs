@@ -1,11 +1,10 @@
 //! The conclusion of a sweep: which setting is the cheapest, and with what confidence.
 
-use std::collections::BTreeMap;
-
 use super::Rate;
 use super::findings::{BYTES_COST, COST, Findings, LATENCY};
 use super::survey::Row;
 use super::vary::Point;
+use crate::base::hash::IndexSet;
 use crate::base::sort;
 use crate::base::text::format_bytes;
 use crate::run::report::sentence::format_duration;
@@ -31,7 +30,9 @@ fn list_alternatives(names: &[String]) -> String {
     let has_one_key =
         |values: &Vec<&str>| !key.contains(' ') && values.iter().all(|value| !value.contains(' '));
     match values.filter(has_one_key).as_deref() {
-        Some([rest @ .., last]) => format!("{key} {} or {last}", rest.join(", ")).trim_start().to_owned(),
+        Some([leading @ .., last]) => {
+            format!("{key} {} or {last}", leading.join(", ")).trim_start().to_owned()
+        }
         _ => names.join("; "),
     }
 }
@@ -53,13 +54,15 @@ impl Findings<'_> {
     /// Returns whether the seeds of some grid point all run on the same random graph.
     pub(crate) fn shares_random_graph(&self) -> bool {
         self.points.iter().any(|point| {
-            let varied =
-                |key: &str| point.0.iter().find(|(other, _)| other == key).map(|(_, value)| &*value.0);
+            let varied_value =
+                |key: &str| point.0.iter().find(|(name, _)| name == key).map(|(_, value)| &*value.0);
             let Scenario { topology, topology_seed, edges, .. } = self.scenario;
-            let has_edges = varied("edges").map_or(edges.is_some(), |json| json != "null");
-            let topology =
-                varied("topology").and_then(|json| serde_json::from_str(json).ok()).unwrap_or(*topology);
-            let seed = varied("topology_seed").map_or(*topology_seed, |json| serde_json::from_str(json).ok());
+            let has_edges = varied_value("edges").map_or(edges.is_some(), |json| json != "null");
+            let topology = varied_value("topology")
+                .and_then(|json| serde_json::from_str(json).ok())
+                .unwrap_or(*topology);
+            let seed =
+                varied_value("topology_seed").map_or(*topology_seed, |json| serde_json::from_str(json).ok());
             !has_edges && topology.is_random() && seed != Some(TopologySeed::Run)
         })
     }
@@ -82,20 +85,20 @@ impl Findings<'_> {
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let min_upper_bound = rows().map(|(_, row)| row.rate().high).fold(1.0, f64::min);
-        let good = rows()
+        let candidates = rows()
             .filter(|(_, row)| self.meets_requirements(row) && row.rate().high <= 2.0 * min_upper_bound);
-        let costs = good.filter_map(|(index, row)| Some((index, self.quantiles(row, figure)?.p50)));
+        let costs = candidates.filter_map(|(index, row)| Some((index, self.quantiles(row, figure)?.p50)));
         costs.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
 
     /// Groups the indices of the grid points by environment (all settings except protocol and topology), in grid order.
     pub(super) fn environments(&self) -> Vec<(Point, Vec<usize>)> {
         let mut environments: Vec<(Point, Vec<usize>)> = Vec::new();
-        let mut position_by_json = BTreeMap::new();
+        let mut json_texts = IndexSet::default();
         for (index, point) in self.points.iter().enumerate() {
             let environment = point.environment();
-            let json = environment.json().map(|json| json.0);
-            let position = *position_by_json.entry(json).or_insert(environments.len());
+            let (position, _) =
+                json_texts.insert_full(environment.json().map_or(String::new(), |json| json.0));
             match environments.get_mut(position) {
                 Some((_, indices)) => indices.push(index),
                 None => environments.push((environment, vec![index])),
@@ -107,26 +110,20 @@ impl Findings<'_> {
     /// Says which settings pass and which fail, without ranking them by cost. `condition` is a clause such as "with which no run fails".
     fn answer_without_cost(&self, condition: &str) -> String {
         let Findings { points, survey, .. } = self;
-        let names_where = |is_good: bool| {
-            let rows =
-                points.iter().zip(&survey.points).filter(|(_, row)| self.meets_requirements(row) == is_good);
-            rows.map(|(point, _)| point.short()).collect::<Vec<_>>()
-        };
-        let (good, bad) = (names_where(true), names_where(false));
-        let fails = self.within.map_or("fails".to_owned(), |limit| format!("fails or exceeds {limit}"));
-        match (good.is_empty(), bad.is_empty()) {
-            (true, _) => {
-                format!("There is no setting {condition} among the {} that were tried.", points.len())
-            }
-            (false, true) => format!("No run {fails} with any of the {} settings.", points.len()),
-            (false, false) => {
-                format!(
-                    "No run {fails} with {}, but some do with {}.",
-                    self.list_settings(&good),
-                    self.list_settings(&bad)
-                )
-            }
+        let (mut passing, mut failing) = (Vec::new(), Vec::new());
+        for (point, row) in points.iter().zip(&survey.points) {
+            let names = if self.meets_requirements(row) { &mut passing } else { &mut failing };
+            names.push(point.short());
         }
+        if passing.is_empty() {
+            return format!("There is no setting {condition} among the {} that were tried.", points.len());
+        }
+        let fails = self.within.map_or("fails".to_owned(), |limit| format!("fails or exceeds {limit}"));
+        if failing.is_empty() {
+            return format!("No run {fails} with any of the {} settings.", points.len());
+        }
+        let (passing, failing) = (self.list_settings(&passing), self.list_settings(&failing));
+        format!("No run {fails} with {passing}, but some do with {failing}.")
     }
 
     /// Names the cheapest setting for each environment. `condition` is a clause such as "with which no run fails".
@@ -157,12 +154,11 @@ impl Findings<'_> {
             1..=MAX_NAMED_SETTINGS => winner_phrases.collect::<Vec<_>>().join(", and "),
             count => format!("one of {count}, depending on the environment"),
         };
-        let rest = if without_winner.is_empty() {
-            String::new()
-        } else {
-            format!(" There is none for {}.", list(&without_winner))
-        };
-        format!("The cheapest setting {condition} is {cheapest}.{rest}")
+        let mut answer = format!("The cheapest setting {condition} is {cheapest}.");
+        if !without_winner.is_empty() {
+            answer += &format!(" There is none for {}.", list(&without_winner));
+        }
+        answer
     }
 
     /// Returns a sentence, with a leading space, on the median latency at the first and the last grid point where it is finite.
@@ -181,10 +177,10 @@ impl Findings<'_> {
     pub fn answer(&self) -> String {
         let Findings { manifest, survey, within, .. } = self;
         let (runs, failures) = (survey.runs(), survey.failures());
-        if runs < self.all() {
+        if !self.is_complete() {
+            let total = self.all();
             return format!(
-                "The sweep is not complete: {runs} of {} runs were made, and {failures} of them failed.",
-                self.all()
+                "The sweep is not complete: {runs} of {total} runs were made, and {failures} of them failed."
             );
         }
         if manifest.vary.is_empty() {
@@ -210,8 +206,10 @@ impl Findings<'_> {
         }
     }
 
-    /// Says which of the grid points at `indices` saves bytes and which saves time. Returns `None` unless values have a size, because only then do
-    /// bytes matter more than messages, and if the sweep has a latency limit, which asks for one answer.
+    /// Says which of the grid points at `indices` saves bytes and which saves time.
+    ///
+    /// Returns `None` if values have no size, because messages then matter more than bytes. Also returns `None` if the sweep has a latency
+    /// limit, because the user then wants a single setting.
     fn describe_trade_off(&self, indices: &[usize]) -> Option<String> {
         self.scenario.value_sizes().filter(|_| self.within.is_none())?;
         let (mut passing, mut failing) = (Vec::new(), Vec::new());
@@ -224,18 +222,18 @@ impl Findings<'_> {
             }
         }
         sort::by(&mut passing, |a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
-        // In ascending order of bytes, a setting is worth its bytes only if it is faster than all before it.
-        let (mut worthwhile, mut beaten, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
+        // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper settings.
+        let (mut pareto_front, mut dominated, mut best_time) = (Vec::new(), Vec::new(), f64::INFINITY);
         for (name, bytes, time) in passing {
             if time < best_time {
-                worthwhile
-                    .push((name, format!("{} per value, {}", format_bytes(bytes), format_duration(time))));
+                let figures = format!("{} per value, {}", format_bytes(bytes), format_duration(time));
+                pareto_front.push((name, figures));
                 best_time = time;
             } else {
-                beaten.push(name);
+                dominated.push(name);
             }
         }
-        let mut answer = match worthwhile.as_slice() {
+        let mut answer = match pareto_front.as_slice() {
             [] => return None,
             [(name, figures)] => format!(
                 "{name} sends the fewest bytes and is the fastest ({figures} until all nodes have it)."
@@ -250,8 +248,8 @@ impl Findings<'_> {
                 text
             }
         };
-        if !beaten.is_empty() {
-            answer += &format!(" With {}, more bytes save no time.", self.list_settings(&beaten));
+        if !dominated.is_empty() {
+            answer += &format!(" With {}, more bytes save no time.", self.list_settings(&dominated));
         }
         if !failing.is_empty() {
             answer += &format!(" Some runs fail with {}.", self.list_settings(&failing));
@@ -284,30 +282,27 @@ impl Findings<'_> {
             best_row.runs,
             100.0 * best_row.rate().high
         );
-        if let Some((other, bytes)) = self.best_by(BYTES_COST, indices).filter(|(other, _)| *other != best) {
-            answer += &format!(
-                " {} needs the fewest bytes: {:.0} kB per value.",
-                points[other].short(),
-                bytes / 1e3
-            );
+        if let Some((index, bytes)) = self.best_by(BYTES_COST, indices).filter(|(index, _)| *index != best) {
+            let (name, kilobytes) = (points[index].short(), bytes / 1e3);
+            answer += &format!(" {name} needs the fewest bytes: {kilobytes:.0} kB per value.");
         }
         // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the failure rates overlap.
-        let is_contender = |(_, other): &(&Point, &Row)| {
+        let is_contender = |(_, row): &(&Point, &Row)| {
             let is_in_time = within.is_none_or(|limit| {
-                self.quantiles(other, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)
+                self.quantiles(row, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)
             });
-            let fails_sometimes = (1..other.runs).contains(&other.failures);
+            let fails_sometimes = (1..row.runs).contains(&row.failures);
             fails_sometimes
                 && is_in_time
-                && other.rate().low <= best_row.rate().high
-                && self.quantiles(other, COST).is_some_and(|stats| stats.p50 < cost)
+                && row.rate().low <= best_row.rate().high
+                && self.quantiles(row, COST).is_some_and(|stats| stats.p50 < cost)
         };
-        if let Some((point, other)) = points.iter().zip(&survey.points).find(is_contender) {
+        if let Some((point, Row { failures, runs, .. })) =
+            points.iter().zip(&survey.points).find(is_contender)
+        {
             answer += &format!(
-                " But {} is cheaper and failed in only {} of {} runs: more seeds would tell them apart.",
-                point.short(),
-                other.failures,
-                other.runs
+                " But {} is cheaper and failed in only {failures} of {runs} runs: more seeds would tell them apart.",
+                point.short()
             );
         }
         answer

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::table::{Cell, Table};
 use crate::base::figure::{Figure, Metric, NEVER, Prominence, Unit, key};
@@ -65,28 +65,32 @@ pub fn columns(
     scenario: &Scenario,
     workload: &[Figure],
 ) -> Result<Vec<Column>, String> {
-    let figures = || workload.iter().chain(METRICS);
     if requested.is_empty() {
         return Ok(default_columns(scenario, workload));
     }
-    let column = |name: &String| {
+    let mut columns = Vec::new();
+    for name in requested {
         // Accept JSON keys as well as names.
-        let figure_name =
-            name.strip_suffix("_ns").filter(|_| Figure::find(figures(), name).is_none()).unwrap_or(name);
-        let figure = Figure::find(figures(), figure_name);
-        let column = figure.map(|figure| Column { name: figure_name.to_owned(), unit: figure.unit });
-        column.ok_or_else(|| {
-            let names: Vec<String> = figures().map(Figure::display_name).collect();
-            let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            let hint =
-                nearest(name, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
-            format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
-        })
-    };
-    requested.iter().map(column).collect()
+        let column = find_column(workload, name).or_else(|| find_column(workload, name.strip_suffix("_ns")?));
+        columns.push(column.ok_or_else(|| describe_unknown_figure(workload, name))?);
+    }
+    Ok(columns)
 }
 
-/// Headline figures of earlier versions. Tables use them for stored runs that lack the current ones.
+/// Looks a figure up by name, among the figures of the workload and the general ones.
+fn find_column(workload: &[Figure], name: &str) -> Option<Column> {
+    let figure = Figure::find(workload.iter().chain(METRICS), name)?;
+    Some(Column { name: name.to_owned(), unit: figure.unit })
+}
+
+fn describe_unknown_figure(workload: &[Figure], name: &str) -> String {
+    let names: Vec<String> = workload.iter().chain(METRICS).map(Figure::display_name).collect();
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let hint = nearest(name, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
+    format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
+}
+
+/// Headline figures of earlier versions. Tables show these figures if stored runs lack a current default column.
 const FORMER_HEADLINES: [&str; 3] = ["spread_to_95", "spread_to_100", "msgs_per_op"];
 
 /// Returns the default columns that stored runs can fill. `keys` are the JSON keys of their figures.
@@ -101,31 +105,30 @@ pub fn default_columns_among(
     let default_count = columns.len();
     columns.retain(|column| keys.contains(&column.key()));
     if columns.len() < default_count {
-        let figures = || workload.iter().chain(METRICS);
-        let former = FORMER_HEADLINES.iter().filter_map(|name| Figure::find(figures(), name));
-        let former = former.map(|figure| Column { name: figure.name.to_owned(), unit: figure.unit });
-        columns.extend(former.filter(|column| keys.contains(&column.key())));
+        for name in FORMER_HEADLINES {
+            columns.extend(find_column(workload, name).filter(|column| keys.contains(&column.key())));
+        }
     }
     columns
 }
 
 /// Returns the figures with a bound in `expect`, then the headline figures, without duplicates.
 fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
-    let headlines = || workload.iter().filter(|figure| figure.place == Prominence::Headline);
-    let workload_figures: Vec<&Figure> = match headlines().next() {
-        Some(_) => headlines().collect(),
-        None => workload.iter().filter(|figure| figure.unit != Unit::Within).take(FALLBACK_COLUMNS).collect(),
-    };
-    let common_figures = METRICS.iter().filter(|figure| figure.place == Prominence::Headline);
-    let bounded = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name.to_owned());
-    let names = bounded
-        .chain(workload_figures.into_iter().chain(common_figures).map(|figure| figure.name.to_owned()));
     let mut columns: Vec<Column> = Vec::new();
-    for name in names {
-        let is_new = columns.iter().all(|column| column.name != name);
-        if is_new && let Some(figure) = Figure::find(workload.iter().chain(METRICS), &name) {
-            columns.push(Column { name, unit: figure.unit });
+    let mut add_column = |name: &str| {
+        if columns.iter().all(|column| column.name != name) {
+            columns.extend(find_column(workload, name));
         }
+    };
+    valid_bounds(&scenario.expect.bounds).for_each(|(name, _)| add_column(name));
+    let is_headline = |figure: &Figure| figure.place == Prominence::Headline;
+    if !workload.iter().any(is_headline) {
+        for figure in workload.iter().filter(|figure| figure.unit != Unit::Within).take(FALLBACK_COLUMNS) {
+            add_column(figure.name);
+        }
+    }
+    for figure in workload.iter().chain(METRICS).filter(|figure| is_headline(figure)) {
+        add_column(figure.name);
     }
     columns
 }
@@ -189,23 +192,23 @@ impl Quantiles {
 /// Converts a distribution to JSON. Infinite values become the string [`NEVER`].
 pub fn in_json(quantiles: Option<Quantiles>) -> Value {
     let Some(quantiles) = quantiles else { return Value::Null };
-    let to_json = |value: f64| if value.is_infinite() { NEVER.into() } else { value.into() };
-    let named = quantiles.for_programs().map(|(name, number)| (name.to_owned(), to_json(number)));
-    let runs = ("runs".to_owned(), quantiles.runs.into());
-    Value::Object(std::iter::once(runs).chain(named).collect())
+    let mut fields = Map::new();
+    fields.insert("runs".to_owned(), quantiles.runs.into());
+    for (name, value) in quantiles.for_programs() {
+        fields.insert(name.to_owned(), if value.is_infinite() { NEVER.into() } else { value.into() });
+    }
+    Value::Object(fields)
 }
 
 /// Formats a table with one row per figure and one column per quantile. `values[i]` holds the value of `columns[i]` in each run.
 pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> String {
-    let quantiles = columns
-        .iter()
-        .zip(values)
-        .filter_map(|(column, values)| Some((column, Quantiles::of(column, values)?)));
-    let table_row = |(column, quantiles): (&Column, Quantiles)| {
-        let cells = quantiles.named().map(|(_, value)| Cell::number(column.format_value(value)));
-        std::iter::once(Cell::left_aligned(column.heading())).chain(cells).collect()
-    };
-    let rows: Vec<Vec<Cell>> = quantiles.map(table_row).collect();
+    let mut rows = Vec::new();
+    for (column, values) in columns.iter().zip(values) {
+        let Some(quantiles) = Quantiles::of(column, values) else { continue };
+        let mut row = vec![Cell::left_aligned(column.heading())];
+        row.extend(quantiles.named().iter().map(|(_, value)| Cell::number(column.format_value(*value))));
+        rows.push(row);
+    }
     if rows.is_empty() {
         return String::new();
     }

@@ -3,42 +3,32 @@
 //! Runs are paired by seed. The same seed draws the same operations, the same faults and, as long as both runs send the same messages,
 //! the same network behaviour. Pairing removes the variation that both runs share, so few seeds are enough to detect a change.
 
-use std::collections::BTreeMap;
-
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
-use crate::base::sort;
+use crate::base::hash::IndexMap;
 pub use crate::former_names::compare::*;
 
 /// Result of one run: the values of the compared columns, and whether the run failed.
 #[derive(Clone, Debug)]
 struct RunResult {
     figures: Vec<Option<f64>>,
-    failed: bool,
+    has_failed: bool,
 }
-
-/// Two runs with the same seed, before and after the change.
-type Pair<'a> = (&'a RunResult, &'a RunResult);
 
 /// The runs of one of the two sweeps, indexed for pairing.
 #[derive(Clone, Debug, Default)]
 pub struct ComparedRuns {
-    /// Points of the grid, in the order in which they were added.
-    points: Vec<String>,
-    /// Results by point and seed.
-    runs: BTreeMap<(String, u64), RunResult>,
+    /// Results by point and seed. The points are in the order in which they were added.
+    runs: IndexMap<String, IndexMap<u64, RunResult>>,
 }
 
 impl ComparedRuns {
     /// Adds a run.
     pub fn add(&mut self, point: &str, run: &RunLine, columns: &[Column]) {
-        if self.points.last().is_none_or(|last| last != point) {
-            self.points.push(point.to_owned());
-        }
         let figures =
             columns.iter().map(|column| run.figures.get(&column.key()).copied().flatten()).collect();
-        let result = RunResult { figures, failed: run.fingerprint.is_some() };
-        self.runs.insert((point.to_owned(), run.seed), result);
+        let result = RunResult { figures, has_failed: run.fingerprint.is_some() };
+        self.runs.entry(point.to_owned()).or_default().insert(run.seed, result);
     }
 }
 
@@ -83,28 +73,26 @@ impl Comparison {
     /// Compares the second sweep with the first.
     pub fn of(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison {
         let mut comparison = Comparison::default();
-        let mut pairs_by_point: BTreeMap<&str, Vec<Pair<'_>>> = BTreeMap::new();
-        for ((point, seed), later) in &after.runs {
-            let Some(earlier) = before.runs.get(&(point.clone(), *seed)) else { continue };
-            comparison.pairs += 1;
-            pairs_by_point.entry(point).or_default().push((earlier, later));
-            match (earlier.failed, later.failed) {
-                (false, true) => match comparison.broken.last_mut().filter(|(other, ..)| other == point) {
-                    Some((_, count, _)) => *count += 1,
-                    None => comparison.broken.push((point.clone(), 1, *seed)),
-                },
-                (true, false) => comparison.mended += 1,
-                (true, true) | (false, false) => {}
+        for (point, later_runs) in &after.runs {
+            let Some(earlier_runs) = before.runs.get(point) else { continue };
+            let mut seeds: Vec<u64> = later_runs.keys().copied().collect();
+            seeds.sort_unstable();
+            let (mut pairs, mut broken_seeds) = (Vec::new(), Vec::new());
+            for seed in seeds {
+                let (Some(earlier), later) = (earlier_runs.get(&seed), &later_runs[&seed]) else { continue };
+                pairs.push((earlier, later));
+                match (earlier.has_failed, later.has_failed) {
+                    (false, true) => broken_seeds.push(seed),
+                    (true, false) => comparison.mended += 1,
+                    (true, true) | (false, false) => {}
+                }
             }
-        }
-        let position = |point: &str| after.points.iter().position(|other| other == point);
-        sort::by_key(&mut comparison.broken, |(point, ..)| position(point));
-        for point in &after.points {
-            let Some(pairs) = pairs_by_point.remove(point.as_str()) else { continue };
+            comparison.pairs += pairs.len() as u64;
+            if let Some(lowest_seed) = broken_seeds.first() {
+                comparison.broken.push((point.clone(), broken_seeds.len() as u64, *lowest_seed));
+            }
             for (index, column) in columns.iter().enumerate() {
-                let values =
-                    pairs.iter().filter_map(|(old, new)| Some((old.figures[index]?, new.figures[index]?)));
-                comparison.changes.extend(compare_column(point, index, column, &values.collect::<Vec<_>>()));
+                comparison.changes.extend(compare_column(point, index, column, &pairs));
             }
         }
         comparison
@@ -149,11 +137,24 @@ impl Change {
     }
 }
 
-/// Runs a sign test on one figure. `pairs` holds the figure's values (before, after) for each seed.
-fn compare_column(point: &str, column_index: usize, column: &Column, pairs: &[(f64, f64)]) -> Option<Change> {
-    let (before, after): (Vec<f64>, Vec<f64>) = pairs.iter().copied().unzip();
-    let decreases = pairs.iter().filter(|(old, new)| new < old).count() as u64;
-    let increases = pairs.iter().filter(|(old, new)| new > old).count() as u64;
+/// Runs a sign test on one figure. `pairs` holds the runs (before, after) of each seed. Returns `None` if no pair has both values.
+fn compare_column(
+    point: &str,
+    column_index: usize,
+    column: &Column,
+    pairs: &[(&RunResult, &RunResult)],
+) -> Option<Change> {
+    let (mut before, mut after, mut decreases, mut increases) = (Vec::new(), Vec::new(), 0, 0);
+    for (earlier, later) in pairs {
+        if let Some(old) = earlier.figures[column_index]
+            && let Some(new) = later.figures[column_index]
+        {
+            before.push(old);
+            after.push(new);
+            decreases += u64::from(new < old);
+            increases += u64::from(new > old);
+        }
+    }
     let (better, worse) =
         if column.unit.is_lower_worse() { (increases, decreases) } else { (decreases, increases) };
     Some(Change {
@@ -183,8 +184,6 @@ pub fn sign_test(a: u64, b: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use indexmap::IndexMap;
-
     use super::*;
     use crate::base::figure::Unit;
 
@@ -207,7 +206,7 @@ mod tests {
         let columns = columns();
         let mut runs = ComparedRuns::default();
         for seed in 0..40 {
-            let figures: IndexMap<String, Option<f64>, _> =
+            let figures: IndexMap<String, Option<f64>> =
                 [("a".to_owned(), Some(100.0 + (seed * 7 % 50) as f64 + shift(seed)))].into_iter().collect();
             let fingerprint = (seed == failing_seed).then(|| "x".to_owned());
             let run = RunLine {

@@ -7,11 +7,11 @@ use std::fmt::Write as _;
 use serde_json::{Map, Value, json};
 
 use super::answer::SHARED_GRAPH;
-use super::columns::{Column, Quantiles, distributions, in_json};
+use super::columns::{Quantiles, distributions, in_json};
 use super::manifest::{Manifest, format_seeds};
-use super::survey::{Row, SweepSummary};
+use super::survey::{Kind, Row, SweepSummary};
 use super::table::{Cell, Table};
-use super::vary::{Point, format_unquoted, label};
+use super::vary::{Point, format_unquoted, label, last_segment};
 use crate::base::figure::NEVER;
 use crate::base::text::{format_count, printable, shell_word, wrapped};
 use crate::base::time::Span;
@@ -41,7 +41,7 @@ pub struct Findings<'a> {
     pub points: &'a [Point],
     /// Statistics over the runs.
     pub survey: &'a SweepSummary,
-    /// Whether the scenario of the first failing run was saved. `None` if no attempt was made.
+    /// Whether the scenario of the first failing run was saved. `None` if saving was not tried.
     pub kept: Option<SaveOutcome>,
     /// Latency limit: in every run, 99 % of the values must reach all nodes within this time.
     pub within: Option<Span>,
@@ -71,22 +71,24 @@ pub enum SaveOutcome {
 impl Findings<'_> {
     /// Returns the whole text output.
     pub fn text(&self) -> String {
-        self.header_text() + &self.tables()
+        self.header_text() + &self.format_tables()
     }
 
     /// Returns the first part of the text output: the answer, the verdict and the totals over all runs.
     pub fn header_text(&self) -> String {
         let Findings { scenario: Scenario { name, nodes, workload, .. }, survey, .. } = self;
         let verdict = match survey.failures() {
-            0 if survey.runs() < self.all() => "UNKNOWN",
+            0 if !self.is_complete() => "UNKNOWN",
             0 => "PASS",
             _ => "FAIL",
         };
         // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
-        let varies = |key: &str| self.manifest.vary.iter().any(|vary| vary.key == key);
-        let protocol =
-            if varies("protocol") { "several protocols" } else { self.scenario.protocol_or_program() };
-        let nodes = if varies("nodes") {
+        let protocol = if self.is_varied("protocol") {
+            "several protocols"
+        } else {
+            self.scenario.protocol_or_program()
+        };
+        let nodes = if self.is_varied("nodes") {
             String::new()
         } else {
             format!(", {}", format_count((*nodes).into(), "node"))
@@ -100,7 +102,7 @@ impl Findings<'_> {
             survey.runs()
         );
         let answer = printable(&self.answer());
-        let line = |word: &str, text: &str| wrapped(&format!("{word:<4}  {text}"), 6);
+        let line = |verdict: &str, text: &str| wrapped(&format!("{verdict:<4}  {text}"), 6);
         // With varied settings some failures are expected, so the conclusion comes first and the verdict second.
         let mut text = match self.manifest.vary.is_empty() {
             true => format!("{}\n{}\n\n", line(verdict, &answer), line("", &totals)),
@@ -120,49 +122,41 @@ impl Findings<'_> {
     /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay the first failure.
     fn write_overview_rows(&self, text: &mut String) {
         let survey = self.survey;
-        let mut write_row = |label: &str, value: &str| {
-            let line = format!("{label:<15} {}", printable(value));
-            // Do not wrap lines that people copy.
-            let is_copied = ["saved", "replay"].contains(&label);
-            _ = writeln!(text, "{}", if is_copied { line } else { wrapped(&line, 16) });
-        };
-        write_row("seeds", &self.describe_seeds());
+        write_row(text, "seeds", &self.describe_seeds());
         if !self.manifest.has_current_engine() {
             let engines = self.manifest.engine_names(" and ");
-            write_row(
-                "engine",
-                &format!(
-                    "these runs were made by engine {engines}; this program has engine {ENGINE}, whose runs may differ"
-                ),
+            let warning = format!(
+                "these runs were made by engine {engines}; this program has engine {ENGINE}, whose runs may differ"
             );
+            write_row(text, "engine", &warning);
         }
-        write_row("failure rate", &survey.rate().to_string());
+        write_row(text, "failure rate", &survey.rate().to_string());
         if self.shares_random_graph() {
-            write_row("", SHARED_GRAPH);
+            write_row(text, "", SHARED_GRAPH);
         }
-        self.write_failure_kinds(&mut write_row);
+        self.write_failure_kinds(text);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
-            write_row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
+            write_row(text, "first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
         match &self.kept {
             Some(SaveOutcome::Saved { path, replay }) => {
-                write_row("saved", path);
-                write_row("replay", replay);
+                write_row(text, "saved", path);
+                write_row(text, "replay", replay);
             }
-            Some(SaveOutcome::Unsaved { why }) => write_row("not saved", why),
+            Some(SaveOutcome::Unsaved { why }) => write_row(text, "not saved", why),
             None => {}
         }
     }
 
     /// Formats the tables of figures, and the cheapest points.
-    fn tables(&self) -> String {
+    fn format_tables(&self) -> String {
         let (survey, mut text) = (self.survey, String::new());
         let table = match survey.points.as_slice() {
-            [point] if self.manifest.vary.is_empty() => distributions(
+            [row] if self.manifest.vary.is_empty() => distributions(
                 &survey.columns,
-                &point.values,
-                &format!("over {}", format_count(point.runs, "run")),
+                &row.values,
+                &format!("over {}", format_count(row.runs, "run")),
             ),
             _ => self.table().aligned(),
         };
@@ -174,15 +168,13 @@ impl Findings<'_> {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");
         }
         for (index, cheapest) in self.cheapest().iter().enumerate() {
-            let (blank_line, label) = if index == 0 { ("\n", "cheapest") } else { ("", "") };
-            _ = writeln!(
-                text,
-                "{blank_line}{}",
-                wrapped(&format!("{label:<15} {}", printable(cheapest)), 16)
-            );
+            if index == 0 {
+                text.push('\n');
+            }
+            write_row(&mut text, if index == 0 { "cheapest" } else { "" }, cheapest);
         }
         if let Some(fewest) = self.describe_fewest_bytes() {
-            _ = writeln!(text, "{}", wrapped(&format!("{:<15} {}", "fewest bytes", printable(&fewest)), 16));
+            write_row(&mut text, "fewest bytes", &fewest);
         }
         text
     }
@@ -195,18 +187,18 @@ impl Findings<'_> {
 
     /// Returns whether all runs of a point passed and stayed within the latency limit.
     pub fn meets_requirements(&self, row: &Row) -> bool {
-        let in_time = |limit: Span| {
+        let is_in_time = |limit: Span| {
             let latency = self.quantiles(row, LATENCY);
             latency.is_some_and(|latency| latency.worst <= limit.as_nanos() as f64)
         };
-        row.runs > 0 && row.failures == 0 && self.within.is_none_or(in_time)
+        row.runs > 0 && row.failures == 0 && self.within.is_none_or(is_in_time)
     }
 
     /// Describes the grid point with the fewest messages per value, among the points that satisfy [`Self::meets_requirements`].
     ///
     /// There is one sentence for each combination of environment settings, such as message loss, because users cannot choose these.
     pub fn cheapest(&self) -> Vec<String> {
-        if self.manifest.vary.is_empty() || self.survey.runs() < self.all() {
+        if self.manifest.vary.is_empty() || !self.is_complete() {
             return Vec::new();
         }
         let cheapest =
@@ -216,7 +208,7 @@ impl Findings<'_> {
 
     /// Describes the passing grid point with the fewest bytes per value. Needs a complete sweep with a single environment.
     fn describe_fewest_bytes(&self) -> Option<String> {
-        if self.manifest.vary.is_empty() || self.survey.runs() < self.all() {
+        if self.manifest.vary.is_empty() || !self.is_complete() {
             return None;
         }
         let environments = self.environments();
@@ -228,22 +220,29 @@ impl Findings<'_> {
     /// Describes the cheapest passing grid point of `environment`, or says that none passes. `indices` index into `self.points`.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
-        let has_no_good_point = !indices.iter().any(|index| self.meets_requirements(&survey.points[*index]));
+        let has_passing_point = indices.iter().any(|index| self.meets_requirements(&survey.points[*index]));
         let settings = if environment.0.is_empty() { String::new() } else { format!(" with {environment}") };
         let best = self.best_by(COST, indices).map(|(index, cost)| (&points[index], cost));
         Some(match (best, within) {
-            (Some((point, cost)), None) => {
-                format!("{point}: {cost:.2} {COST}, no failed run")
-            }
+            (Some((point, cost)), None) => format!("{point}: {cost:.2} {COST}, no failed run"),
             (Some((point, cost)), Some(limit)) => format!(
                 "{point}: {cost:.2} {COST}, no failed run, and in each run 99 % of the values reached all nodes within {limit}"
             ),
             (None, Some(limit)) => format!(
                 "none{settings}: at every point a run failed, or needed more than {limit} until 99 % of its values had reached all nodes"
             ),
-            (None, None) if has_no_good_point => format!("none{settings}: at every point a run failed"),
-            (None, None) => return None,
+            (None, None) if has_passing_point => return None,
+            (None, None) => format!("none{settings}: at every point a run failed"),
         })
+    }
+
+    /// Returns whether the sweep varies the setting with this key.
+    pub(crate) fn is_varied(&self, key: &str) -> bool {
+        self.manifest.vary.iter().any(|vary| vary.key == key)
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.survey.runs() >= self.all()
     }
 
     /// Returns the number of runs of a complete sweep.
@@ -254,44 +253,41 @@ impl Findings<'_> {
 
     /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if any.
     fn describe_seeds(&self) -> String {
-        let Manifest { seeds, shard, .. } = self.manifest;
-        let shard_seeds = self.manifest.share();
-        let shard_text =
-            shard.map_or(String::new(), |shard| format!(", shard {shard} of {}", format_seeds(seeds)));
-        let total = self.all();
-        let missing = total.saturating_sub(self.survey.runs());
-        let missing = if missing == 0 {
-            String::new()
-        } else {
-            format!("; interrupted, {missing} of {total} runs missing")
-        };
-        let points = self.points.len();
-        let points = if points == 1 { String::new() } else { format!(" at {points} points") };
-        format!("{}{shard_text}{points}{missing}", format_seeds(&shard_seeds))
+        let mut text = format_seeds(&self.manifest.share());
+        if let Some(shard) = self.manifest.shard {
+            _ = write!(text, ", shard {shard} of {}", format_seeds(&self.manifest.seeds));
+        }
+        if self.points.len() != 1 {
+            _ = write!(text, " at {} points", self.points.len());
+        }
+        if !self.is_complete() {
+            let total = self.all();
+            _ = write!(text, "; interrupted, {} of {total} runs missing", total - self.survey.runs());
+        }
+        text
     }
 
-    /// Calls `row(label, text)` for each of the most frequent kinds of failure.
-    fn write_failure_kinds(&self, write_row: &mut impl FnMut(&str, &str)) {
+    /// Writes a row for each of the most frequent kinds of failure.
+    fn write_failure_kinds(&self, text: &mut String) {
         let kinds = self.survey.kinds();
         for (index, (fingerprint, kind)) in kinds.iter().take(MAX_PRINTED_KINDS).enumerate() {
             let settings = self.settings_suffix(kind.point);
             let line = format!("{} x {fingerprint} (first: seed {}{settings})", kind.count, kind.seed);
-            write_row(if index == 0 { "kinds" } else { "" }, &line);
+            write_row(text, if index == 0 { "kinds" } else { "" }, &line);
         }
         if kinds.len() > MAX_PRINTED_KINDS {
             let more = format_count((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
-            write_row("", &format!("and {more} (--json lists them)"));
+            write_row(text, "", &format!("and {more} (--json lists them)"));
         }
     }
 
     /// Returns the command that repeats one run, or `None` if the command is unknown.
     pub fn replay(&self, point: usize, seed: u64) -> Option<String> {
-        let set_options: String = self.points[point]
-            .assignments()
-            .iter()
-            .map(|arg| format!(" --set {}", shell_word(arg)))
-            .collect();
-        (!self.command.is_empty()).then(|| format!("{} --seed {seed}{set_options}", self.command))
+        let mut command = format!("{} --seed {seed}", self.command);
+        for assignment in self.points[point].assignments() {
+            _ = write!(command, " --set {}", shell_word(&assignment));
+        }
+        (!self.command.is_empty()).then_some(command)
     }
 
     /// Returns " with SETTINGS" for the grid point at this index, or "" if nothing is varied.
@@ -302,13 +298,10 @@ impl Findings<'_> {
     /// Returns the column headings of the varied keys: the last part of each key, or the whole key if that part is ambiguous.
     fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
-        let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
-        let heading =
-            |key: &str| match keys().filter(|other| last_segment(other) == last_segment(key)).count() {
-                1 => last_segment(key),
-                _ => key.to_owned(),
-            };
-        keys().map(heading).collect()
+        let is_unique = |segment: &str| keys().filter(|key| last_segment(key) == segment).count() == 1;
+        keys()
+            .map(|key| if is_unique(last_segment(key)) { last_segment(key) } else { key }.to_owned())
+            .collect()
     }
 
     /// Builds the human-readable table, with one row per point and the median and the worst value of each figure.
@@ -324,7 +317,7 @@ impl Findings<'_> {
             let rate = row.rate();
             let percent = |share: f64| format!("{:.2}", 100.0 * share);
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| label(value)).collect();
-            cells.extend([row.runs, row.failures].map(|count| count.to_string()));
+            cells.extend([row.runs.to_string(), row.failures.to_string()]);
             cells.extend(match row.runs {
                 0 => ["-".to_owned(), "-".to_owned()],
                 _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
@@ -351,16 +344,15 @@ impl Findings<'_> {
         let mut head: Vec<String> = self.manifest.vary.iter().map(|vary| vary.key.clone()).collect();
         head.extend(["runs", "failures", "failure_rate", "low", "high"].map(str::to_owned));
         for column in &self.survey.columns {
-            head.extend(
-                ["runs_with", "p50_of", "p95_of", "p99_of", "worst_of", "mean_of", "sd_of"]
-                    .map(|prefix| format!("{prefix}_{}", column.key())),
-            );
+            for prefix in ["runs_with", "p50_of", "p95_of", "p99_of", "worst_of", "mean_of", "sd_of"] {
+                head.push(format!("{prefix}_{}", column.key()));
+            }
         }
         let row_cells = |(point, row): (&Point, &Row)| {
             let rate = row.rate();
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| format_unquoted(value)).collect();
-            cells.extend([row.runs, row.failures].map(|count| count.to_string()));
-            cells.extend([rate.estimate, rate.low, rate.high].map(|share| share.to_string()));
+            cells.extend([row.runs.to_string(), row.failures.to_string()]);
+            cells.extend([rate.estimate.to_string(), rate.low.to_string(), rate.high.to_string()]);
             for quantiles in row.quantiles(&self.survey.columns) {
                 cells.push(quantiles.map_or(0, |quantiles| quantiles.runs).to_string());
                 let values = quantiles.map(|stats| stats.for_programs().map(|(_, value)| csv_value(value)));
@@ -374,24 +366,25 @@ impl Findings<'_> {
 
     /// Returns the summary as a JSON object.
     pub fn json(&self) -> String {
-        let Findings { scenario, manifest, points, survey, kept, .. } = self;
-        let kind_json = |(fingerprint, kind): (&str, &super::survey::Kind)| {
+        let Findings { scenario, manifest, points, survey, kept: save_outcome, .. } = self;
+        let kind_json = |(fingerprint, kind): (&str, &Kind)| {
             let settings = settings_json(&points[kind.point]);
             json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": settings })
         };
         let point_json = |(point, row): (&Point, &Row)| {
-            let figures =
-                survey.columns.iter().map(Column::key).zip(row.quantiles(&survey.columns).map(in_json));
-            let figures: Map<String, Value> = figures.collect();
+            let mut figures = Map::new();
+            for (column, quantiles) in survey.columns.iter().zip(row.quantiles(&survey.columns)) {
+                figures.insert(column.key(), in_json(quantiles));
+            }
             json!({
                 "set": settings_json(point),
                 "runs": row.runs,
                 "failures": row.failures,
                 "failure_rate": rate_json(row.rate()),
-                "figures": figures,
+                "figures": Value::Object(figures),
             })
         };
-        let (path, replay) = match kept {
+        let (path, replay) = match save_outcome {
             Some(SaveOutcome::Saved { path, replay }) => (Some(path), Some(replay)),
             Some(SaveOutcome::Unsaved { .. }) | None => (None, None),
         };
@@ -424,16 +417,24 @@ impl Findings<'_> {
     }
 }
 
+/// Writes a labelled row. Long rows are wrapped, except for paths and commands, which people copy.
+fn write_row(text: &mut String, label: &str, value: &str) {
+    let line = format!("{label:<15} {}", printable(value));
+    let is_for_copying = ["saved", "replay"].contains(&label);
+    _ = writeln!(text, "{}", if is_for_copying { line } else { wrapped(&line, 16) });
+}
+
 /// Formats a value for CSV. An infinite value becomes [`NEVER`].
 pub(crate) fn csv_value(value: f64) -> String {
     if value.is_infinite() { NEVER.to_owned() } else { value.to_string() }
 }
 
 fn settings_json(point: &Point) -> Value {
-    let field = |(key, value): &(String, crate::scenario::document::Raw)| {
-        (key.clone(), serde_json::from_str(&value.0).unwrap_or(Value::Null))
-    };
-    Value::Object(point.0.iter().map(field).collect())
+    let mut settings = Map::new();
+    for (key, value) in &point.0 {
+        settings.insert(key.clone(), serde_json::from_str(&value.0).unwrap_or(Value::Null));
+    }
+    Value::Object(settings)
 }
 
 fn rate_json(rate: super::Rate) -> Value {

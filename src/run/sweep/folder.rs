@@ -5,6 +5,7 @@
 //! This module does not run scenarios.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
@@ -81,8 +82,8 @@ pub enum FolderError {
     },
 }
 
-pub(super) fn io_error(context: impl Into<String>) -> impl FnOnce(std::io::Error) -> FolderError {
-    move |error| FolderError::Io { what: context.into(), error }
+pub(super) fn io_error(context: impl Display) -> impl FnOnce(std::io::Error) -> FolderError {
+    move |error| FolderError::Io { what: context.to_string(), error }
 }
 
 /// A line of the file: the result of one run, or of a group of runs that belong together.
@@ -117,7 +118,7 @@ pub struct Folder {
     pub runs: u64,
     /// Number of damaged or incomplete bytes that were removed from the end of the file when it was opened.
     pub cut_off: u64,
-    /// Number of intact runs among the removed bytes. They followed a damaged line, and runs must be stored in order.
+    /// Number of intact runs among the removed bytes. Runs after a damaged line are removed, because the file must be in order.
     pub behind: u64,
     /// Description of the sweep.
     pub manifest: Box<Manifest>,
@@ -146,82 +147,33 @@ impl Folder {
         path: &Path,
         expected: &Manifest,
         points: &[Point],
-        visit: impl FnMut(usize, &L),
-    ) -> Result<FolderState, FolderError> {
-        let name = path.display().to_string();
-        if is_complete(path, expected)? {
-            read_all(path, &stored_manifest_or(path, expected)?, points, visit)?;
-            return Ok(FolderState::Complete);
-        }
-        std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
-        let part_path = path.join(PARTIAL_RUNS);
-        convert_to_utf8(&part_path).map_err(io_error(part_path.display().to_string()))?;
-        let file = OpenOptions::new().append(true).read(true).create(true).open(&part_path);
-        let part_name = part_path.display();
-        let file =
-            file.map_err(io_error(format!("{part_name}: cannot write here; choose another --out DIR")))?;
-        let has_lock = match file.try_lock() {
-            Err(TryLockError::WouldBlock) => false,
-            // Some file systems do not support locks. There, users must not start the same sweep twice.
-            Ok(()) | Err(TryLockError::Error(_)) => true,
-        };
-        // Another process may have finished the sweep since the first check. Then `file` must not be written to, and is removed if the
-        // `open` above has just created it.
-        let finished_meanwhile = is_complete(path, expected);
-        let is_empty = || part_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
-        if has_lock && path.join(RUNS).exists() && is_empty() {
-            _ = std::fs::remove_file(&part_path);
-        }
-        if finished_meanwhile? {
-            read_all(path, &stored_manifest_or(path, expected)?, points, visit)?;
-            return Ok(FolderState::Complete);
-        }
-        if has_lock {
-            Folder::resume(path, file, expected, points, visit)
-        } else {
-            Err(FolderError::Busy(name))
-        }
-    }
-
-    /// Opens the file of an incomplete sweep for appending, and removes everything after the last valid run. The caller holds the lock.
-    fn resume<L: Line>(
-        path: &Path,
-        file: File,
-        expected: &Manifest,
-        points: &[Point],
         mut visit: impl FnMut(usize, &L),
     ) -> Result<FolderState, FolderError> {
-        let part_path = path.join(PARTIAL_RUNS);
-        let part_name = part_path.display().to_string();
-        let manifest = Box::new(stored_manifest_or(path, expected)?);
-        if self::manifest(path)?.is_none() {
-            if file.metadata().map_err(io_error(&*part_name))?.len() > 0 {
-                return Err(FolderError::Unnamed(path.display().to_string()));
-            }
-            // If the disk is full, do not leave an empty file behind.
-            write_manifest(path, expected).inspect_err(|_| _ = std::fs::remove_file(&part_path))?;
-        }
-        let mut reader = RunReader::open(&part_path, manifest.format)?;
-        for (index, (point, seed)) in order(expected, points).enumerate() {
-            let Some(record) = reader.next_run(seed, &points[point])? else { break };
-            debug_assert_eq!(reader.line_count, index as u64 + 1);
-            visit(point, &record);
-        }
+        let visit: &mut dyn FnMut(usize, &L) = &mut visit;
+        let Some(file) = lock_if_incomplete(path, expected)? else {
+            read_all(path, manifest(path)?.as_ref().unwrap_or(expected), points, visit)?;
+            return Ok(FolderState::Complete);
+        };
+        let manifest = read_or_create_manifest(path, &file, expected)?;
+        let mut reader = RunReader::open(&path.join(PARTIAL_RUNS), manifest.format)?;
+        visit_valid_runs(&mut reader, expected, points, visit)?;
+        Folder::resume(path.to_owned(), file, Box::new(manifest), reader).map(FolderState::Open)
+    }
+
+    /// Truncates the locked `file` after the last valid run that `reader` has read, so that new runs can be appended.
+    fn resume(
+        path: PathBuf,
+        file: File,
+        manifest: Box<Manifest>,
+        reader: RunReader,
+    ) -> Result<Folder, FolderError> {
+        let partial_path = path.join(PARTIAL_RUNS);
         let (file_len, runs) = (reader.valid_bytes, reader.line_count);
-        let behind = reader.count_intact_lines()?;
-        let cut_off = file.metadata().map_err(io_error(&*part_name))?.len() - file_len;
-        file.set_len(file_len).map_err(io_error(part_name))?;
-        let path = path.to_owned();
-        Ok(FolderState::Open(Folder {
-            path,
-            file,
-            file_len,
-            unsynced_bytes: 0,
-            runs,
-            cut_off,
-            behind,
-            manifest,
-        }))
+        let removed_runs = reader.count_intact_lines()?;
+        let removed_bytes = file.metadata().map_err(io_error(partial_path.display()))?.len() - file_len;
+        file.set_len(file_len).map_err(io_error(partial_path.display()))?;
+        let (cut_off, behind) = (removed_bytes, removed_runs);
+        Ok(Folder { path, file, file_len, unsynced_bytes: 0, runs, cut_off, behind, manifest })
     }
 
     /// Removes all runs, so that the sweep can start again with the current engine. Returns the path of a backup of the old runs.
@@ -229,18 +181,18 @@ impl Folder {
     /// # Errors
     /// Fails if a file operation fails. The old runs are then still in at least one of the two files.
     pub fn restart(&mut self, current: &Manifest) -> Result<PathBuf, FolderError> {
-        let part_path = self.path.join(PARTIAL_RUNS);
+        let partial_path = self.path.join(PARTIAL_RUNS);
         let engine = self.manifest.engine_names("-");
-        let backup_path = |attempt: u32| match attempt {
+        let backup_path = |number: u32| match number {
             1 => self.path.join(format!("runs.engine-{engine}.jsonl")),
-            _ => self.path.join(format!("runs.engine-{engine}-{attempt}.jsonl")),
+            _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
         };
         let backup = (1..).map(backup_path).find(|path| !path.exists()).expect("an unused file name exists");
         // Copy before truncating, so that a crash never loses runs. Renaming is not an option, because the lock is on the original file.
-        let result = std::fs::copy(&part_path, &backup).and_then(|_| File::open(&backup)?.sync_all());
+        let result = std::fs::copy(&partial_path, &backup).and_then(|_| File::open(&backup)?.sync_all());
         result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
-        self.file.set_len(0).map_err(io_error(part_path.display().to_string()))?;
+        self.file.set_len(0).map_err(io_error(partial_path.display()))?;
         let current = Manifest { engines: vec![ENGINE], ..current.clone() };
         write_manifest(&self.path, &current)?;
         (self.file_len, self.runs, self.unsynced_bytes) = (0, 0, 0);
@@ -264,8 +216,8 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if the run cannot be written.
-    pub fn append(&mut self, record: &impl Line) -> Result<(), FolderError> {
-        let bytes = record.line().as_bytes();
+    pub fn append(&mut self, run: &impl Line) -> Result<(), FolderError> {
+        let bytes = run.line().as_bytes();
         let result = self.file.write_all(bytes).and_then(|()| {
             self.unsynced_bytes += bytes.len() as u64;
             if self.unsynced_bytes >= SYNC_BYTES { self.sync() } else { Ok(()) }
@@ -277,7 +229,7 @@ impl Folder {
                 "{}: cannot write the run of seed {} ({} runs are saved; free some disk space, and repeat the command \
                  to continue)",
                 self.path.join(PARTIAL_RUNS).display(),
-                record.seed(),
+                run.seed(),
                 self.runs
             );
             return Err(io_error(context)(error));
@@ -301,15 +253,41 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be synced or renamed.
     pub fn finish(self) -> Result<(), FolderError> {
-        let (part_path, runs_path) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
-        let result = self.file.sync_all().and_then(|()| std::fs::rename(&part_path, &runs_path));
-        result.map_err(io_error(format!(
-            "{}: cannot sync this file and rename it to {RUNS}",
-            part_path.display()
-        )))?;
+        let (partial_path, runs_path) = (self.path.join(PARTIAL_RUNS), self.path.join(RUNS));
+        let result = self.file.sync_all().and_then(|()| std::fs::rename(&partial_path, &runs_path));
+        let context = format!("{}: cannot sync this file and rename it to {RUNS}", partial_path.display());
+        result.map_err(io_error(context))?;
         sync_folder(&self.path);
         Ok(())
     }
+}
+
+/// Opens and locks the file with the runs of an incomplete sweep, and creates it if necessary. Returns `None` if the sweep is complete.
+fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, FolderError> {
+    if is_complete(path, expected)? {
+        return Ok(None);
+    }
+    let (name, partial_path) = (path.display(), path.join(PARTIAL_RUNS));
+    std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
+    convert_to_utf8(&partial_path).map_err(io_error(partial_path.display()))?;
+    let file = OpenOptions::new().append(true).read(true).create(true).open(&partial_path);
+    let context = format!("{}: cannot write here; choose another --out DIR", partial_path.display());
+    let file = file.map_err(io_error(context))?;
+    let has_lock = match file.try_lock() {
+        Err(TryLockError::WouldBlock) => false,
+        // Some file systems do not support locks. There, users must not start the same sweep twice.
+        Ok(()) | Err(TryLockError::Error(_)) => true,
+    };
+    // Another process may have finished the sweep since the first check. In that case, `open` has just created a stray empty file.
+    let has_finished_meanwhile = is_complete(path, expected);
+    let is_empty = || partial_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
+    if has_lock && path.join(RUNS).exists() && is_empty() {
+        _ = std::fs::remove_file(&partial_path);
+    }
+    if has_finished_meanwhile? {
+        return Ok(None);
+    }
+    if has_lock { Ok(Some(file)) } else { Err(FolderError::Busy(name.to_string())) }
 }
 
 /// Converts a file to UTF-8 without a BOM, in case an editor changed its encoding. New lines are appended as UTF-8.
@@ -322,9 +300,22 @@ fn convert_to_utf8(path: &Path) -> std::io::Result<()> {
     if is_utf8 { Ok(()) } else { atomic_file::write(path, &to_utf8(std::fs::read(path)?)) }
 }
 
-/// Returns the stored manifest, or the given one if there is none yet.
-fn stored_manifest_or(path: &Path, expected: &Manifest) -> Result<Manifest, FolderError> {
-    Ok(manifest(path)?.unwrap_or_else(|| expected.clone()))
+/// Returns the stored manifest. If there is none yet and `runs_file` is empty, stores and returns `expected`.
+fn read_or_create_manifest(
+    path: &Path,
+    runs_file: &File,
+    expected: &Manifest,
+) -> Result<Manifest, FolderError> {
+    if let Some(stored) = manifest(path)? {
+        return Ok(stored);
+    }
+    let partial_path = path.join(PARTIAL_RUNS);
+    if runs_file.metadata().map_err(io_error(partial_path.display()))?.len() > 0 {
+        return Err(FolderError::Unnamed(path.display().to_string()));
+    }
+    // If the disk is full, do not leave an empty file behind.
+    write_manifest(path, expected).inspect_err(|_| _ = std::fs::remove_file(&partial_path))?;
+    Ok(expected.clone())
 }
 
 fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
@@ -381,13 +372,25 @@ pub fn read_available<L: Line>(
     points: &[Point],
     mut visit: impl FnMut(usize, &L),
 ) -> Result<(), FolderError> {
+    let visit: &mut dyn FnMut(usize, &L) = &mut visit;
     if folder.join(RUNS).exists() {
         return read_all(folder, manifest, points, visit);
     }
     let mut reader = RunReader::open(&folder.join(PARTIAL_RUNS), manifest.format)?;
-    for (point, seed) in order(manifest, points) {
-        let Some(record) = reader.next_run(seed, &points[point])? else { break };
-        visit(point, &record);
+    visit_valid_runs(&mut reader, manifest, points, visit)
+}
+
+/// Passes runs to `visit`, until one is missing, damaged or out of order.
+fn visit_valid_runs<L: Line>(
+    reader: &mut RunReader,
+    manifest: &Manifest,
+    points: &[Point],
+    visit: &mut dyn FnMut(usize, &L),
+) -> Result<(), FolderError> {
+    for (index, (point, seed)) in order(manifest, points).enumerate() {
+        let Some(run) = reader.next_run(seed, &points[point])? else { break };
+        debug_assert_eq!(reader.line_count, index as u64 + 1);
+        visit(point, &run);
     }
     Ok(())
 }
@@ -422,7 +425,7 @@ mod tests {
         let echo = of::<Echoer>();
         let scenario = read(echo, "echo", ECHO).unwrap();
         let points = grid(&[]).unwrap();
-        let record = RunLine::new(&scenario, &points[0], &echo.run(&scenario, None, None), &[]);
+        let run = RunLine::new(&scenario, &points[0], &echo.run(&scenario, None, None), &[]);
         let manifest = Manifest {
             format: FORMAT,
             version: "1".into(),
@@ -440,7 +443,7 @@ mod tests {
             let path = folder.path().join(round.to_string());
             let write = || match Folder::open(&path, &manifest, &points, |_, _: &RunLine| ()) {
                 Ok(FolderState::Open(mut folder)) => {
-                    folder.append(&record).unwrap();
+                    folder.append(&run).unwrap();
                     folder.finish().unwrap();
                     1
                 }
@@ -452,7 +455,7 @@ mod tests {
                 threads.into_iter().map(|thread| thread.join().unwrap()).sum()
             });
             assert_eq!((writers, std::fs::read_dir(&path).unwrap().count()), (1, 2), "round {round}");
-            assert_eq!(std::fs::read_to_string(path.join(RUNS)).unwrap(), record.line);
+            assert_eq!(std::fs::read_to_string(path.join(RUNS)).unwrap(), run.line);
         }
     }
 }

@@ -3,31 +3,24 @@
 //! Format 1 had no checksums, and its keys of durations had no unit (`spread_to_95` instead of `spread_to_95_ns`). Figures that it did
 //! not store, such as `msgs_per_value`, stay missing.
 
-use std::borrow::Cow;
-
-use indexmap::IndexMap;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::to_raw_value;
 
 use super::checksum::with_checksum;
-use crate::base::hash::BuildWordHasher;
-
-type StoredFields<'a> = IndexMap<Cow<'a, str>, &'a RawValue, BuildWordHasher>;
+use crate::run::report::RawFields;
 
 /// Prefixes of the figures that are durations.
 const DURATION_PREFIXES: [&str; 2] = ["stable_latency_", "spread_to_"];
 
 /// Converts the line of a run to the current format. Returns `None` if the line is damaged or incomplete.
 pub(super) fn upgrade_line(line: &str) -> Option<String> {
-    let mut fields: StoredFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
-    let figures: StoredFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
-    let add_unit_suffix =
-        |name: Cow<'_, str>| match DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
-            true => format!("{name}_ns"),
-            false => name.into_owned(),
-        };
-    let figures: IndexMap<String, &RawValue> =
-        figures.into_iter().map(|(name, value)| (add_unit_suffix(name), value)).collect();
-    let figures = to_raw_value(&figures).ok()?;
+    let mut fields: RawFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
+    let figures: RawFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
+    let mut renamed = RawFields::default();
+    for (name, value) in figures {
+        let is_duration = DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+        renamed.insert(if is_duration { name + "_ns" } else { name }, value);
+    }
+    let figures = to_raw_value(&renamed).ok()?;
     fields.insert("figures".into(), &figures);
     serde_json::to_string(&fields).ok().map(|object| with_checksum(&object))
 }

@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use serde_json::Value;
 
 use super::shard::Shard;
 use super::vary::{Point, Vary, VaryError, format_unquoted, grid};
@@ -29,7 +30,7 @@ pub struct Manifest {
     pub version: String,
     /// The [engines](crate::sim::ENGINE) that made the runs. There are several if different versions of the program contributed runs.
     ///
-    /// Manifests of early versions lack this field. Their engine has the same number as their `format`.
+    /// Manifests of early versions lack this field. For such a manifest, the engine number equals `format`.
     #[serde(default)]
     pub engines: Vec<u32>,
     /// The [`id`] of the scenario.
@@ -41,7 +42,8 @@ pub struct Manifest {
     pub vary: Vec<Vary>,
     /// Which shard of the sweep this is, or `None` for the whole sweep.
     pub shard: Option<Shard>,
-    /// The bounds, if this describes an exploration. Then `seeds` are the indices of its partitions, and `vary` has the number of deviations.
+    /// The bounds of an exploration; `None` for a sweep. In an exploration, `seeds` are the indices of the partitions,
+    /// and `vary` has the number of deviations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explore: Option<Raw>,
     /// The protocol, or the program that replaces it. Missing in manifests of early versions.
@@ -82,7 +84,7 @@ pub fn id(scenario: &Scenario) -> String {
 
 /// Computes the checksum of a manifest. It depends on the JSON values only, not on the formatting.
 fn checksum(json: &str) -> String {
-    let value: serde_json::Value = serde_json::from_str(json).unwrap_or_default();
+    let value: Value = serde_json::from_str(json).unwrap_or_default();
     format!("{:016x}", hash_of(value.to_string().as_str()))
 }
 
@@ -93,32 +95,29 @@ impl Manifest {
     /// Returns the position and the reason if the manifest is invalid, damaged or too new.
     pub fn parse(name: &str, text: &str) -> Result<Manifest, ScenarioError> {
         let mut document = Document::parse(name, text)?;
-        match document.get::<u32>("format") {
-            Some(Ok(1..=FORMAT)) => {
-                if let Some(sum) = document.get::<String>("sum") {
-                    document.remove_key("sum");
-                    if sum? != checksum(&document.root().json()) {
-                        let text = "this manifest was changed or damaged; restore it, or start again with another --out DIR";
-                        return Err(document.locate_error(ScenarioError::at("", text)));
-                    }
-                }
-                let mut manifest: Manifest = document.get("").expect("the empty path always exists")?;
-                if manifest.engines.is_empty() {
-                    manifest.engines.push(manifest.format);
-                }
-                Ok(manifest)
-            }
-            Some(Ok(other)) => {
-                let text = format!(
-                    "this program reads the formats 1 to {FORMAT}, not {other}; use a newer version of rumormill"
-                );
-                Err(document.locate_error(ScenarioError::at("format", text)))
-            }
-            Some(Err(_)) | None => {
-                let text = "this is not the manifest of a sweep; give a folder that `sweep --out` wrote";
-                Err(document.locate_error(ScenarioError::at("", text)))
+        let Some(Ok(format)) = document.get::<u32>("format") else {
+            let text = "this is not the manifest of a sweep; give a folder that `sweep --out` wrote";
+            return Err(document.locate_error(ScenarioError::at("", text)));
+        };
+        if !(1..=FORMAT).contains(&format) {
+            let text = format!(
+                "this program reads the formats 1 to {FORMAT}, not {format}; use a newer version of rumormill"
+            );
+            return Err(document.locate_error(ScenarioError::at("format", text)));
+        }
+        if let Some(stored_checksum) = document.get::<String>("sum") {
+            document.remove_key("sum");
+            if stored_checksum? != checksum(&document.root().json()) {
+                let text =
+                    "this manifest was changed or damaged; restore it, or start again with another --out DIR";
+                return Err(document.locate_error(ScenarioError::at("", text)));
             }
         }
+        let mut manifest: Manifest = document.get("").expect("the empty path always exists")?;
+        if manifest.engines.is_empty() {
+            manifest.engines.push(manifest.format);
+        }
+        Ok(manifest)
     }
 
     /// Returns the manifest as JSON, with a checksum as its last key.
@@ -168,9 +167,8 @@ impl Manifest {
         if !is_same_vary {
             add_if_different("vary", format_vary(&self.vary), format_vary(&current.vary));
         }
-        let bounds = |manifest: &Manifest| {
-            manifest.explore.as_ref().map_or(serde_json::Value::Null, parse_json).to_string()
-        };
+        let bounds =
+            |manifest: &Manifest| manifest.explore.as_ref().map_or(Value::Null, parse_json).to_string();
         add_if_different("bounds of the exploration", bounds(self), bounds(current));
         // Another version of the program may compute another id for the same scenario, so compare the scenarios themselves.
         if self.id != current.id {
@@ -215,25 +213,17 @@ fn format_vary(vary: &[Vary]) -> String {
 const IGNORED_KEYS: [&str; 8] =
     ["$schema", "format", "name", "about", "seed", "expect.verdict", "expect.digest", "expect.engine"];
 
-fn parse_json(raw: &Raw) -> serde_json::Value {
-    serde_json::from_str(&raw.0).unwrap_or(serde_json::Value::Null)
+fn parse_json(raw: &Raw) -> Value {
+    serde_json::from_str(&raw.0).unwrap_or(Value::Null)
 }
 
 /// Diffs two JSON values recursively, and adds a line for each difference. `path` is their dotted key; `None` is a missing key.
-fn diff_json(
-    path: &str,
-    stored: Option<&serde_json::Value>,
-    current: Option<&serde_json::Value>,
-    lines: &mut Vec<String>,
-) {
+fn diff_json(path: &str, stored: Option<&Value>, current: Option<&Value>, lines: &mut Vec<String>) {
     if stored == current || IGNORED_KEYS.contains(&path) {
         return;
     }
-    let objects = stored.and_then(|value| value.as_object()).zip(current.and_then(|value| value.as_object()));
-    let Some((stored, current)) = objects else {
-        let format = |value: Option<&serde_json::Value>| {
-            value.map_or("not given".to_owned(), |value| value.to_string())
-        };
+    let (Some(Value::Object(stored)), Some(Value::Object(current))) = (stored, current) else {
+        let format = |value: Option<&Value>| value.map_or("not given".to_owned(), Value::to_string);
         lines.push(format!("{path}: {} there, {} here", format(stored), format(current)));
         return;
     };

@@ -1,8 +1,7 @@
 //! Merging of the shards of a sweep into one folder.
 //!
-//! Shards that are missing, overlap or belong to another sweep are reported by name. Their lines are copied unchanged.
+//! Shards that are missing, overlap or belong to another sweep are reported by name. Lines in the current format are copied unchanged.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -66,14 +65,8 @@ pub enum MergeError {
 pub struct Part {
     path: PathBuf,
     manifest: Manifest,
-    state: ShardState,
-}
-
-/// Whether a folder has all of its runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ShardState {
-    Complete,
-    Incomplete,
+    /// Whether the folder has all of its runs.
+    is_complete: bool,
 }
 
 impl Part {
@@ -87,13 +80,16 @@ impl Part {
 /// # Errors
 /// Fails if the folders do not form one complete sweep.
 pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeError> {
-    let mut parts = folders.iter().map(|path| read_part(path)).collect::<Result<Vec<Part>, MergeError>>()?;
+    let mut parts = Vec::new();
+    for path in folders {
+        parts.push(read_part(path)?);
+    }
     sort::by_key(&mut parts, |part| (part.manifest.share().start, part.manifest.share().end));
     let first = parts.first().expect("at least one folder is given");
-    for other in &parts[1..] {
-        let differences = first.manifest.differences_ignoring_shards(&other.manifest);
+    for part in &parts[1..] {
+        let differences = first.manifest.differences_ignoring_shards(&part.manifest);
         if !differences.is_empty() {
-            return Err(MergeError::Foreign { one: first.name(), other: other.name(), differences });
+            return Err(MergeError::Foreign { one: first.name(), other: part.name(), differences });
         }
     }
     for pair in parts.windows(2) {
@@ -105,44 +101,42 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
     }
     let missing = describe_missing(&first.manifest.seeds, &parts);
     if !missing.is_empty() {
-        return Err(MergeError::Missing { missing, todo: advice(&parts) });
+        return Err(MergeError::Missing { missing, todo: advise_on_missing(&parts) });
     }
-    let engines: BTreeSet<u32> = parts.iter().flat_map(|part| part.manifest.engines.clone()).collect();
-    let engines = engines.into_iter().collect();
+    let mut engines = Vec::new();
+    for part in &parts {
+        engines.extend_from_slice(&part.manifest.engines);
+    }
+    engines.sort_unstable();
+    engines.dedup();
     Ok((Manifest { shard: None, format: FORMAT, engines, ..first.manifest.clone() }, parts))
 }
 
-/// Returns the seeds that are in none of the ranges. The ranges must be sorted and must not overlap.
-fn gaps(seeds: &Range<u64>, ranges: impl Iterator<Item = Range<u64>>) -> Vec<Range<u64>> {
-    let (mut gaps, mut covered_until) = (Vec::new(), seeds.start);
-    for range in ranges {
-        gaps.push(covered_until..range.start);
-        covered_until = range.end;
+fn read_part(path: &Path) -> Result<Part, MergeError> {
+    let manifest = folder::manifest(path)?.ok_or_else(|| MergeError::NoSweep(path.display().to_string()))?;
+    Ok(Part { path: path.to_owned(), manifest, is_complete: path.join(folder::RUNS).exists() })
+}
+
+/// Returns a line for each incomplete folder, and for each gap in `seeds`. The parts must be sorted by seed and must not overlap.
+fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
+    let (mut lines, mut gaps, mut covered_until) = (Vec::new(), Vec::new(), seeds.start);
+    for part in parts {
+        if !part.is_complete {
+            lines.push(format!("{} is not complete", part.name()));
+        }
+        let part_seeds = part.manifest.share();
+        gaps.push(covered_until..part_seeds.start);
+        covered_until = part_seeds.end;
     }
     gaps.push(covered_until..seeds.end);
-    gaps.retain(|gap| !gap.is_empty());
-    gaps
-}
-
-fn read_part(path: &Path) -> Result<Part, MergeError> {
-    let name = || path.display().to_string();
-    let manifest = folder::manifest(path)?.ok_or_else(|| MergeError::NoSweep(name()))?;
-    let state = if path.join(folder::RUNS).exists() { ShardState::Complete } else { ShardState::Incomplete };
-    Ok(Part { path: path.to_owned(), manifest, state })
-}
-
-/// Describes the missing runs, one entry per line.
-fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
-    let incomplete = parts.iter().filter(|part| part.state == ShardState::Incomplete);
-    let incomplete = incomplete.map(|part| format!("{} is not complete", part.name()));
-    let gaps = gaps(seeds, parts.iter().map(|part| part.manifest.share()));
-    incomplete
-        .chain(gaps.iter().map(|gap| format!("the seeds {} are in none of the folders", format_seeds(gap))))
-        .collect()
+    for gap in gaps.iter().filter(|gap| !gap.is_empty()) {
+        lines.push(format!("the seeds {} are in none of the folders", format_seeds(gap)));
+    }
+    lines
 }
 
 /// Returns advice on how to get the missing runs. It names the missing shards if all folders agree on the number of shards.
-fn advice(parts: &[Part]) -> String {
+fn advise_on_missing(parts: &[Part]) -> String {
     let shard = |part: &Part| part.manifest.shard;
     let Some(count) = parts.iter().find_map(shard).map(Shard::count) else {
         return "repeat the command that started this sweep: the sweep continues where it stopped".to_owned();
@@ -150,9 +144,7 @@ fn advice(parts: &[Part]) -> String {
     if parts.iter().any(|part| shard(part).is_none_or(|shard| shard.count() != count)) {
         return "also give the folders that hold these seeds, or run these seeds first".to_owned();
     }
-    let is_done = |wanted: Shard| {
-        parts.iter().any(|part| part.state == ShardState::Complete && shard(part) == Some(wanted))
-    };
+    let is_done = |wanted: Shard| parts.iter().any(|part| part.is_complete && shard(part) == Some(wanted));
     let missing = Shard::all(count).filter(|shard| !is_done(*shard)).map(|shard| shard.number().to_string());
     let missing: Vec<String> = missing.collect();
     format!(
@@ -187,10 +179,10 @@ pub fn merge<L: Line>(
         return Ok(Merged::Whole);
     };
     let already_merged = folder.runs;
-    let open = |part: &Part| {
-        Ok((part.manifest.share(), RunReader::open(&part.path.join(folder::RUNS), part.manifest.format)?))
-    };
-    let mut sources = parts.iter().map(open).collect::<Result<Vec<_>, FolderError>>()?;
+    let mut sources = Vec::new();
+    for Part { path, manifest, .. } in parts {
+        sources.push((manifest.share(), RunReader::open(&path.join(folder::RUNS), manifest.format)?));
+    }
     let mut runs_read = 0;
     for (point_index, point) in points.iter().enumerate() {
         for (seeds, reader) in &mut sources {
@@ -198,11 +190,11 @@ pub fn merge<L: Line>(
                 if stop.load(Ordering::Relaxed) {
                     return Ok(Merged::Stopped(folder.runs));
                 }
-                let record: L = reader.expect_run(seed, point)?;
+                let run: L = reader.expect_run(seed, point)?;
                 runs_read += 1;
                 if runs_read > already_merged {
-                    folder.append(&record)?;
-                    visit(point_index, &record);
+                    folder.append(&run)?;
+                    visit(point_index, &run);
                 }
             }
         }

@@ -2,9 +2,6 @@
 //!
 //! A line that is read back gives the same statistics as the original run.
 
-use std::borrow::Cow;
-
-use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -13,8 +10,9 @@ use super::columns::Column;
 use super::folder::Line;
 use super::vary::Point;
 use crate::base::figure::{Metric, NEVER};
-use crate::base::hash::BuildWordHasher;
+use crate::base::hash::IndexMap;
 use crate::run::Summary;
+use crate::run::report::RawFields;
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
 use crate::workload::Verdict;
@@ -33,7 +31,7 @@ pub struct RunLine {
     /// Digest of the trace.
     pub digest: String,
     /// Figures by key. `None` if the run has no value for the figure, infinity if the measured event never happened.
-    pub figures: IndexMap<String, Option<f64>, BuildWordHasher>,
+    pub figures: IndexMap<String, Option<f64>>,
 }
 
 /// JSON fields of a line, for writing.
@@ -47,7 +45,7 @@ struct LineToWrite<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: &'a Option<String>,
     digest: &'a str,
-    figures: IndexMap<&'a str, Metric, BuildWordHasher>,
+    figures: &'a IndexMap<String, Metric>,
 }
 
 /// JSON fields of a line, for reading.
@@ -60,7 +58,7 @@ struct ParsedRunLine<'a> {
     reason: Option<String>,
     digest: String,
     #[serde(borrow)]
-    figures: IndexMap<Cow<'a, str>, &'a RawValue, BuildWordHasher>,
+    figures: RawFields<'a>,
 }
 
 impl RunLine {
@@ -69,9 +67,9 @@ impl RunLine {
     /// Figures with a parameter, such as `time_to_all_within_400ms`, are stored only if `expect` bounds them or `requested` lists them.
     pub fn new(scenario: &Scenario, point: &Point, summary: &Summary, requested: &[Column]) -> RunLine {
         let fingerprint = summary.fingerprint(scenario);
-        let reason = fingerprint.as_ref().map(|kind| {
+        let reason = fingerprint.as_ref().map(|fingerprint| {
             let problem = summary.problems.first().filter(|_| summary.verdict != Verdict::Pass);
-            problem.map_or_else(|| describe_failure(kind, summary), |problem| problem.text.clone())
+            problem.map_or_else(|| describe_failure(fingerprint, summary), |problem| problem.text.clone())
         });
         let digest = summary.digest.to_string();
         let requested = requested.iter().map(|column| column.name.as_str());
@@ -83,7 +81,7 @@ impl RunLine {
             fingerprint: &fingerprint,
             reason: &reason,
             digest: &digest,
-            figures: figures.iter().map(|(key, metric)| (key.as_str(), *metric)).collect(),
+            figures: &figures,
         });
         let line = with_checksum(&line.expect("a run can be written as JSON"));
         let figures = figures.into_iter().map(|(key, metric)| (key, metric.as_f64())).collect();
@@ -97,10 +95,10 @@ impl Line for RunLine {
         if parsed.seed != seed || !point.is_stored_as(parsed.set) {
             return None;
         }
-        let parse_figure = |(key, value): (Cow<'_, str>, &RawValue)| {
+        let parse_figure = |(key, value): (String, &RawValue)| {
             let is_never = value.get().trim_matches('"') == NEVER;
             let value = if is_never { Some(f64::INFINITY) } else { value.get().parse().ok() };
-            (key.into_owned(), value)
+            (key, value)
         };
         Some(RunLine {
             seed,
@@ -122,8 +120,8 @@ impl Line for RunLine {
 }
 
 /// Describes a failure without a reported problem: a missed bound, or an unknown verdict.
-fn describe_failure(kind: &str, summary: &Summary) -> String {
-    match kind.strip_prefix("bound: ") {
+fn describe_failure(fingerprint: &str, summary: &Summary) -> String {
+    match fingerprint.strip_prefix("bound: ") {
         Some(name) => {
             let metric = summary.metric(name).unwrap_or(Metric::None);
             format!("the bound on {name} is missed: the value is {metric}")

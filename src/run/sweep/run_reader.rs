@@ -1,23 +1,22 @@
 //! Reader for the stored runs of a sweep. It converts older formats to the current one, and never writes.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::BufRead;
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
-use serde::de::IgnoredAny;
-
+use super::checksum::verify_checksum;
 use super::folder::{FolderError, Line, RUNS, io_error};
+use super::format_1;
 use super::vary::Point;
-use super::{checksum, format_1};
 use crate::base::text::decode;
+use crate::run::report::RawFields;
 
 /// Reads the lines of a file in order, and checks that each belongs to the expected run.
 pub(super) struct RunReader {
     path: PathBuf,
-    /// Format of the folder.
+    /// Format version of the lines.
     format: u32,
     reader: Box<dyn BufRead>,
     buffer: Vec<u8>,
@@ -29,27 +28,20 @@ pub(super) struct RunReader {
 
 impl RunReader {
     pub(super) fn open(path: &Path, format: u32) -> Result<RunReader, FolderError> {
-        let reader =
-            File::open(path).and_then(decode::utf8_reader).map_err(io_error(path.display().to_string()))?;
-        Ok(RunReader {
-            path: path.to_owned(),
-            format,
-            reader,
-            buffer: Vec::new(),
-            line_count: 0,
-            valid_bytes: 0,
-        })
+        let reader = File::open(path).and_then(decode::utf8_reader).map_err(io_error(path.display()))?;
+        let path = path.to_owned();
+        Ok(RunReader { path, format, reader, buffer: Vec::new(), line_count: 0, valid_bytes: 0 })
     }
 
     /// Reads the next run. Returns `None` at the end of the file, or if the line is damaged or belongs to another run.
     pub(super) fn next_run<L: Line>(&mut self, seed: u64, point: &Point) -> Result<Option<L>, FolderError> {
         let length = self.read_line()?;
-        let record = self.normalized_line().and_then(|line| L::read(&line, seed, point));
-        if record.is_some() {
+        let run = self.normalized_line().and_then(|line| L::read(&line, seed, point));
+        if run.is_some() {
             self.line_count += 1;
             self.valid_bytes += length;
         }
-        Ok(record)
+        Ok(run)
     }
 
     /// Reads the next line that is not blank. Returns the number of bytes read, which is 0 at the end of the file.
@@ -58,7 +50,7 @@ impl RunReader {
         loop {
             self.buffer.clear();
             let result = self.reader.read_until(b'\n', &mut self.buffer);
-            let count = result.map_err(io_error(self.path.display().to_string()))?;
+            let count = result.map_err(io_error(self.path.display()))?;
             length += count as u64;
             if count == 0 || !self.buffer.trim_ascii().is_empty() {
                 return Ok(length);
@@ -83,25 +75,19 @@ impl RunReader {
     /// Returns the number of intact lines in the rest of the file, whichever runs they belong to.
     pub(super) fn count_intact_lines(mut self) -> Result<u64, FolderError> {
         let mut count = 0;
-        loop {
-            if self.read_line()? == 0 {
-                return Ok(count);
-            }
-            count += u64::from(
-                self.normalized_line().is_some_and(|line| checksum::verify_checksum(&line).is_some()),
-            );
+        while self.read_line()? > 0 {
+            count += u64::from(self.normalized_line().is_some_and(|line| verify_checksum(&line).is_some()));
         }
+        Ok(count)
     }
 
     /// Returns the keys of the figures in the next line.
     pub(super) fn figure_keys(mut self) -> Option<BTreeSet<String>> {
-        #[derive(Deserialize)]
-        struct FigureKeys {
-            figures: BTreeMap<String, IgnoredAny>,
-        }
         self.read_line().ok()?;
-        let run: FigureKeys = serde_json::from_str(&self.normalized_line()?).ok()?;
-        Some(run.figures.into_keys().collect())
+        let line = self.normalized_line()?;
+        let fields: RawFields<'_> = serde_json::from_str(&line).ok()?;
+        let figures: RawFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;
+        Some(figures.into_keys().collect())
     }
 
     /// Reads the next run, and fails if it is missing or damaged.

@@ -39,9 +39,7 @@ impl Shard {
         let length = u128::from(seeds.end - seeds.start);
         let boundary = |number: u64| {
             let offset = length * u128::from(number) / u128::from(self.count);
-            seeds.start
-                + u64::try_from(offset)
-                    .expect("the offset is at most the number of seeds, which fits into 64 bits")
+            seeds.start + u64::try_from(offset).expect("the offset is at most the number of seeds")
         };
         boundary(self.number - 1)..boundary(self.number)
     }

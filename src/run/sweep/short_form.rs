@@ -31,7 +31,7 @@ impl<'a> ShortForm<'a> {
     }
 }
 
-/// Converts a protocol in short form to JSON. Any other text stays as it is.
+/// Converts a protocol in short form to JSON. Text that does not begin with a letter is returned unchanged.
 pub(crate) fn expand(text: &str) -> Result<String, String> {
     match text.starts_with(char::is_alphabetic) {
         true => Ok(ShortForm::parse(text)?.to_json()),
@@ -42,11 +42,11 @@ pub(crate) fn expand(text: &str) -> Result<String, String> {
 /// Converts each protocol in a list to JSON. A `KEY=VALUE` after a comma belongs to the protocol before it.
 pub(super) fn expand_list(text: &str) -> Result<String, String> {
     let mut protocols: Vec<String> = Vec::new();
-    for part in split_at_commas(text) {
-        let is_setting = part.split_once('=').is_some_and(|(key, _)| !key.contains(':'));
+    for item in split_at_commas(text) {
+        let is_setting = item.split_once('=').is_some_and(|(key, _)| !key.contains(':'));
         match protocols.last_mut() {
-            Some(last) if is_setting && last.contains(':') => last.extend([",", part]),
-            Some(_) | None => protocols.push(part.to_owned()),
+            Some(last) if is_setting && last.contains(':') => last.extend([",", item]),
+            Some(_) | None => protocols.push(item.to_owned()),
         }
     }
     let expanded: Result<Vec<_>, _> = protocols.iter().map(|protocol| expand(protocol)).collect();

@@ -86,7 +86,9 @@ impl SweepSummary {
     pub fn with(mut self, extra: Vec<Column>) -> SweepSummary {
         self.more = extra.into_iter().filter(|column| !self.columns.contains(column)).collect();
         let column_count = self.all_columns().count();
-        self.points.iter_mut().for_each(|row| row.values.resize(column_count, Vec::new()));
+        for row in &mut self.points {
+            row.values.resize(column_count, Vec::new());
+        }
         self
     }
 
@@ -96,33 +98,30 @@ impl SweepSummary {
     }
 
     /// Adds a run to the statistics of the grid point with index `point`.
-    pub fn add(&mut self, point: usize, record: &RunLine) {
+    pub fn add(&mut self, point: usize, run: &RunLine) {
         let row = &mut self.points[point];
         row.runs += 1;
-        // Runs of earlier versions only have `warnings`.
-        let warnings = record.figures.get("all_warnings").or_else(|| record.figures.get("warnings"));
+        // Earlier versions stored the figure `warnings`, but not `all_warnings`.
+        let warnings = run.figures.get("all_warnings").or_else(|| run.figures.get("warnings"));
         self.warned += u64::from(warnings.is_some_and(|count| *count > Some(0.0)));
         for (index, column) in self.columns.iter().chain(&self.more).enumerate() {
-            match record.figures.get(&column.key()) {
+            match run.figures.get(&column.key()) {
                 Some(figure) => row.values[index].extend(figure),
                 None if index < self.columns.len() => self.lacking = Some(column.name.clone()),
                 None => {}
             }
         }
-        let Some(fingerprint) = &record.fingerprint else { return };
+        let Some(fingerprint) = &run.fingerprint else { return };
         row.failures += 1;
-        let seed = record.seed;
+        let seed = run.seed;
         self.first.get_or_insert_with(|| First {
             point,
             seed,
             fingerprint: fingerprint.clone(),
-            reason: record.reason.clone().unwrap_or_default(),
-            digest: record.digest.clone(),
+            reason: run.reason.clone().unwrap_or_default(),
+            digest: run.digest.clone(),
         });
-        match self.kinds.get_mut(fingerprint) {
-            Some(kind) => kind.count += 1,
-            None => _ = self.kinds.insert(fingerprint.clone(), Kind { count: 1, point, seed }),
-        }
+        self.kinds.entry(fingerprint.clone()).or_insert(Kind { count: 0, point, seed }).count += 1;
     }
 
     /// Returns the number of runs.
@@ -169,7 +168,7 @@ mod tests {
     use super::*;
     use crate::base::figure::Unit;
 
-    fn record(seed: u64, fingerprint: Option<&str>) -> RunLine {
+    fn run(seed: u64, fingerprint: Option<&str>) -> RunLine {
         RunLine {
             seed,
             line: String::new(),
@@ -187,11 +186,11 @@ mod tests {
     fn failures_are_counted_by_kind_and_figures_by_point() {
         let column = |name: &str| Column { name: name.to_owned(), unit: Unit::Number };
         let mut survey = SweepSummary::new(2, ["a", "b", "c"].map(column).to_vec());
-        for seed in (0..200).rev().map(|seed| 199 - seed) {
+        for seed in 0..200 {
             let kind = (seed % 50 == 7).then_some(if seed == 57 { "rare" } else { "common" });
-            survey.add(0, &record(seed, kind));
+            survey.add(0, &run(seed, kind));
         }
-        survey.add(1, &record(5, Some("rare")));
+        survey.add(1, &run(5, Some("rare")));
         assert_eq!((survey.runs(), survey.failures()), (201, 5));
         assert_eq!(
             survey.kinds(),

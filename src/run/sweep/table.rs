@@ -5,7 +5,7 @@ use crate::base::text::{WIDTH, csv_field};
 /// A table with a heading row and rows of equal length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// Headings that span several columns, each with its number of columns. An empty heading means that there is none.
+    /// Headings that span several columns, each with its number of columns. Columns without such a heading have an empty string.
     pub groups: Vec<(String, usize)>,
     /// Number of leading columns that identify a row. They are repeated when a wide table is split.
     pub keys: usize,
@@ -68,36 +68,34 @@ impl Table {
         if self.groups.is_empty() {
             return Table { groups: vec![(String::new(), 1); self.head.len()], ..self.clone() }.aligned();
         }
-        // Each part lists the groups of one narrower table. The first group with a heading always begins a new part.
+        // The group indices of each narrower table. The first group with a heading always begins a new table.
+        let mut subtables: Vec<Vec<usize>> = Vec::new();
         let first_with_heading = self.groups.iter().take_while(|(heading, _)| heading.is_empty()).count();
-        let mut parts: Vec<Vec<usize>> = Vec::new();
+        let format_groups = |groups: &[usize]| self.select_groups(groups).format_unsplit();
         for group in self.keys..self.groups.len() {
-            let has_room =
-                |part: &[usize]| fits(&self.select_groups(&[part, &[group]].concat()).format_unsplit());
-            match parts.last_mut() {
-                Some(part) if group != first_with_heading && has_room(part) => part.push(group),
-                _ => parts.push((0..self.keys).chain([group]).collect()),
+            let has_room = |groups: &[usize]| fits(&format_groups(&[groups, &[group]].concat()));
+            match subtables.last_mut() {
+                Some(groups) if group != first_with_heading && has_room(groups) => groups.push(group),
+                _ => subtables.push((0..self.keys).chain([group]).collect()),
             }
         }
-        let parts = parts.iter().map(|groups| self.select_groups(groups).format_unsplit());
-        parts.collect::<Vec<_>>().join("\n")
+        subtables.iter().map(|groups| format_groups(groups)).collect::<Vec<_>>().join("\n")
     }
 
     /// Returns a table with the columns of these groups only.
     fn select_groups(&self, groups: &[usize]) -> Table {
         let first_column = |group: usize| self.groups[..group].iter().map(|(_, count)| count).sum::<usize>();
-        let columns_of = |group: &usize| first_column(*group)..first_column(*group + 1);
-        let columns: Vec<usize> = groups.iter().flat_map(columns_of).collect();
-        Table {
-            groups: groups.iter().map(|index| self.groups[*index].clone()).collect(),
-            keys: self.keys,
-            head: columns.iter().map(|index| self.head[*index].clone()).collect(),
-            rows: self
-                .rows
-                .iter()
-                .map(|row| columns.iter().map(|index| row[*index].clone()).collect())
-                .collect(),
+        let mut table =
+            Table { keys: self.keys, rows: vec![Vec::new(); self.rows.len()], ..Table::default() };
+        for &group in groups {
+            let columns = first_column(group)..first_column(group + 1);
+            table.groups.push(self.groups[group].clone());
+            table.head.extend_from_slice(&self.head[columns.clone()]);
+            for (selected, row) in table.rows.iter_mut().zip(&self.rows) {
+                selected.extend_from_slice(&row[columns.clone()]);
+            }
         }
+        table
     }
 
     /// Formats the table with aligned columns, however wide it gets.
@@ -124,18 +122,11 @@ impl Table {
         // A heading is aligned like the first cell below it.
         let alignment =
             |column: usize| self.rows.first().map_or(CellAlignment::Right, |row| row[column].alignment);
-        push_line(
-            (0..self.head.len())
-                .map(|column| pad(&self.head[column], alignment(column), widths[column]))
-                .collect(),
-        );
+        let pad_head = |column: usize| pad(&self.head[column], alignment(column), widths[column]);
+        push_line((0..self.head.len()).map(pad_head).collect());
         for row in &self.rows {
-            push_line(
-                row.iter()
-                    .zip(&widths)
-                    .map(|(cell, width)| pad(&cell.text, cell.alignment, *width))
-                    .collect(),
-            );
+            let cells = row.iter().zip(&widths).map(|(cell, width)| pad(&cell.text, cell.alignment, *width));
+            push_line(cells.collect());
         }
         text
     }
@@ -147,28 +138,31 @@ impl Table {
 
     /// Formats the table as Markdown.
     pub fn markdown(&self) -> String {
-        let format_row = |row: Vec<&str>| {
-            let cells: Vec<String> = row.iter().map(|cell| cell.replace('|', "\\|")).collect();
-            format!("| {} |\n", cells.join(" | "))
-        };
-        let group_names =
-            self.groups.iter().flat_map(|(group, count)| std::iter::repeat_n(group.as_str(), *count));
-        let group_names = group_names.chain(std::iter::repeat(""));
-        let head =
-            group_names.zip(&self.head).map(|(group, head)| format!("{group} {head}").trim().to_owned());
-        let head: Vec<String> = head.collect();
-        let separator_row = format!("|{}\n", "---:|".repeat(self.head.len()));
-        let rows =
-            self.rows.iter().map(|row| format_row(row.iter().map(|cell| cell.text.as_str()).collect()));
-        format_row(head.iter().map(String::as_str).collect()) + &separator_row + &rows.collect::<String>()
+        let format_cell = |text: &str| text.replace('|', "\\|");
+        let format_row = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
+        let mut group_headings = Vec::new();
+        for (heading, span) in &self.groups {
+            group_headings.resize(group_headings.len() + span, heading.as_str());
+        }
+        group_headings.resize(self.head.len(), "");
+        let head = group_headings.iter().zip(&self.head);
+        let mut text =
+            format_row(head.map(|(group, head)| format_cell(format!("{group} {head}").trim())).collect());
+        text += &format!("|{}\n", "---:|".repeat(self.head.len()));
+        for row in &self.rows {
+            text += &format_row(row.iter().map(|cell| format_cell(&cell.text)).collect());
+        }
+        text
     }
 
     /// Formats the table as CSV (RFC 4180, but with `\n` as line end).
     pub fn csv(&self) -> String {
-        let format_row = |row: Vec<String>| row.join(",") + "\n";
-        let rows =
-            self.rows.iter().map(|row| format_row(row.iter().map(|cell| csv_field(&cell.text)).collect()));
-        format_row(self.head.iter().map(|head| csv_field(head)).collect()) + &rows.collect::<String>()
+        let format_row = |cells: Vec<String>| cells.join(",") + "\n";
+        let mut text = format_row(self.head.iter().map(|head| csv_field(head)).collect());
+        for row in &self.rows {
+            text += &format_row(row.iter().map(|cell| csv_field(&cell.text)).collect());
+        }
+        text
     }
 }
 

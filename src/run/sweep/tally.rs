@@ -27,7 +27,7 @@ pub struct SeedOutcome {
     pub figures: Vec<Option<f64>>,
 }
 
-/// Effects of faults, as (description, name of the figure that counts the effect). A test that passes without any of them proves little.
+/// Effects of faults, as (description, name of the figure that counts the effect). A pass proves little if none of these effects occurred.
 pub const FAULT_EVENTS: [(&str, &str); 8] = [
     ("a message was lost", "dropped_by_loss"),
     ("a cut link dropped a message", "dropped_by_cut"),
@@ -40,7 +40,7 @@ pub const FAULT_EVENTS: [(&str, &str); 8] = [
 ];
 
 impl SeedOutcome {
-    /// Creates the result of a run. `unmet` lists the bounds that it missed.
+    /// Creates the result of a run. `unmet` lists the expectations that the run does not meet.
     pub fn new(seed: u64, summary: &Summary, unmet: &[String], columns: &[Column]) -> SeedOutcome {
         let problem = summary.problems.first().map(|problem| problem.text.clone());
         let reason = match summary.verdict {

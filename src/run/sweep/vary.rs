@@ -3,14 +3,14 @@
 //! As with `--set`, a value that is not JSON is a string. Values are compared by their normal form: `{"gossip":{}}` and
 //! `{ "gossip": {} }` are the same value. This module does not know which keys a scenario has.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, Value};
 
 use super::short_form::expand_list;
+use crate::base::hash::IndexSet;
 use crate::base::sort;
 pub use crate::former_names::vary::*;
 use crate::scenario::document::Raw;
@@ -85,7 +85,7 @@ impl FromStr for Vary {
 impl Vary {
     /// Returns the first duplicate value, comparing values as canonical JSON.
     pub fn repeated(&self) -> Option<&Raw> {
-        let mut seen = BTreeSet::new();
+        let mut seen = IndexSet::default();
         self.values.iter().find(|value| !seen.insert(normal_form(&value.0)))
     }
 
@@ -99,44 +99,25 @@ impl Vary {
 
 /// Canonicalizes JSON: removes whitespace, sorts keys, and writes `1.0` as `1`. Invalid JSON is returned unchanged.
 fn normal_form(json: &str) -> String {
-    fn write(value: &serde_json::Value, text: &mut String) {
+    fn normalize(value: &Value) -> String {
         match value {
-            serde_json::Value::Number(number) => match number.as_f64() {
+            Value::Number(number) => match number.as_f64() {
                 // An `f64` represents every integer up to 2^53 (about 9e15) exactly.
-                Some(float) if float.fract() == 0.0 && float.abs() < 9e15 => {
-                    text.push_str(&(float as i64).to_string());
-                }
-                Some(_) | None => text.push_str(&number.to_string()),
+                Some(float) if float.fract() == 0.0 && float.abs() < 9e15 => (float as i64).to_string(),
+                Some(_) | None => number.to_string(),
             },
-            serde_json::Value::Array(items) => {
-                text.push('[');
-                for (index, item) in items.iter().enumerate() {
-                    text.push_str(if index == 0 { "" } else { "," });
-                    write(item, text);
-                }
-                text.push(']');
-            }
-            serde_json::Value::Object(fields) => {
-                let mut fields: Vec<_> = fields.iter().collect();
+            Value::Array(items) => format!("[{}]", items.iter().map(normalize).collect::<Vec<_>>().join(",")),
+            Value::Object(object) => {
+                let mut fields: Vec<_> = object.iter().collect();
                 sort::by_key(&mut fields, |(key, _)| *key);
-                text.push('{');
-                for (index, (key, value)) in fields.into_iter().enumerate() {
-                    text.push_str(if index == 0 { "" } else { "," });
-                    text.push_str(&quoted(key));
-                    text.push(':');
-                    write(value, text);
-                }
-                text.push('}');
+                let fields =
+                    fields.iter().map(|(key, value)| format!("{}:{}", quoted(key), normalize(value)));
+                format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
             }
-            serde_json::Value::Null | serde_json::Value::Bool(_) | serde_json::Value::String(_) => {
-                text.push_str(&value.to_string());
-            }
+            Value::Null | Value::Bool(_) | Value::String(_) => value.to_string(),
         }
     }
-    let Ok(value) = serde_json::from_str(json) else { return json.to_owned() };
-    let mut text = String::new();
-    write(&value, &mut text);
-    text
+    serde_json::from_str(json).map_or_else(|_| json.to_owned(), |value| normalize(&value))
 }
 
 /// Parses a range A..B or A..=B. Returns `None` if the text is not a range of numbers.
@@ -175,6 +156,11 @@ fn quoted(text: &str) -> String {
     serde_json::to_string(text).expect("a string can be written as JSON")
 }
 
+/// Returns the last segment of a dotted key, such as "loss" for "network.loss".
+pub(crate) fn last_segment(key: &str) -> &str {
+    key.rsplit('.').next().unwrap_or_default()
+}
+
 /// A point of the grid: one value for each varied key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Point(pub Vec<(String, Raw)>);
@@ -187,7 +173,6 @@ impl Point {
 
     /// Returns the values with the last parts of their keys, such as "fanout 3, loss 0.1".
     pub fn short(&self) -> String {
-        let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
         let values = self.0.iter().map(|(key, value)| match key.as_str() {
             "protocol" => label(value),
             key => format!("{} {}", last_segment(key), label(value)),
@@ -195,7 +180,7 @@ impl Point {
         values.collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the environment of this point: all settings except `protocol` and `topology`, which an operator can choose.
+    /// Returns the environment of this point: the settings that an operator cannot choose, which are all but `protocol` and `topology`.
     pub fn environment(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
@@ -211,8 +196,8 @@ impl Point {
     /// Returns whether `set`, the settings field of a stored run, equals this point as canonical JSON.
     pub fn is_stored_as(&self, set: Option<&RawValue>) -> bool {
         match (self.json(), set.map(RawValue::get)) {
-            (Some(own), Some(stored)) => own.0 == stored || normal_form(&own.0) == normal_form(stored),
-            (own, stored) => own.is_none() && stored.is_none(),
+            (Some(json), Some(stored)) => json.0 == stored || normal_form(&json.0) == normal_form(stored),
+            (json, stored) => json.is_none() && stored.is_none(),
         }
     }
 
@@ -239,11 +224,11 @@ pub fn format_unquoted(value: &Raw) -> String {
 
 /// Formats a JSON value for display. `{"gossip":{"fanout":3}}` becomes the short form `gossip:fanout=3`.
 pub fn label(value: &Raw) -> String {
-    let object = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(&value.0);
+    let object = serde_json::from_str::<serde_json::Map<String, Value>>(&value.0);
     let only_entry =
         object.ok().filter(|object| object.len() == 1).and_then(|object| object.into_iter().next());
-    let Some((name, serde_json::Value::Object(settings))) = only_entry else { return format_unquoted(value) };
-    let format_setting = |(key, value): (&String, &serde_json::Value)| {
+    let Some((name, Value::Object(settings))) = only_entry else { return format_unquoted(value) };
+    let format_setting = |(key, value): (&String, &Value)| {
         format!("{key}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     };
     let settings: Vec<String> = settings.iter().map(format_setting).collect();
@@ -257,19 +242,19 @@ pub fn label(value: &Raw) -> String {
 pub fn grid(vary: &[Vary]) -> Result<Vec<Point>, VaryError> {
     let mut points = vec![Point::default()];
     for (index, Vary { key, values }) in vary.iter().enumerate() {
-        if vary[..index].iter().any(|other| other.key == *key) {
+        if vary[..index].iter().any(|earlier| earlier.key == *key) {
             return Err(VaryError::KeyTwice(key.clone()));
         }
         if points.len().saturating_mul(values.len()) > MAX_GRID_POINTS {
             return Err(VaryError::Many);
         }
-        let extend = |point: &Point, value: &Raw| {
-            let mut settings = point.0.clone();
-            settings.push((key.clone(), value.clone()));
-            Point(settings)
-        };
-        points =
-            points.iter().flat_map(|point| values.iter().map(move |value| extend(point, value))).collect();
+        for prefix in std::mem::take(&mut points) {
+            for value in values {
+                let mut point = prefix.clone();
+                point.0.push((key.clone(), value.clone()));
+                points.push(point);
+            }
+        }
     }
     Ok(points)
 }

@@ -1,4 +1,4 @@
-//! Converts a value of a client or node from JSON to EDN, whatever it contains. The JSON must be valid.
+//! Converts any valid JSON value from a client or node to EDN.
 //!
 //! The text is read character by character, because JSON has values that Rust's types lack: half of a surrogate pair, and numbers of
 //! any size.
@@ -42,7 +42,7 @@ impl JsonToEdn<'_> {
                 while self.has_next_element(']') {
                     items.push((None, self.parse_value()));
                 }
-                Edn::Collection("[", truncate(items.into_iter()), "]")
+                Edn::Collection("[", truncate(items), "]")
             }
             Some('{') => {
                 let mut fields = Vec::new();
@@ -92,7 +92,7 @@ impl JsonToEdn<'_> {
                 ('\\', Some('t')) => edn.push_str("\\t"),
                 ('\\', Some('b')) => edn.push_str("\\u0008"),
                 ('\\', Some('f')) => edn.push_str("\\u000c"),
-                ('\\', Some(other)) => push_escaped(other, &mut edn),
+                ('\\', Some(escaped)) => push_escaped(escaped, &mut edn),
                 (c, _) => push_escaped(c, &mut edn),
             }
         }
@@ -102,11 +102,11 @@ impl JsonToEdn<'_> {
     /// Converts the digits of a `\u` escape. After a high surrogate it also consumes the following escape.
     fn parse_unicode_escape(&mut self, edn: &mut String) {
         let mut units = vec![self.parse_code_unit()];
-        let mut rest = self.chars.clone();
-        let has_second_escape = (rest.next(), rest.next()) == (Some('\\'), Some('u'));
+        let mut lookahead = self.chars.clone();
+        let has_second_escape = (lookahead.next(), lookahead.next()) == (Some('\\'), Some('u'));
         let is_high_surrogate = (0xd800..0xdc00).contains(&units[0]);
         if is_high_surrogate && has_second_escape {
-            self.chars = rest;
+            self.chars = lookahead;
             units.push(self.parse_code_unit());
         }
         for c in char::decode_utf16(units) {
@@ -133,7 +133,7 @@ fn push_escaped(c: char, edn: &mut String) {
         '\r' => edn.push_str("\\r"),
         '\t' => edn.push_str("\\t"),
         ' '..='~' => edn.push(c),
-        // `Debug` escapes invisible characters. The leading `a` keeps it from escaping combining accents.
+        // `Debug` escapes invisible characters. The leading `a` keeps `Debug` from escaping combining accents, too.
         c if format!("{:?}", format!("a{c}")).contains('\\') => {
             c.encode_utf16(&mut [0; 2]).iter().for_each(|unit| edn.push_str(&format!("\\u{unit:04x}")));
         }
