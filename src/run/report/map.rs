@@ -82,12 +82,9 @@ impl Net {
         let Summary { counters, greetings: setup_messages, .. } = summary;
         let client_sent = setup_messages + counters.invocations + counters.answers;
         let client_received = client_sent - counters.requests_dropped;
-        let with_per_op = |sent, received| {
-            let per_op = Quotient::of(sent, counters.invocations);
-            NetCounts {
-                msgs_per_op: (counters.invocations > 0).then_some(per_op),
-                ..NetCounts::new(sent, received)
-            }
+        let with_per_op = |sent, received| NetCounts {
+            msgs_per_op: (counters.invocations > 0).then(|| Quotient::of(sent, counters.invocations)),
+            ..NetCounts::new(sent, received)
         };
         Net {
             all: with_per_op(counters.sent + client_sent, counters.delivered + client_received),

@@ -42,10 +42,9 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
             let outcome = describe_pass(report, &nodes);
             let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
             let detection = describe_detection(report);
-            if let Some(unmet) = report.unmet.first() {
-                return format!("{outcome}{despite}.{detection} This differs from the scenario: {unmet}.");
-            }
-            format!("{outcome}{despite}.{detection}")
+            let unmet =
+                report.unmet.first().map(|unmet| format!(" This differs from the scenario: {unmet}."));
+            format!("{outcome}{despite}.{detection}{}", unmet.unwrap_or_default())
         }
     }
 }
@@ -164,7 +163,7 @@ fn describe_faults(faults: &[(&Fault, Span)]) -> String {
             return texts.join(" and ");
         }
     }
-    let counts = count_names(faults.iter().map(|(fault, _)| fault.fault.description()));
+    let counts = count_names(faults.iter().map(|(fault, _)| fault.fault.description()).collect());
     let describe_kind = |(name, count): &(&str, usize)| match count {
         1 => format!("{}{name}", article(name)),
         _ if is_plural(name) => format!("{count} times {name}"),

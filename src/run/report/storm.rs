@@ -17,9 +17,9 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
     }
-    let mut text = format_counts(faults.iter().map(|fault| fault.fault.name()));
+    let mut text = format_counts(faults.iter().map(|fault| fault.fault.name()).collect());
     if !deviations.is_empty() {
-        let kinds = format_counts(deviations.iter().map(Deviation::kind));
+        let kinds = format_counts(deviations.iter().map(Deviation::kind).collect());
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
     for (count, label) in [
@@ -37,13 +37,13 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
 }
 
 /// Counts equal names, and formats the counts: "2 x crash, 1 x cut".
-fn format_counts<'a>(names: impl Iterator<Item = &'a str>) -> String {
+fn format_counts(names: Vec<&str>) -> String {
     let counts = count_names(names).into_iter().map(|(name, count)| format!("{count} x {name}"));
     counts.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns each distinct name with its count, in the order of first occurrence.
-pub(super) fn count_names<'a>(names: impl Iterator<Item = &'a str>) -> Vec<(&'a str, usize)> {
+pub(super) fn count_names(names: Vec<&str>) -> Vec<(&str, usize)> {
     let mut counts: Vec<(&str, usize)> = Vec::new();
     for name in names {
         match counts.iter_mut().find(|(counted_name, _)| *counted_name == name) {

@@ -58,12 +58,10 @@ impl Findings<'_> {
                 |key: &str| point.0.iter().find(|(name, _)| name == key).map(|(_, value)| &*value.0);
             let Scenario { topology, topology_seed, edges, .. } = self.scenario;
             let has_edges = varied_value("edges").map_or(edges.is_some(), |json| json != "null");
-            let topology = varied_value("topology")
-                .and_then(|json| serde_json::from_str(json).ok())
-                .unwrap_or(*topology);
+            let varied_topology = varied_value("topology").and_then(|json| serde_json::from_str(json).ok());
             let seed =
                 varied_value("topology_seed").map_or(*topology_seed, |json| serde_json::from_str(json).ok());
-            !has_edges && topology.is_random() && seed != Some(TopologySeed::Run)
+            !has_edges && varied_topology.unwrap_or(*topology).is_random() && seed != Some(TopologySeed::Run)
         })
     }
 
@@ -184,12 +182,10 @@ impl Findings<'_> {
             );
         }
         if manifest.vary.is_empty() {
-            return match (failures, survey.kinds().first()) {
-                (0, _) => describe_no_failure(runs),
-                (_, Some((kind, _))) => {
-                    format!("{failures} of {runs} runs failed, most often with \"{kind}\".")
-                }
-                (_, None) => format!("{failures} of {runs} runs failed."),
+            return match survey.kinds().first() {
+                _ if failures == 0 => describe_no_failure(runs),
+                Some((kind, _)) => format!("{failures} of {runs} runs failed, most often with \"{kind}\"."),
+                None => format!("{failures} of {runs} runs failed."),
             };
         }
         let condition = match within {

@@ -76,31 +76,21 @@ impl Findings<'_> {
 
     /// Returns the first part of the text output: the answer, the verdict and the totals over all runs.
     pub fn header_text(&self) -> String {
-        let Findings { scenario: Scenario { name, nodes, workload, .. }, survey, .. } = self;
+        let Findings { scenario, survey, .. } = self;
         let verdict = match survey.failures() {
             0 if !self.is_complete() => "UNKNOWN",
             0 => "PASS",
             _ => "FAIL",
         };
         // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
-        let protocol = if self.is_varied("protocol") {
-            "several protocols"
-        } else {
-            self.scenario.protocol_or_program()
-        };
-        let nodes = if self.is_varied("nodes") {
-            String::new()
-        } else {
-            format!(", {}", format_count((*nodes).into(), "node"))
-        };
-        let totals = format!(
-            "{}: {} under {}{nodes}: {} of {} runs failed",
-            printable(name),
-            printable(protocol),
-            printable(&workload.name),
-            survey.failures(),
-            survey.runs()
-        );
+        let protocol =
+            if self.is_varied("protocol") { "several protocols" } else { scenario.protocol_or_program() };
+        let [name, protocol, workload] = [&scenario.name, protocol, &scenario.workload.name].map(printable);
+        let mut totals = format!("{name}: {protocol} under {workload}");
+        if !self.is_varied("nodes") {
+            _ = write!(totals, ", {}", format_count(scenario.nodes.into(), "node"));
+        }
+        _ = write!(totals, ": {} of {} runs failed", survey.failures(), survey.runs());
         let answer = printable(&self.answer());
         let line = |verdict: &str, text: &str| wrapped(&format!("{verdict:<4}  {text}"), 6);
         // With varied settings some failures are expected, so the conclusion comes first and the verdict second.
@@ -153,11 +143,10 @@ impl Findings<'_> {
     fn format_tables(&self) -> String {
         let (survey, mut text) = (self.survey, String::new());
         let table = match survey.points.as_slice() {
-            [row] if self.manifest.vary.is_empty() => distributions(
-                &survey.columns,
-                &row.values,
-                &format!("over {}", format_count(row.runs, "run")),
-            ),
+            [row] if self.manifest.vary.is_empty() => {
+                let title = format!("over {}", format_count(row.runs, "run"));
+                distributions(&survey.columns, &row.values, &title)
+            }
             _ => self.table().aligned(),
         };
         if !table.is_empty() {
