@@ -3,19 +3,20 @@
 //! The colour of a row shows how many nodes suspect the member or have removed it. A grey bar shows when the member was really down. So a false
 //! alarm is colour without grey, and a late detection is grey without colour.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::RunView;
 use super::overview::{draw_faults, draw_time_axis};
+use super::periods::{Period, PeriodKind, downtimes, group_by_node, leaves};
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::Time;
 use crate::picture::svg::{Anchor, Drawing};
-use crate::watch::recording::{Lifecycle, Outcome};
+use crate::watch::recording::Lifecycle;
 use crate::workload::membership::Event;
 
-/// Maximum number of rows. The members that were removed by the most nodes come first.
+/// Maximum number of rows. If there are more members, those that were removed by the most nodes are shown.
 const MAX_BELIEF_ROWS: usize = 60;
 /// Height of a row, and of the space for the names of faults, in pixels.
 const ROW_HEIGHT: u32 = 12;
@@ -37,23 +38,23 @@ enum Belief {
 }
 
 /// How many nodes suspect a member, and how many have removed it.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct BeliefCount {
-    pub(super) suspect: u32,
-    pub(super) removed: u32,
+#[derive(Clone, Copy, Default)]
+struct BeliefCount {
+    suspect: u32,
+    removed: u32,
 }
 
 /// The current beliefs of all nodes, and their counts over time. Both are indexed by node id.
 struct BeliefTracker {
     /// The members that each node suspects or has removed.
-    beliefs: Vec<BTreeMap<NodeId, Belief>>,
+    beliefs: Vec<IndexMap<NodeId, Belief>>,
     counts: Vec<Vec<(Time, BeliefCount)>>,
 }
 
 impl BeliefTracker {
-    /// Records what `observer` now believes about `peer`. `None` means that it is alive.
+    /// Records what `observer` now believes about `peer`. `None` means that `peer` is believed to be alive.
     fn set(&mut self, time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>) {
-        // A program in another language can report any node.
+        // An external program can report node ids that do not exist.
         let (Some(beliefs), Some(history)) =
             (self.beliefs.get_mut(observer.index()), self.counts.get_mut(peer.index()))
         else {
@@ -61,7 +62,7 @@ impl BeliefTracker {
         };
         let old = match new {
             Some(belief) => beliefs.insert(peer, belief),
-            None => beliefs.remove(&peer),
+            None => beliefs.swap_remove(&peer),
         };
         if old == new {
             return;
@@ -79,23 +80,24 @@ impl BeliefTracker {
 
     /// Discards the beliefs of a node that crashes, leaves or restarts.
     fn reset(&mut self, time: Time, observer: NodeId) {
-        let peers = self.beliefs.get(observer.index()).into_iter().flat_map(BTreeMap::keys);
-        for peer in peers.copied().collect::<Vec<_>>() {
+        while let Some((&peer, _)) = self.beliefs.get(observer.index()).and_then(IndexMap::last) {
             self.set(time, observer, peer, None);
         }
     }
 }
 
-/// Returns a time series for each member that was ever suspected or removed: by how many nodes, after each change.
-pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCount)>> {
+/// Replays the membership events. Returns the counts of each member after each change, by node index.
+fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
     let nodes = view.members.id_count() as usize;
-    let mut tracker =
-        BeliefTracker { beliefs: vec![BTreeMap::new(); nodes], counts: vec![Vec::new(); nodes] };
-    let crashes =
-        view.run.lives.iter().filter(|(.., event)| matches!(event, Lifecycle::Crashes | Lifecycle::IsWiped));
-    let mut exits: Vec<(Time, NodeId)> =
-        crashes.map(|(time, node, _)| (*time, *node)).chain(leaves(view)).collect();
-    exits.sort_unstable();
+    let beliefs = (0..nodes).map(|_| IndexMap::default()).collect();
+    let mut tracker = BeliefTracker { beliefs, counts: vec![Vec::new(); nodes] };
+    let mut exits = leaves(view);
+    for &(time, node, event) in &view.run.lives {
+        if matches!(event, Lifecycle::Crashes | Lifecycle::IsWiped) {
+            exits.push((time, node));
+        }
+    }
+    sort::by_key(&mut exits, |exit| *exit);
     let mut exits = exits.into_iter().peekable();
     for &(time, observer, event) in &view.run.beliefs {
         while let Some((exited_at, node)) = exits.next_if(|(exited_at, _)| *exited_at <= time) {
@@ -110,47 +112,24 @@ pub(super) fn counts(view: &RunView<'_>) -> BTreeMap<NodeId, Vec<(Time, BeliefCo
         }
     }
     exits.for_each(|(exited_at, node)| tracker.reset(exited_at, node));
-    (0..).map(NodeId).zip(tracker.counts).filter(|(_, history)| !history.is_empty()).collect()
+    tracker.counts
 }
 
-/// Returns the invocation time and the node of each successful `leave` request.
-pub(super) fn leaves<'a>(view: &'a RunView<'_>) -> impl Iterator<Item = (Time, NodeId)> + 'a {
-    let leave = view.run.functions.iter().position(|function| function == "leave");
-    let operations = view.run.operations.iter().filter(move |operation| {
-        Some(usize::from(operation.function)) == leave && operation.outcome == Outcome::Ok
-    });
-    operations.map(|operation| (operation.asked, operation.node))
-}
-
-/// Returns when each node was down. The nodes in `leaves` count as down from the given time on.
-pub(super) fn downtimes(
-    view: &RunView<'_>,
-    leaves: impl IntoIterator<Item = (Time, NodeId)>,
-) -> BTreeMap<NodeId, Vec<(Time, Time)>> {
-    let mut down_since: BTreeMap<NodeId, Time> = BTreeMap::new();
-    let mut down: BTreeMap<NodeId, Vec<(Time, Time)>> = BTreeMap::new();
-    for (time, node, event) in &view.run.lives {
-        match event {
-            Lifecycle::Crashes | Lifecycle::IsWiped => _ = down_since.entry(*node).or_insert(*time),
-            Lifecycle::Starts => {
-                let from = down_since.remove(node);
-                down.entry(*node).or_default().extend(from.map(|from| (from, *time)));
-            }
-            Lifecycle::Pauses
-            | Lifecycle::Resumes
-            | Lifecycle::MissesAnswer
-            | Lifecycle::WaitsForSync
-            | Lifecycle::HasSynced
-            | Lifecycle::LosesWrites => {}
+/// Returns the periods in which members were suspected or removed, in order of time for each member. Periods may have zero length.
+pub(super) fn belief_periods(view: &RunView<'_>) -> Vec<Period> {
+    let mut periods = Vec::new();
+    for (node, history) in (0..).map(NodeId).zip(count_beliefs(view)) {
+        for (index, &(from, count)) in history.iter().enumerate() {
+            let until = history.get(index + 1).map_or(view.run.ended, |(time, _)| *time);
+            let (kind, count) = match (count.removed, count.suspect) {
+                (0, 0) => continue,
+                (0, suspect) => (PeriodKind::Suspected, suspect),
+                (removed, _) => (PeriodKind::Removed, removed),
+            };
+            periods.push(Period { from, until, node, kind, count });
         }
     }
-    for (time, node) in leaves {
-        down_since.entry(node).or_insert(time);
-    }
-    for (node, from) in down_since {
-        down.entry(node).or_default().push((from, view.run.ended));
-    }
-    down
+    periods
 }
 
 /// Horizontal bars as (top, left, right). A long run has thousands of changes within the width of one bar, so bars that touch are merged.
@@ -158,9 +137,13 @@ pub(super) fn downtimes(
 struct Bars(Vec<(u32, u32, u32)>);
 
 impl Bars {
-    /// Adds a bar. Those of one row must be added from left to right.
-    fn add(&mut self, top: u32, left: u32, right: u32) {
-        let right = right.max(left + MIN_BAR_WIDTH);
+    /// Adds a bar for a period, if it is visible. The bars of one row must be added from left to right.
+    fn add(&mut self, view: &RunView<'_>, period: &Period, top: u32) {
+        if !view.stretch.touches(period.from, period.until) {
+            return;
+        }
+        let left = view.stretch.x(period.from);
+        let right = view.stretch.x(period.until).max(left + MIN_BAR_WIDTH);
         match self.0.last_mut() {
             Some((last_top, _, last_right)) if *last_top == top && left <= *last_right => {
                 *last_right = right.max(*last_right);
@@ -171,31 +154,31 @@ impl Bars {
 
     fn path(&self, height: u32) -> String {
         let mut path = String::new();
-        self.0
-            .iter()
-            .for_each(|(top, left, right)| _ = write!(path, "M{left} {top}H{right}v{height}H{left}z"));
+        for (top, left, right) in &self.0 {
+            _ = write!(path, "M{left} {top}H{right}v{height}H{left}z");
+        }
         path
     }
 }
 
 /// Draws a timeline for each member that was suspected, removed or down. Returns `None` if the run has no membership events.
-pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
+pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
         return None;
     }
-    let (counts, down) = (counts(view), downtimes(view, leaves(view)));
+    let beliefs = group_by_node(view, belief_periods(view));
+    let outages = group_by_node(view, downtimes(view, &leaves(view)));
     let max_removed = |node: &NodeId| {
-        let removed = counts.get(node).into_iter().flatten().map(|(_, count)| count.removed);
-        removed.max().unwrap_or(0)
+        let removals = beliefs[node.index()].iter().filter(|period| period.kind == PeriodKind::Removed);
+        removals.map(|period| period.count).max()
     };
-    let has_changed =
-        |node: &NodeId| counts.contains_key(node) || down.get(node).is_some_and(|times| !times.is_empty());
+    let has_changed = |node: &NodeId| !beliefs[node.index()].is_empty() || !outages[node.index()].is_empty();
     let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
     let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
     if omitted > 0 {
         sort::by_key(&mut rows, |node| (std::cmp::Reverse(max_removed(node)), *node));
         rows.truncate(MAX_BELIEF_ROWS);
-        rows.sort_unstable();
+        sort::by_key(&mut rows, |node| *node);
     }
     let unaffected = view.members.present_count() as usize - rows.len() - omitted;
 
@@ -203,52 +186,44 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
     let height = (rows.len().max(1) as u32) * ROW_HEIGHT;
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
-    let others = view.members.present_count().saturating_sub(1).max(1);
+    let peer_count = view.members.present_count().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
-    let (mut suspected, mut outages) = (Bars::default(), Bars::default());
+    let (mut suspected, mut down) = (Bars::default(), Bars::default());
     let mut removed: [Bars; 3] = Default::default();
     for (row, node) in (0..).zip(&rows) {
         let top = row * ROW_HEIGHT;
-        let bar = |bars: &mut Bars, from: Time, until: Time, top: u32| {
-            if view.stretch.touches(from, until) {
-                bars.add(top, view.stretch.x(from), view.stretch.x(until));
+        let outages = &outages[node.index()];
+        for period @ &Period { from, until, kind, count, .. } in &beliefs[node.index()] {
+            if from >= until {
+                continue;
             }
-        };
-        let history = counts.get(node).map_or(&[][..], |history| history);
-        let ends = history.iter().skip(1).map(|(time, _)| *time).chain([view.run.ended]);
-        for ((from, count), until) in history.iter().zip(ends).filter(|((from, _), until)| from < until) {
-            if count.removed > 0 {
-                let shade = ((count.removed * 3).div_ceil(others).clamp(1, 3) - 1) as usize;
-                bar(&mut removed[shade], *from, until, top + 1);
-                let is_down =
-                    down.get(node).into_iter().flatten().any(|(since, end)| since <= from && from < end);
-                if !is_down && view.stretch.shows(*from) && crosses.len() < MAX_BELIEF_CROSSES {
-                    let tooltip = format!(
-                        "{node} is alive, but {} of {others} others have removed it at {from}",
-                        count.removed
-                    );
-                    let label = format!("removed by {} of {others}", count.removed);
-                    crosses.push((
-                        view.stretch.x(*from),
-                        HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1,
-                        tooltip,
-                        label,
-                    ));
-                }
-            } else if count.suspect > 0 {
-                bar(&mut suspected, *from, until, top + 1);
+            if kind == PeriodKind::Suspected {
+                suspected.add(view, period, top + 1);
+                continue;
+            }
+            let shade = ((count * 3).div_ceil(peer_count).clamp(1, 3) - 1) as usize;
+            removed[shade].add(view, period, top + 1);
+            let is_down = outages.iter().any(|outage| outage.contains(from));
+            if !is_down && view.stretch.shows(from) && crosses.len() < MAX_BELIEF_CROSSES {
+                let tooltip =
+                    format!("{node} is alive, but {count} of {peer_count} others have removed it at {from}");
+                let label = format!("removed by {count} of {peer_count}");
+                crosses.push((
+                    view.stretch.x(from),
+                    HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1,
+                    tooltip,
+                    label,
+                ));
             }
         }
-        for (from, until) in down.get(node).into_iter().flatten() {
-            bar(&mut outages, *from, *until, top + ROW_HEIGHT - 3);
-        }
+        outages.iter().for_each(|outage| down.add(view, outage, top + ROW_HEIGHT - 3));
     }
-    let (suspected, outages) = (suspected.path(ROW_HEIGHT - 4), outages.path(3));
+    let (suspected, down) = (suspected.path(ROW_HEIGHT - 4), down.path(3));
     let removed = removed.map(|bars| bars.path(ROW_HEIGHT - 4));
-    let mut paths = vec![("suspected", suspected.as_str()), ("down", outages.as_str())];
+    let mut paths = vec![("suspected", suspected.as_str()), ("down", down.as_str())];
     paths.extend(REMOVED_CLASSES.into_iter().zip(removed.iter().map(String::as_str)));
     drawing.paths(HEADER_HEIGHT, height, &paths);
-    // Each row changes often while the removal spreads, so only a few crosses are named.
+    // A false removal adds a cross for each node that adopts it. With many crosses, labels would be unreadable.
     let has_labels = crosses.len() <= MAX_LABELLED_CROSSES;
     for (x, y, tooltip, label) in crosses {
         drawing.cross(x, y, &tooltip);
@@ -257,27 +232,17 @@ pub(super) fn beliefs(view: &RunView<'_>) -> Option<Drawing> {
         }
     }
     for (row, node) in (0..).zip(&rows) {
-        drawing.text(
-            20,
-            HEADER_HEIGHT + row * ROW_HEIGHT + ROW_HEIGHT - 2,
-            Anchor::Start,
-            "quiet",
-            &node.to_string(),
-        );
+        let baseline = HEADER_HEIGHT + (row + 1) * ROW_HEIGHT - 2;
+        drawing.text(20, baseline, Anchor::Start, "quiet", &node.to_string());
     }
     drawing.add_space(4);
     let footer = match (unaffected, omitted) {
-        (0, 0) => String::new(),
-        (unaffected, 0) => format!("{unaffected} more members were up all the time, and nobody doubted them"),
-        (unaffected, omitted) => {
-            format!(
-                "not shown: {omitted} members that fewer nodes removed, and {unaffected} that nobody doubted"
-            )
-        }
+        (0, 0) => return Some(drawing),
+        (_, 0) => format!("{unaffected} more members were up all the time, and nobody doubted them"),
+        _ => format!(
+            "not shown: {omitted} members that fewer nodes removed, and {unaffected} that nobody doubted"
+        ),
     };
-    if !footer.is_empty() {
-        let baseline = drawing.height() + 12;
-        drawing.text(20, baseline, Anchor::Start, "quiet", &footer);
-    }
+    drawing.text(20, drawing.height() + 12, Anchor::Start, "quiet", &footer);
     Some(drawing)
 }

@@ -10,8 +10,10 @@ use crate::base::figure::{NEVER, Unit};
 use crate::base::sort;
 use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
+use crate::run::report::sentence::trim_decimal_zeros;
 use crate::run::sweep::Rate;
 use crate::run::sweep::columns::{Column, Quantiles};
+use crate::run::sweep::vary::last_segment;
 
 pub(super) mod over_seeds;
 
@@ -40,7 +42,7 @@ pub(super) fn format_value(column: &Column, value: f64) -> String {
     }
 }
 
-/// Formats a share in percent, with as many digits as distinguish it from 100 %.
+/// Formats a share in percent. Shares near 100 % get more digits, so that they are not rounded to 100 %.
 pub(super) fn format_share(share: f64) -> String {
     let percent = 100.0 * share;
     let digits = if share >= 0.999 { 3 } else { 1 };
@@ -48,21 +50,26 @@ pub(super) fn format_share(share: f64) -> String {
     if share < 1.0 && text.parse() == Ok(100.0) {
         return "over 99.999 %".to_owned();
     }
-    format!("{} %", if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text })
+    format!("{} %", trim_decimal_zeros(&text))
+}
+
+/// Returns the position and the label of each tick mark.
+fn label_ticks(column: &Column, ticks: &[f64], position: &dyn Fn(f64) -> u32) -> Vec<(u32, String)> {
+    ticks.iter().map(|tick| (position(*tick), format_value(column, *tick))).collect()
 }
 
 /// Draws horizontal grid lines with their labels.
-fn y_grid(drawing: &mut Drawing, marks: impl Iterator<Item = (u32, String)>) {
-    let (mut lines, marks) = (String::new(), marks.collect::<Vec<_>>());
+fn draw_y_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
+    let mut lines = String::new();
     marks.iter().for_each(|(y, _)| _ = write!(lines, "M0 {y}H{WIDTH}"));
-    drawing.paths(0, HEIGHT, &[("grid", &lines)]);
+    drawing.paths(0, height, &[("grid", &lines)]);
     for (y, name) in marks {
         let baseline = if y < 14 { y + 12 } else { y - 2 };
         drawing.text(0, baseline, Anchor::Start, "quiet", &name);
     }
 }
 
-/// Adds the titles of both axes to a chart: of the vertical one above it, and of the horizontal one below it.
+/// Returns the chart with `y_title` above it and `x_title` below it. An empty title is left out.
 fn with_axes(chart: &Drawing, y_title: &str, x_title: &str) -> Drawing {
     let mut drawing = Drawing::default();
     if !y_title.is_empty() {
@@ -78,10 +85,8 @@ fn with_axes(chart: &Drawing, y_title: &str, x_title: &str) -> Drawing {
 }
 
 /// Returns a scale that covers these values: logarithmic if they span a wide range.
-fn scale(column: &Column, values: impl Iterator<Item = f64> + Clone) -> Scale {
-    let finite = values.filter(|value| value.is_finite());
-    let max = finite.clone().fold(0.0, f64::max);
-    let min = finite.fold(f64::MAX, f64::min);
+fn choose_scale(column: &Column, values: &[f64]) -> Scale {
+    let (min, max) = finite_extremes(values);
     match column.unit {
         // Near 100 % small differences count, so the axis begins just below the lowest share.
         Unit::Share | Unit::Within if min > 0.5 => Scale::around([min, 1.0].into_iter()),
@@ -93,14 +98,20 @@ fn scale(column: &Column, values: impl Iterator<Item = f64> + Clone) -> Scale {
     }
 }
 
+/// Returns the lowest and the highest finite value, or (`f64::MAX`, 0) if there is none. The highest is at least 0.
+fn finite_extremes(values: &[f64]) -> (f64, f64) {
+    let finite = values.iter().filter(|value| value.is_finite());
+    finite.fold((f64::MAX, 0.0), |(min, max), value| (value.min(min), value.max(max)))
+}
+
 /// Truncates a row label to the available width.
-fn shorten(name: &str) -> String {
+fn shorten_label(name: &str) -> String {
     crate::base::text::truncate_chars(name, 42).into_owned()
 }
 
 /// Draws vertical grid lines with their labels below.
-fn x_grid(drawing: &mut Drawing, height: u32, marks: impl Iterator<Item = (u32, String)>) {
-    let (mut lines, marks) = (String::new(), marks.collect::<Vec<_>>());
+fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
+    let mut lines = String::new();
     marks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{height}"));
     drawing.paths(0, height, &[("grid", &lines)]);
     for (x, name) in marks {
@@ -116,25 +127,29 @@ pub(super) fn heat_map(
     [x_key, y_key]: [&str; 2],
     [x_names, y_names]: [&[String]; 2],
     cells: &[Option<SeedValues>],
-    misses_bound: impl Fn(f64) -> bool,
+    misses_bound: &dyn Fn(f64) -> bool,
 ) -> Drawing {
     const CELL_HEIGHT: u32 = 52;
     // Shares are shaded by their distance from 100 %, on a logarithmic scale.
     let is_share = matches!(column.unit, Unit::Share | Unit::Within);
     let badness = |value: f64| if is_share { (1.0 - value).max(1e-4) } else { value };
-    let scores = || cells.iter().flatten().map(|cell| badness(cell.quantiles.p50)).filter(|x| x.is_finite());
-    let (min, max) = (scores().fold(f64::MAX, f64::min), scores().fold(0.0, f64::max));
+    let (mut scores, mut extremes) = (Vec::new(), Vec::new());
+    for cell in cells.iter().flatten() {
+        scores.push(badness(cell.quantiles.p50));
+        extremes.extend(cell.extremes());
+    }
+    let (min, max) = finite_extremes(&scores);
     let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::even(max) };
-    let bar_scale = scale(column, cells.iter().flatten().flat_map(SeedValues::extremes));
+    let bar_scale = choose_scale(column, &extremes);
     let width = (RIGHT - CELLS_LEFT) / x_names.len().max(1) as u32;
     let x = |index: usize| CELLS_LEFT + width * index as u32;
     let mut drawing = Drawing::default();
     for (index, name) in x_names.iter().enumerate() {
-        drawing.text(x(index) + width / 2, 12, Anchor::Middle, "quiet", &shorten(name));
+        drawing.text(x(index) + width / 2, 12, Anchor::Middle, "quiet", &shorten_label(name));
     }
     for (row, name) in y_names.iter().enumerate() {
         let top = 18 + CELL_HEIGHT * row as u32;
-        drawing.text(0, top + CELL_HEIGHT / 2 + 4, Anchor::Start, "quiet", &shorten(name));
+        drawing.text(0, top + CELL_HEIGHT / 2 + 4, Anchor::Start, "quiet", &shorten_label(name));
         let mut bars = SpreadBars::default();
         for (index, cell) in cells[row * x_names.len()..][..x_names.len()].iter().enumerate() {
             let Some(cell) = cell else { continue };
@@ -144,26 +159,26 @@ pub(super) fn heat_map(
                 true => 8 + shade_scale.at(badness(p50), 42),
                 false => 60,
             };
-            let is_missed = misses_bound(worst);
-            let tooltip = cell.tooltip(column) + if is_missed { ", misses the limit" } else { "" };
+            let is_over_limit = misses_bound(worst);
+            let tooltip = cell.tooltip(column) + if is_over_limit { ", misses the limit" } else { "" };
             let edges = [x(index), x(index + 1) - 20];
             drawing.cell(edges, top, CELL_HEIGHT - 2, opacity, &tooltip);
-            if is_missed {
+            if is_over_limit {
                 drawing.band(edges, top + 1, CELL_HEIGHT - 4, "missed", "");
             }
             bars.add(cell, &bar_scale, x(index) + width / 12, width * 5 / 6 - 20);
             if x_names.len() <= 12 {
                 let middle = x(index) + width / 2;
                 drawing.text(middle, top + 15, Anchor::Middle, "strong bare", &format_value(column, p50));
-                let worst = format!("{}{}", if is_missed { "✕ " } else { "" }, format_value(column, worst));
+                let worst =
+                    format!("{}{}", if is_over_limit { "✕ " } else { "" }, format_value(column, worst));
                 drawing.text(middle, top + 29, Anchor::Middle, "bare", &worst);
             }
         }
         let paths = [("faint", &*bars.tracks), ("range", &bars.ranges), ("interval", &bars.intervals)];
         drawing.paths(top + 35, 10, &paths);
     }
-    let last_segment = |key: &str| key.rsplit('.').next().unwrap_or_default().to_owned();
-    with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), &last_segment(x_key))
+    with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), last_segment(x_key))
 }
 
 /// The paths of small error bars, in a strip that is 10 pixels high.
@@ -197,8 +212,8 @@ pub(super) struct CostPoint {
     pub(super) cost: SeedValues,
     pub(super) latency: SeedValues,
     /// Whether no run failed and all runs stayed within the latency limit.
-    pub(super) is_good: bool,
-    /// Whether this is the answer: the cheapest choice that is good.
+    pub(super) meets_requirements: bool,
+    /// Whether this is the cheapest of the points that meet the requirements.
     pub(super) is_cheapest: bool,
 }
 
@@ -209,53 +224,44 @@ impl CostPoint {
     }
 }
 
-/// Returns the indices of the choices on the Pareto front, given as (cost, latency): no other choice is at least as fast and costs less.
+/// Returns the indices of the (cost, latency) pairs on the Pareto front, the cheapest first. Each is faster than all cheaper pairs.
 fn pareto_front(choices: &[(f64, f64)]) -> Vec<usize> {
-    let mut order: Vec<usize> = (0..choices.len()).filter(|i| choices[*i].1.is_finite()).collect();
+    let mut order: Vec<usize> = (0..choices.len()).filter(|index| choices[*index].1.is_finite()).collect();
     sort::by(&mut order, |a, b| {
         let (a, b) = (&choices[*a], &choices[*b]);
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
     });
-    let mut best = f64::INFINITY;
-    order.retain(|i| {
-        let is_better = choices[*i].1 < best;
-        best = best.min(choices[*i].1);
-        is_better
+    let mut best_latency = f64::INFINITY;
+    order.retain(|index| {
+        let is_faster = choices[*index].1 < best_latency;
+        best_latency = best_latency.min(choices[*index].1);
+        is_faster
     });
     order
 }
 
 /// Draws latency against cost, with a line from the median to the worst run for each choice, and error bars for both medians.
 pub(super) fn cost_chart(
-    costs: &Column,
-    latency: &Column,
+    cost_column: &Column,
+    latency_column: &Column,
     choices: &[CostPoint],
     limit: Option<Span>,
 ) -> Drawing {
     const COST_HEIGHT: u32 = 300;
-    let times = choices
-        .iter()
-        .flat_map(|choice| choice.latency.extremes())
-        .chain(limit.map(|limit| limit.as_nanos() as f64));
-    let y_scale = scale(latency, times);
-    let x_scale =
-        Scale::around(choices.iter().flat_map(|choice| choice.cost.interval.unwrap_or([choice.mark().0; 2])));
+    let (mut times, mut costs) = (Vec::new(), Vec::new());
+    for CostPoint { cost, latency, .. } in choices {
+        times.extend(latency.extremes());
+        costs.extend(cost.interval.unwrap_or([cost.quantiles.p50; 2]));
+    }
+    times.extend(limit.map(|limit| limit.as_nanos() as f64));
+    let (x_scale, y_scale) = (Scale::around(costs.into_iter()), choose_scale(latency_column, &times));
     let y = |value: f64| {
         if value.is_finite() { COST_HEIGHT - 8 - y_scale.at(value, COST_HEIGHT - 40) } else { 8 }
     };
     let x = |value: f64| LEFT + x_scale.at(value, RIGHT - LEFT - 300);
     let mut drawing = Drawing::default();
-    let (mut lines, marks) = (String::new(), y_scale.ticks());
-    marks.iter().for_each(|mark| _ = write!(lines, "M0 {}H{WIDTH}", y(*mark)));
-    drawing.paths(0, COST_HEIGHT, &[("grid", &lines)]);
-    marks.iter().for_each(|mark| {
-        drawing.text(0, y(*mark) - 2, Anchor::Start, "quiet", &format_value(latency, *mark))
-    });
-    x_grid(
-        &mut drawing,
-        COST_HEIGHT,
-        x_scale.ticks().into_iter().map(|mark| (x(mark), format_value(costs, mark))),
-    );
+    draw_y_grid(&mut drawing, COST_HEIGHT, label_ticks(latency_column, &y_scale.ticks(), &y));
+    draw_x_grid(&mut drawing, COST_HEIGHT, label_ticks(cost_column, &x_scale.ticks(), &x));
     if let Some(limit) = limit {
         let y = y(limit.as_nanos() as f64);
         drawing.limit(y);
@@ -275,53 +281,50 @@ pub(super) fn cost_chart(
             _ = write!(error_bars, "M{} {}h50m-25 0V{}m-25 0h50", mark_x - 25, y(low), y(high));
         }
     }
-    let front_line = polyline(front.iter().map(|i| positions[*i]));
+    let front_line = polyline(front.iter().map(|index| positions[*index]));
     drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
-    for (choice, (x, y)) in choices.iter().zip(&positions) {
-        let tooltip =
-            format!("{}. {}. {}.", choice.name, choice.cost.tooltip(costs), choice.latency.tooltip(latency));
-        match choice.is_good {
+    for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in choices.iter().zip(&positions)
+    {
+        let tooltip = format!("{name}. {}. {}.", cost.tooltip(cost_column), latency.tooltip(latency_column));
+        match meets_requirements {
             true => drawing.dot(*x, *y, "", &tooltip, ""),
             false => drawing.cross(*x, *y, &tooltip),
         }
     }
     // Label the cheapest choice first, then the rest of the front, then all others. Labels without room are left out.
     let mut order: Vec<usize> = (0..choices.len()).collect();
-    sort::by_key(&mut order, |i| (!choices[*i].is_cheapest, !front.contains(i)));
-    for i in order {
-        let CostPoint { name, is_cheapest, .. } = &choices[i];
-        let (class, name) = match is_cheapest {
-            true if limit.is_some() => {
-                ("name strong", format!("cheapest within the limit: {}", shorten(name)))
-            }
-            true => ("name strong", format!("cheapest: {}", shorten(name))),
-            false => ("name", shorten(name)),
+    sort::by_key(&mut order, |index| (!choices[*index].is_cheapest, !front.contains(index)));
+    for index in order {
+        let CostPoint { name, is_cheapest, .. } = &choices[index];
+        let (class, prefix) = match is_cheapest {
+            true if limit.is_some() => ("name strong", "cheapest within the limit: "),
+            true => ("name strong", "cheapest: "),
+            false => ("name", ""),
         };
-        // No mark lies below and to the left of the front, so its names have room there.
-        let (x, y) = positions[i];
-        match front.contains(&i) && x > 3_000 {
+        let name = format!("{prefix}{}", shorten_label(name));
+        // No mark lies below and to the left of the front, so the labels of the front go there.
+        let (x, y) = positions[index];
+        match front.contains(&index) && x > 3_000 {
             true => drawing.text(x - 130, y + 15, Anchor::End, class, &name),
             false => drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name),
         }
     }
-    with_axes(&drawing, &y_scale.axis_title(&figure_label(&latency.name)), &figure_label(&costs.name))
+    let y_title = y_scale.axis_title(&figure_label(&latency_column.name));
+    with_axes(&drawing, &y_title, &figure_label(&cost_column.name))
 }
 
 /// Draws the share of failing runs for each name, with its 95 % confidence interval.
-pub(super) fn rates(rates: &[(String, Rate)]) -> Drawing {
+pub(super) fn rate_chart(rates: &[(String, Rate)]) -> Drawing {
     let max = rates.iter().map(|(_, rate)| rate.high).fold(0.0, f64::max);
     let scale = Scale::even((max * 100.0).max(1.0));
     let x = |share: f64| LEFT / 2 + scale.at(100.0 * share, RIGHT - LEFT);
     let mut drawing = Drawing::default();
     let height = ROW_HEIGHT * rates.len() as u32;
-    x_grid(
-        &mut drawing,
-        height,
-        scale.ticks().into_iter().map(|mark| (x(mark / 100.0), format!("{mark} %"))),
-    );
-    for (i, (name, rate)) in rates.iter().enumerate() {
-        let (top, y) = (ROW_HEIGHT * i as u32, MARK_Y);
-        drawing.text(0, top + 11, Anchor::Start, "", &shorten(name));
+    let marks = scale.ticks().into_iter().map(|percent| (x(percent / 100.0), format!("{percent} %")));
+    draw_x_grid(&mut drawing, height, marks.collect());
+    for (index, (name, rate)) in rates.iter().enumerate() {
+        let (top, y) = (ROW_HEIGHT * index as u32, MARK_Y);
+        drawing.text(0, top + 11, Anchor::Start, "", &shorten_label(name));
         let class = if rate.estimate > 0.0 { "worst" } else { "before" };
         drawing.paths(top, ROW_HEIGHT, &[(class, &format!("M{} {y}H{}", x(rate.low), x(rate.high)))]);
         match rate.estimate > 0.0 {

@@ -8,8 +8,9 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use serde::Serialize;
 
-/// Description of a column: its table, its name, the start and the end of its bytes, the bytes per number (0 for text), and its encodings in
-/// the order in which they are decoded.
+/// Description of a column: (table, name, start offset, end offset, bytes per number, encodings).
+///
+/// A text column has 0 bytes per number. The encodings are in the order of decoding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct ColumnHeader(&'static str, &'static str, usize, usize, u32, &'static [Encoding]);
 
@@ -32,17 +33,17 @@ pub(super) struct Columns {
 impl Columns {
     /// Adds a column of numbers.
     pub(super) fn numbers(&mut self, name: &'static str, numbers: impl Iterator<Item = impl Into<u64>>) {
-        self.add_planes(name, &numbers.map(Into::into).collect::<Vec<_>>(), &[]);
+        self.add_planes(name, &to_vec(numbers.map(Into::into)), &[]);
     }
 
     /// Adds a column of numbers that never decrease.
     pub(super) fn ascending(&mut self, name: &'static str, numbers: impl Iterator<Item = u64>) {
-        self.add_planes(name, &numbers.map(delta_encoder()).collect::<Vec<_>>(), &[Encoding::Delta]);
+        self.add_planes(name, &to_vec(numbers.map(delta_encoder())), &[Encoding::Delta]);
     }
 
     /// Adds a column with empty cells.
     pub(super) fn optional(&mut self, name: &'static str, cells: impl Iterator<Item = Option<u64>>) {
-        self.add_planes(name, &cells.map(encode_optional).collect::<Vec<_>>(), &[Encoding::Optional]);
+        self.add_planes(name, &to_vec(cells.map(encode_optional)), &[Encoding::Optional]);
     }
 
     /// Adds a column with empty cells, whose numbers never decrease.
@@ -52,7 +53,7 @@ impl Columns {
         cells: impl Iterator<Item = Option<u64>>,
     ) {
         let mut delta = delta_encoder();
-        let numbers: Vec<u64> = cells.map(|cell| encode_optional(cell.map(&mut delta))).collect();
+        let numbers = to_vec(cells.map(|cell| encode_optional(cell.map(&mut delta))));
         self.add_planes(name, &numbers, &[Encoding::Optional, Encoding::Delta]);
     }
 
@@ -73,18 +74,27 @@ impl Columns {
     /// Adds numbers as byte planes (byte 0 of every number, then byte 1, and so on), which compress better.
     fn add_planes(&mut self, name: &'static str, numbers: &[u64], encodings: &'static [Encoding]) {
         let max = numbers.iter().copied().max().unwrap_or(0);
-        let width = (64 - max.leading_zeros()).div_ceil(8).max(1);
-        for plane in 0..width {
+        let bytes_per_number = (64 - max.leading_zeros()).div_ceil(8).max(1);
+        for plane in 0..bytes_per_number {
             self.bytes.extend(numbers.iter().map(|number| (number >> (8 * plane)) as u8));
         }
-        self.end_column(name, width, encodings);
+        self.end_column(name, bytes_per_number, encodings);
     }
 
-    fn end_column(&mut self, name: &'static str, width: u32, encodings: &'static [Encoding]) {
+    fn end_column(&mut self, name: &'static str, bytes_per_number: u32, encodings: &'static [Encoding]) {
         let (table, column) = name.split_once('.').expect("a column's name begins with its table");
         let start = self.headers.last().map_or(0, |ColumnHeader(_, _, _, end, ..)| *end);
-        self.headers.push(ColumnHeader(table, column, start, self.bytes.len(), width, encodings));
+        self.headers.push(ColumnHeader(table, column, start, self.bytes.len(), bytes_per_number, encodings));
     }
+}
+
+/// Like `collect`, but generates less code. That matters because each column has its own iterator type.
+fn to_vec(numbers: impl Iterator<Item = u64>) -> Vec<u64> {
+    let mut vector = Vec::with_capacity(numbers.size_hint().0);
+    for number in numbers {
+        vector.push(number);
+    }
+    vector
 }
 
 fn delta_encoder() -> impl FnMut(u64) -> u64 {

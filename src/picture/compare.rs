@@ -4,9 +4,8 @@ use std::fmt::Write as _;
 
 use super::charts::format_value;
 use super::charts::over_seeds::{SeedValues, caption, strip_chart};
-use super::page::Page;
 use super::run::text_lines;
-use super::sweep::{Chart, figure_title, header, section, stack_charts};
+use super::sweep::{Chart, figure_title, finish_page, header_html, section_html, stack_charts};
 use super::words::figure_label;
 use crate::base::sort;
 use crate::base::text::format_count;
@@ -36,35 +35,33 @@ pub struct Compared<'a> {
 /// Maximum number of combinations of varied settings in the chart of a figure.
 const MAX_COMPARED_POINTS: usize = 30;
 
-/// Returns a chart for each figure, those with the largest significant change first.
+/// Returns a chart for each figure, in descending order of the largest significant change.
 fn charts(input: &Compared<'_>) -> Vec<Chart> {
     let Compared { columns, comparison, .. } = input;
-    let chart = |(index, column): (usize, &Column)| {
-        let changes: Vec<_> = comparison.changes.iter().filter(|change| change.column == index).collect();
-        let rows = changes.iter().take(MAX_COMPARED_POINTS).flat_map(|change| {
-            let [before, after] = [0, 1].map(|side| {
-                let name = match change.point.as_str() {
-                    "" => input.names[side].to_owned(),
-                    point => format!("{point}: {}", input.names[side]),
-                };
-                SeedValues::new(name, column, &change.values[side])
-            });
-            before.map(SeedValues::into_baseline).into_iter().chain(after)
-        });
-        let rows: Vec<SeedValues> = rows.collect();
-        let title = match changes.as_slice() {
-            [] => return None,
-            [change] => format!("{}: {}", figure_title(column), describe_pairs(comparison, change)),
-            _ => figure_title(column),
-        };
-        Some(Chart { title, caption: caption(&rows), drawing: strip_chart(column, &rows) })
-    };
     let significant = significant_changes(columns, comparison);
-    let mut order: Vec<_> = columns.iter().enumerate().collect();
-    sort::by_key(&mut order, |(index, _)| {
+    let mut order: Vec<usize> = (0..columns.len()).collect();
+    sort::by_key(&mut order, |index| {
         significant.iter().position(|change| change.column == *index).unwrap_or(usize::MAX)
     });
-    order.into_iter().filter_map(chart).collect()
+    order.into_iter().filter_map(|index| figure_chart(input, index)).collect()
+}
+
+/// Returns the chart of the figure with this column index: two rows for each point, before and after.
+fn figure_chart(input: &Compared<'_>, index: usize) -> Option<Chart> {
+    let ([before, after], column) = (input.names, &input.columns[index]);
+    let changes: Vec<_> = input.comparison.changes.iter().filter(|change| change.column == index).collect();
+    let title = match changes.as_slice() {
+        [] => return None,
+        [change] => format!("{}: {}", figure_title(column), describe_pairs(input.comparison, change)),
+        _ => figure_title(column),
+    };
+    let mut rows = Vec::new();
+    for Change { point, values: [old, new], .. } in changes.into_iter().take(MAX_COMPARED_POINTS) {
+        let prefix = if point.is_empty() { String::new() } else { format!("{point}: ") };
+        rows.extend(SeedValues::new(format!("{prefix}{before}"), column, old).map(SeedValues::into_baseline));
+        rows.extend(SeedValues::new(format!("{prefix}{after}"), column, new));
+    }
+    Some(Chart { title, caption: caption(&rows), drawing: strip_chart(column, &rows) })
 }
 
 /// Returns a phrase that says with how many seeds a figure got better or worse.
@@ -83,25 +80,24 @@ fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
 /// Returns the page as HTML.
 pub fn page(input: &Compared<'_>) -> String {
     let [before, after] = input.names;
-    let (word, class) = (input.word, if input.is_worse { "fail" } else { "pass" });
-    let title = format!("{before} and {after}");
-    let (_, rest) = input.text.split_once("\n\n").unwrap_or_default();
-    let badge = format!("<span class=\"verdict {class}\">{word}</span> ");
+    let (verdict, class) = (input.word, if input.is_worse { "fail" } else { "pass" });
+    let (_, figures_text) = input.text.split_once("\n\n").unwrap_or_default();
+    let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
     let answer = sentence(input.names, input.columns, input.comparison);
-    let mut body = header(&badge, &answer, &conditions(input), input.repeat);
-    charts(input).iter().for_each(|chart| body.push_str(&section(chart)));
-    _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{}</pre>\n</section>", text_lines(rest));
-    _ = writeln!(body, "<p class=\"quiet\">Made by rumormill {}.</p>", env!("CARGO_PKG_VERSION"));
-    Page { title: &title, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
+    let mut body = header_html(&badge, &answer, &describe_conditions(input), input.repeat);
+    charts(input).iter().for_each(|chart| body.push_str(&section_html(chart)));
+    let figures_html = text_lines(figures_text);
+    _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{figures_html}</pre>\n</section>");
+    finish_page(&format!("{before} and {after}"), body)
 }
 
 /// Returns all charts in one drawing.
 pub fn drawing(input: &Compared<'_>) -> Drawing {
     let answer = sentence(input.names, input.columns, input.comparison);
-    stack_charts(&answer, &conditions(input), &charts(input), input.repeat)
+    stack_charts(&answer, &describe_conditions(input), &charts(input), input.repeat)
 }
 
-fn conditions(input: &Compared<'_>) -> String {
+fn describe_conditions(input: &Compared<'_>) -> String {
     let ([before, after], pairs) = (input.names, format_count(input.comparison.pairs, "pair"));
     format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
 }

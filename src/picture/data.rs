@@ -7,12 +7,12 @@ use serde::Serialize;
 
 use super::columns::ColumnHeader;
 use super::initial_view::InitialView;
-use super::moments::{moments, without_index};
-use super::node_order::{Shape, areas, groups, links, shape};
+use super::moments::{key_moments, without_index};
+use super::node_order::{Shape, cluster_areas, cluster_shape, drawn_links, partition_groups};
 use super::report_data::ReportData;
 use super::run::About;
-use super::tables::{bodies, tables};
-use super::thinned::Thinned;
+use super::tables::{body_columns, event_columns};
+use super::thinned::ThinnedRun;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
@@ -44,13 +44,13 @@ struct PageData<'a> {
     faults: Vec<FaultData>,
     /// The regions of the cluster or the sides of its longest partition, each with its name.
     areas: Vec<(String, NodeRanges)>,
-    /// Time after its acknowledgement from which a value counts as old.
+    /// Grace period: a value counts as old this long after its acknowledgement.
     grace: u64,
     median_latency: u64,
     max_latency: u64,
     /// Probability that the run still fails if everything random is redrawn from a given time on.
     why: Vec<(u64, f64)>,
-    moments: Vec<MomentData>,
+    moments: Vec<MomentData<'a>>,
     open: InitialView,
     columns: Vec<ColumnHeader>,
     body_columns: Vec<ColumnHeader>,
@@ -83,9 +83,9 @@ struct FaultData {
 }
 
 #[derive(Serialize)]
-struct MomentData {
+struct MomentData<'a> {
     at: u64,
-    text: String,
+    text: &'a str,
 }
 
 /// The time unit of a page, in nanoseconds.
@@ -96,11 +96,11 @@ impl TimeUnit {
     pub(super) const MICROSECOND: TimeUnit = TimeUnit(1_000);
 
     /// Returns 1 µs, or 1 ns if more than half of the messages take less than 10 µs.
-    fn of(run: &Recording) -> TimeUnit {
+    fn for_run(run: &Recording) -> TimeUnit {
         let latencies = run.messages.iter().map(|message| message.at.since(message.passage.sent));
         let latencies = latencies.filter(|latency| *latency > Span::ZERO);
-        let fast = latencies.clone().filter(|latency| *latency < Span::from_nanos(10_000)).count();
-        if 2 * fast > latencies.count() { TimeUnit(1) } else { TimeUnit::MICROSECOND }
+        let fast_count = latencies.clone().filter(|latency| *latency < Span::from_nanos(10_000)).count();
+        if 2 * fast_count > latencies.count() { TimeUnit(1) } else { TimeUnit::MICROSECOND }
     }
 
     pub(super) fn time(self, time: Time) -> u64 {
@@ -111,31 +111,32 @@ impl TimeUnit {
         span.as_nanos() / self.0
     }
 
-    /// Returns the difference of two rounded times, so that the page gets `until` by adding it to `from`.
+    /// Returns `until - from`. Both times are rounded first, so that the page gets exactly `until` when it adds the result to `from`.
     pub(super) fn between(self, from: Time, until: Time) -> u64 {
         self.time(until).saturating_sub(self.time(from))
     }
 }
 
 /// Returns the data parts of the page, each with its name and its text. `value` is the index of the value that is selected first.
-pub(super) fn data(
+pub(super) fn page_data(
     view: &RunView<'_>,
-    thinned: &Thinned<'_>,
+    thinned: &ThinnedRun<'_>,
     subject: Subject,
     about: &About<'_>,
     value: Option<usize>,
     report: Option<ReportData<'_>>,
-) -> [(&'static str, String); 3] {
+) -> Vec<(&'static str, String)> {
     let (run, periods) = (&*thinned.run, &thinned.periods);
-    let unit = TimeUnit::of(run);
-    let links = links(view.members, about.topology, about.topology_seed);
-    let (columns, packed_columns) = tables(view, run, periods, &links, unit).pack();
-    let (body_columns, packed_bodies) = bodies(run).pack();
-    let moments = moments(view, subject, periods);
+    let unit = TimeUnit::for_run(run);
+    let links = drawn_links(view.members, about.topology, about.topology_seed);
+    let (columns, packed_columns) = event_columns(view, run, periods, &links, unit).pack();
+    let (body_columns, packed_bodies) = body_columns(run).pack();
+    let moments = key_moments(view, subject, periods);
     let latencies = || run.messages.iter().map(|message| unit.between(message.passage.sent, message.at));
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();
     sample.sort_unstable();
     let end = unit.time(run.ended);
+    let linked_topology = about.topology.filter(|_| !links.is_empty());
     let data = PageData {
         format: FORMAT,
         report,
@@ -143,45 +144,46 @@ pub(super) fn data(
         unit,
         end,
         nodes: view.members.id_count(),
-        shape: about.topology.filter(|_| !links.is_empty()).and_then(|topology| shape(view, topology)),
+        shape: linked_topology.and_then(|topology| cluster_shape(view, topology)),
         kinds: run.kinds.iter().collect(),
         event_texts: run.event_texts.iter().collect(),
         functions: run.functions.iter().collect(),
         faults: run.faults.iter().map(|(index, fault)| fault_data(view, *index, fault, unit)).collect(),
-        areas: areas(view).into_iter().map(|(name, nodes)| (name, ranges(&nodes))).collect(),
+        areas: cluster_areas(view).into_iter().map(|(name, nodes)| (name, node_ranges(&nodes))).collect(),
         grace: unit.span(view.spread.patience),
         median_latency: sample.get(sample.len() / 2).copied().unwrap_or(end / 1_000 + 1),
         max_latency: latencies().max().unwrap_or(0),
         why: view.why.iter().map(|(time, share)| (unit.time(*time), *share)).collect(),
         open: InitialView::choose(view, subject, value, about.at, &moments, unit),
         moments: moments
-            .into_iter()
-            .map(|moment| MomentData { at: unit.time(moment.time), text: moment.text })
+            .iter()
+            .map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text })
             .collect(),
         columns,
         body_columns,
         first_body: run.bodies.first,
     };
-    [("run", page::json(&data)), ("columns", packed_columns), ("bodies", packed_bodies)]
+    vec![("run", page::json(&data)), ("columns", packed_columns), ("bodies", packed_bodies)]
 }
 
 fn fault_data(view: &RunView<'_>, index: usize, fault: &RecordedFault, unit: TimeUnit) -> FaultData {
     let to_ranges = |group_of: Vec<Option<u32>>| {
         let count = group_of.iter().flatten().max().map_or(0, |max| *max + 1);
         let nodes_of = |group| {
-            let nodes = (0..).map(NodeId).zip(&group_of).filter(|(_, other)| **other == Some(group));
-            ranges(&NodeSet::of(nodes.map(|(node, _)| node)))
+            let nodes =
+                (0..).map(NodeId).zip(&group_of).filter(|(_, node_group)| **node_group == Some(group));
+            node_ranges(&NodeSet::of(nodes.map(|(node, _)| node)))
         };
         (0..count.min(MAX_GROUPS)).map(nodes_of).collect()
     };
     FaultData {
         from: unit.time(fault.from),
-        until: unit.time(fault.until.unwrap_or(view.run.ended)),
+        until: unit.time(view.fault_end(fault)),
         text: without_index(&descriptions::fault(index, &fault.fault)).to_owned(),
-        groups: groups(fault, view.members).map(to_ranges),
+        groups: partition_groups(fault, view.members).map(to_ranges),
     }
 }
 
-fn ranges(nodes: &NodeSet) -> NodeRanges {
+fn node_ranges(nodes: &NodeSet) -> NodeRanges {
     nodes.ranges().map(|(first, last)| [first.0, last.0]).collect()
 }

@@ -15,8 +15,9 @@ const RIGHT: u32 = 9_900;
 /// Height of the row of a bar, in pixels.
 const ROW_HEIGHT: u32 = 20;
 
-/// Returns a section for an HTML page, with a chart and a table. `durations` has the time for each number of deviations,
-/// except those that an earlier, resumed exploration had finished.
+/// Returns a section for an HTML page, with a chart and a table.
+///
+/// `durations` has the time taken for each number of deviations. It lacks the numbers that were finished before the exploration was resumed.
 pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\
@@ -26,21 +27,16 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
          <th class=\"number\">fail</th><th class=\"number\">no disk left</th><th class=\"number\">unknown</th>\
          <th class=\"number\">seconds</th><th>how they fail</th></tr></thead>\n",
         escaped(&sentence(results)),
-        bars(results).inline("runs by the number of deviations")
+        draw_bars(results).inline("runs by the number of deviations")
     );
     for (deviations, level) in &results.0 {
-        let suffix = if level.is_complete() { "" } else { " and more" };
+        let runs = format_thousands(level.runs) + if level.is_complete() { "" } else { " and more" };
         let [broken, no_disk, unknown] = [Class::Broken, Class::NoDiskLeft, Class::Unknown]
             .map(|class| format_thousands(level.failing(class)));
-        let elapsed = durations
-            .get(deviations)
-            .map_or("-".to_owned(), |elapsed| format!("{:.1}", elapsed.as_secs_f64()));
-        _ = write!(
-            section,
-            "<tr><td class=\"number\">{deviations}</td><td class=\"number\">{}{suffix}</td>",
-            format_thousands(level.runs)
-        );
-        for cell in [broken, no_disk, unknown, elapsed] {
+        let seconds = durations.get(deviations).map(Duration::as_secs_f64);
+        let seconds = seconds.map_or("-".to_owned(), |seconds| format!("{seconds:.1}"));
+        section += "<tr>";
+        for cell in [deviations.to_string(), runs, broken, no_disk, unknown, seconds] {
             _ = write!(section, "<td class=\"number\">{cell}</td>");
         }
         let reasons: Vec<String> = level.failures.iter().map(|group| escaped(&group.fingerprint)).collect();
@@ -51,32 +47,26 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
 
 /// Returns one sentence with the result.
 fn sentence(results: &Found) -> String {
-    let runs: u64 = results.0.values().map(|level| level.runs).sum();
-    let broken = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0);
-    let max = results.0.keys().last().copied().unwrap_or(0);
-    match broken {
-        Some((0, _)) => "The run fails even if nothing goes wrong.".to_owned(),
-        Some((1, level)) => format!(
-            "A single fault is enough: {} of {} make the run fail.",
-            format_thousands(level.failing(Class::Broken)),
-            format_thousands(level.runs)
+    let Some((deviations, level)) = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0)
+    else {
+        let runs = format_thousands(results.0.values().map(|level| level.runs).sum());
+        let max_deviations = results.0.keys().last().copied().unwrap_or(0);
+        return format!(
+            "Nothing breaks it: no run fails among {runs} with up to {max_deviations} faults each."
+        );
+    };
+    let (failures, runs) = (format_thousands(level.failing(Class::Broken)), format_thousands(level.runs));
+    match deviations {
+        0 => "The run fails even if nothing goes wrong.".to_owned(),
+        1 => format!("A single fault is enough: {failures} of {runs} make the run fail."),
+        _ => format!(
+            "It takes {deviations} faults at once: {failures} of {runs} combinations make the run fail."
         ),
-        Some((count, level)) => format!(
-            "It takes {count} faults at once: {} of {} combinations make the run fail.",
-            format_thousands(level.failing(Class::Broken)),
-            format_thousands(level.runs)
-        ),
-        None => {
-            format!(
-                "Nothing breaks it: no run fails among {} with up to {max} faults each.",
-                format_thousands(runs)
-            )
-        }
     }
 }
 
 /// Draws a bar for each number of deviations. The length of a bar is on a logarithmic scale.
-fn bars(results: &Found) -> Drawing {
+fn draw_bars(results: &Found) -> Drawing {
     let max = results.0.values().map(|level| level.runs).max().unwrap_or(1);
     let scale = Scale::log(0.5, max as f64 + 1.0);
     let mut drawing = Drawing::default();
@@ -91,11 +81,8 @@ fn bars(results: &Found) -> Drawing {
 fn draw_bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
     let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
     let broken = level.failing(Class::Broken);
-    let title = format!(
-        "{} runs, {} of them break the protocol",
-        format_thousands(level.runs),
-        format_thousands(broken)
-    );
+    let [run_count, broken_count] = [level.runs, broken].map(format_thousands);
+    let title = format!("{run_count} runs, {broken_count} of them break the protocol");
     drawing.band([LEFT, bar_end(level.runs)], top + 3, ROW_HEIGHT - 6, "good", &title);
     if broken > 0 {
         drawing.band([LEFT, bar_end(broken)], top + 3, ROW_HEIGHT - 6, "bad", &title);

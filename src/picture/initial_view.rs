@@ -5,7 +5,8 @@ use serde::Serialize;
 use super::RunView;
 use super::data::{Subject, TimeUnit};
 use super::moments::Moment;
-use crate::base::time::Time;
+use crate::base::sort;
+use crate::base::time::{Span, Time};
 use crate::watch::recording::spread::ValueSpread;
 
 /// The selected value, the selected time, and the visible time range.
@@ -31,7 +32,7 @@ impl InitialView {
         moments: &[Moment],
         unit: TimeUnit,
     ) -> InitialView {
-        let is_full_run = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
+        let is_full_run = view.shows_full_run();
         let until = if is_full_run { busy_until(view, subject) } else { view.stretch.until };
         let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
@@ -39,42 +40,45 @@ impl InitialView {
             at: cursor.or(worst.map(|moment| moment.time)).map(|time| unit.time(time)),
             from: unit.time(view.stretch.from),
             until: unit.time(until),
-            is_stretched: is_full_run && is_steep(view, until),
+            is_stretched: is_full_run && has_steep_curves(view, until),
         }
     }
 }
 
-/// Returns the time of the last activity plus a margin, or the end of the run if that would trim no more than an eighth.
+/// Returns the acknowledged values with their indices, the slowest first. Values that never reached all nodes count as the slowest.
+pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpread)> {
+    let mut values: Vec<_> = view.spread.values.iter().enumerate().collect();
+    values.retain(|(_, value)| value.acknowledged.is_some() && !value.is_forgiven);
+    sort::by_key(&mut values, |(_, value)| std::cmp::Reverse(value.to_all.map_or(u64::MAX, Span::as_nanos)));
+    values
+}
+
+/// Returns the time of the last activity plus a margin. Returns the end of the run instead if the idle tail is at most an eighth of the run.
 fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     let run = view.run;
     let is_lost =
         |value: &ValueSpread| value.acknowledged.is_some() && value.to_all.is_none() && !value.is_forgiven;
     let spread_ends = view.spread.values.iter().map(|value| value.holders.last().map(|(time, _)| *time));
-    let last = match subject {
+    let last_activity = match subject {
         Subject::Values if view.spread.values.iter().any(is_lost) => None,
         Subject::Values => spread_ends.flatten().max(),
         Subject::Members => None,
         Subject::Requests => run.operations.last().map(|operation| operation.ended.unwrap_or(run.ended)),
     };
-    let faults = run.faults.values().map(|fault| fault.until.unwrap_or(run.ended)).max();
-    let last = last.map_or(run.ended, |last| last.max(faults.unwrap_or_default()));
+    let faults_end = run.faults.values().map(|fault| view.fault_end(fault)).max();
+    let last = last_activity.map_or(run.ended, |last| last.max(faults_end.unwrap_or_default()));
     let with_margin = Time::from_nanos(last.as_nanos() / 16 * 17);
-    if last > Time::ZERO && with_margin.as_nanos() < run.ended.as_nanos() / 8 * 7 {
-        with_margin
-    } else {
-        run.ended
-    }
+    let has_idle_tail = last > Time::ZERO && with_margin.as_nanos() < run.ended.as_nanos() / 8 * 7;
+    if has_idle_tail { with_margin } else { run.ended }
 }
 
-/// Returns whether the run has 1 to 3 values, each reaching 90 % of the nodes in under `until` / 7, so that their curves look vertical.
-fn is_steep(view: &RunView<'_>, until: Time) -> bool {
+/// Returns whether the curves of all values would look vertical: there are 1 to 3 values, and each reaches 90 % of the nodes within a
+/// seventh of the visible time range, which ends at `until`.
+fn has_steep_curves(view: &RunView<'_>, until: Time) -> bool {
     let threshold = view.members.present_count() - view.members.present_count() / 10;
-    let is_fast = |value: &ValueSpread| {
-        let (first, reached) =
-            (value.holders.first(), value.holders.iter().find(|(_, count)| *count >= threshold));
-        first
-            .zip(reached)
-            .is_some_and(|((first, _), (reached, _))| reached.since(*first).as_nanos() < until.as_nanos() / 7)
+    let is_fast = |ValueSpread { holders, .. }: &ValueSpread| {
+        let reached = holders.iter().find(|(_, count)| *count >= threshold);
+        reached.is_some_and(|(time, _)| time.since(holders[0].0).as_nanos() < until.as_nanos() / 7)
     };
     let values = &view.spread.values;
     (1..=3).contains(&values.len()) && values.iter().all(is_fast)

@@ -1,8 +1,6 @@
 //! The page of `view --live` and its updates: the page of a run, with controls that change the scenario.
 //!
-//! Both have the data of `data.rs`. This module knows nothing about the server.
-
-use std::collections::BTreeMap;
+//! The page and each update carry the data that `data.rs` builds. This module knows nothing about the server.
 
 use serde::Serialize;
 
@@ -77,10 +75,10 @@ impl<'a> Controls<'a> {
             slider,
             texts: slider.steps.iter().map(|step| slider.text(step)).collect(),
         };
-        let list_fault = |(index, entry): (usize, &'a Fault)| {
-            let description = descriptions::fault(index, entry);
-            let text = format!("{} {}", truncate_chars(without_index(&description), 60), fault_times(entry));
-            ListedFault { entry, text, at_ns: entry.at.as_nanos() }
+        let list_fault = |(index, fault): (usize, &'a Fault)| {
+            let description = descriptions::fault(index, fault);
+            let text = format!("{} {}", truncate_chars(without_index(&description), 60), fault_times(fault));
+            ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }
         };
         Controls {
             sliders: sliders.iter().map(list_slider).collect(),
@@ -91,8 +89,8 @@ impl<'a> Controls<'a> {
 
 /// Returns the start and the duration of a fault as a scenario file has them, such as "at 5s for 4s".
 fn fault_times(fault: &Fault) -> String {
-    let entry = serde_json::json!(fault);
-    let times = ["at", "for"].into_iter().filter_map(|key| Some(format!("{key} {}", entry[key].as_str()?)));
+    let fields = serde_json::json!(fault);
+    let times = ["at", "for"].into_iter().filter_map(|key| Some(format!("{key} {}", fields[key].as_str()?)));
     times.collect::<Vec<_>>().join(" ")
 }
 
@@ -108,9 +106,12 @@ pub(crate) fn page(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_
     Page { scripts, style, ..page }.html_with_policy("connect-src 'self'; ")
 }
 
-/// Returns the data and the body of another run's page, as a JSON object of texts.
+/// Returns an update for an open page: the data and the body of a new run, as a JSON object of texts.
 pub(crate) fn update(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_>) -> String {
     let Page { body, data, .. } = build_page(view, about, StaticDrawings::Omitted);
-    let parts = data.into_iter().chain([("controls", json(controls)), ("html", body)]);
-    json(&parts.collect::<BTreeMap<_, _>>())
+    let mut update = serde_json::json!({ "controls": json(controls), "html": body });
+    for (name, text) in data {
+        update[name] = text.into();
+    }
+    json(&update)
 }

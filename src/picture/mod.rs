@@ -5,8 +5,8 @@
 use crate::base::id::Members;
 use crate::base::time::Time;
 pub use crate::former_names::picture::*;
-use crate::watch::recording::Recording;
 use crate::watch::recording::spread::Spread;
+use crate::watch::recording::{RecordedFault, Recording};
 
 mod beliefs;
 mod by_group;
@@ -29,7 +29,6 @@ mod scale;
 mod send_times;
 mod sentence;
 mod sequence;
-mod slowest;
 pub mod spacetime;
 pub mod svg;
 pub mod sweep;
@@ -55,4 +54,15 @@ pub struct RunView<'a> {
     /// Probability that the run still fails if everything random is redrawn from a given time on, for several times. Empty if it was not
     /// computed.
     pub why: &'a [(Time, f64)],
+}
+
+impl RunView<'_> {
+    fn shows_full_run(&self) -> bool {
+        self.stretch.from == Time::ZERO && self.stretch.until == self.run.ended
+    }
+
+    /// Returns when a fault ended, or the end of the run if the fault was still active.
+    fn fault_end(&self, fault: &RecordedFault) -> Time {
+        fault.until.unwrap_or(self.run.ended)
+    }
 }

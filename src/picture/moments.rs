@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::RunView;
 use super::data::Subject;
-use super::periods::{Period, PeriodKind, stale_counts};
+use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
 use super::words::format_duration;
 use crate::base::sort;
 use crate::base::text::truncate_chars;
@@ -12,12 +12,11 @@ use crate::base::time::{Span, Time};
 use crate::watch::descriptions;
 use crate::watch::recording::{Operation, Outcome, RecordedFault};
 
-/// Maximum number of moments, and of faults among them.
 const MAX_MOMENTS: usize = 4;
+/// Maximum number of moments that mark the end of a fault.
 const MAX_FAULT_MOMENTS: usize = 2;
 
-/// A moment of a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A notable time in a run, with its description.
 pub(super) struct Moment {
     pub(super) time: Time,
     pub(super) text: String,
@@ -26,14 +25,14 @@ pub(super) struct Moment {
 }
 
 /// Returns the moments in order of time.
-pub(super) fn moments(view: &RunView<'_>, subject: Subject, periods: &[Period]) -> Vec<Moment> {
+pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Period]) -> Vec<Moment> {
     let mut moments = match subject {
         Subject::Values => value_moments(view, periods),
         Subject::Members => member_moments(view, periods),
         Subject::Requests => request_moments(view),
     };
-    let ended = |(index, fault): (&usize, &RecordedFault)| Some((*index, fault.from, fault.until?));
-    let mut faults: Vec<_> = view.run.faults.iter().filter_map(ended).collect();
+    let finished_fault = |(index, fault): (&usize, &RecordedFault)| Some((*index, fault.from, fault.until?));
+    let mut faults: Vec<_> = view.run.faults.iter().filter_map(finished_fault).collect();
     sort::by_key(&mut faults, |(_, from, until)| Reverse(until.since(*from)));
     for (index, from, until) in faults.into_iter().take(MAX_FAULT_MOMENTS) {
         let fault = descriptions::fault(index, &view.run.faults[&index].fault);
@@ -48,7 +47,7 @@ pub(super) fn moments(view: &RunView<'_>, subject: Subject, periods: &[Period]) 
 /// Removes the index from the description of a fault, such as "fault 0, ".
 pub(super) fn without_index(fault: &str) -> &str {
     match fault.split_once(", ") {
-        Some((index, rest)) if index.starts_with("fault ") => rest,
+        Some((index, description)) if index.starts_with("fault ") => description,
         Some(_) | None => fault,
     }
 }
@@ -73,28 +72,26 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     moments
 }
 
-/// Returns when the most nodes had removed a live member, and when half of the nodes had removed one that was down.
+/// Returns two moments: when the most nodes had removed a live member, and when half of the nodes had first removed a member that was down.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
-    let removed = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
-    let mut outages = vec![Vec::new(); view.members.id_count() as usize];
-    for down in periods.iter().filter(|period| period.kind == PeriodKind::Down) {
-        outages[down.node.index()].push(down.from..down.until);
-    }
-    let is_down = |removal: &Period| {
-        outages.get(removal.node.index()).into_iter().flatten().any(|down| down.contains(&removal.from))
-    };
-    let false_alarm =
-        removed().filter(|period| !is_down(period)).max_by_key(|period| (period.count, Reverse(period.from)));
-    let others = view.members.present_count().saturating_sub(1);
-    let detection = removed().find(|period| 2 * period.count >= others && is_down(period));
+    let removals = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
+    let outages = periods.iter().copied().filter(|period| period.kind == PeriodKind::Down);
+    let outages = group_by_node(view, outages.collect());
+    let is_down =
+        |removal: &Period| outages[removal.node.index()].iter().any(|outage| outage.contains(removal.from));
+    let false_alarm = removals()
+        .filter(|period| !is_down(period))
+        .max_by_key(|period| (period.count, Reverse(period.from)));
+    let peer_count = view.members.present_count().saturating_sub(1);
+    let detection = removals().find(|period| 2 * period.count >= peer_count && is_down(period));
     let false_alarm = false_alarm.map(|period| Moment {
         time: period.from,
-        text: format!("{} of {others} others have removed {}, which is alive", period.count, period.node),
+        text: format!("{} of {peer_count} others have removed {}, which is alive", period.count, period.node),
         is_worst: true,
     });
     let detection = detection.map(|period| Moment {
         time: period.from,
-        text: format!("{} of {others} others know that {} is down", period.count, period.node),
+        text: format!("{} of {peer_count} others know that {} is down", period.count, period.node),
         is_worst: false_alarm.is_none(),
     });
     false_alarm.into_iter().chain(detection).collect()

@@ -1,7 +1,5 @@
 //! How drawings arrange the nodes: the order of their rows, and the areas, links and shape of the cluster.
 
-use std::collections::BTreeSet;
-
 use serde::Serialize;
 
 use super::RunView;
@@ -11,8 +9,10 @@ use crate::base::topology::Topology;
 use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
 
-/// Returns each node's side of a partition, by node index (`None` if it keeps all links). Returns `None` if the fault cuts no links.
-pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Option<u32>>> {
+/// Returns each node's group in a partition, by node index, or `None` if the fault cuts no links.
+///
+/// A node that keeps all of its links has no group.
+pub(super) fn partition_groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Option<u32>>> {
     match fault.fault.cut(members)? {
         Cut::Groups(groups) => Some(groups),
         Cut::OneWay(from, to) => {
@@ -24,17 +24,17 @@ pub(super) fn groups(fault: &RecordedFault, members: &Members) -> Option<Vec<Opt
 }
 
 /// Returns the groups of the longest partition. If several last equally long, the first counts.
-pub(super) fn groups_of_longest(run: &Recording, members: &Members) -> Option<Vec<Option<u32>>> {
+pub(super) fn longest_partition(run: &Recording, members: &Members) -> Option<Vec<Option<u32>>> {
     let duration = |fault: &&RecordedFault| fault.until.unwrap_or(run.ended).since(fault.from);
-    let cuts = run.faults.values().filter(|fault| groups(fault, members).is_some());
-    cuts.rev().max_by_key(duration).and_then(|fault| groups(fault, members))
+    let cuts = run.faults.values().filter(|fault| partition_groups(fault, members).is_some());
+    cuts.rev().max_by_key(duration).and_then(|fault| partition_groups(fault, members))
 }
 
 /// Returns the nodes sorted by their groups in the longest partition, or by number if there was none.
 pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = members.iter().collect();
-    if let Some(cut) = groups_of_longest(run, members) {
-        sort::by_key(&mut nodes, |node| cut[node.index()].unwrap_or(u32::MAX));
+    if let Some(groups) = longest_partition(run, members) {
+        sort::by_key(&mut nodes, |node| groups[node.index()].unwrap_or(u32::MAX));
     }
     nodes
 }
@@ -42,8 +42,8 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
 /// Maximum number of nodes of a drawing with the links between neighbours.
 const MAX_LINKED_NODES: u32 = 400;
 
-/// Returns each link between neighbours once. Large clusters, and those in which all nodes are neighbours, have none in drawings.
-pub(super) fn links(
+/// Returns each link between neighbours once. Returns no links for a large or fully connected cluster.
+pub(super) fn drawn_links(
     members: &Members,
     topology: Option<Topology>,
     seed: Option<u64>,
@@ -54,9 +54,11 @@ pub(super) fn links(
     {
         let neighbours = topology.all_neighbours_with_seed(count, seed);
         for node in members.iter() {
-            let is_new = |other: &NodeId| *other > node || !neighbours[other.index()].contains(&node);
-            let others = neighbours[node.index()].iter().copied().filter(|other| members.contains(*other));
-            links.extend(others.filter(is_new).map(|other| (node, other)));
+            let is_new =
+                |neighbour: &NodeId| *neighbour > node || !neighbours[neighbour.index()].contains(&node);
+            let present =
+                neighbours[node.index()].iter().copied().filter(|neighbour| members.contains(*neighbour));
+            links.extend(present.filter(is_new).map(|neighbour| (node, neighbour)));
         }
     }
     links
@@ -64,14 +66,14 @@ pub(super) fn links(
 
 /// Returns the nodes in depth-first order of their links, so that neighbours tend to be adjacent.
 pub(super) fn sorted_by_links(members: &Members, links: &[(NodeId, NodeId)]) -> Vec<NodeId> {
-    let (mut sorted, mut visited) = (Vec::new(), BTreeSet::new());
+    let (mut sorted, mut is_visited) = (Vec::new(), vec![false; members.id_count() as usize]);
     let mut stack: Vec<NodeId> = members.iter().collect();
     stack.reverse();
     while let Some(node) = stack.pop() {
-        if visited.insert(node) {
+        if !std::mem::replace(&mut is_visited[node.index()], true) {
             sorted.push(node);
-            let own_links = links.iter().rev().filter(|(from, to)| *from == node || *to == node);
-            stack.extend(own_links.map(|(from, to)| if *from == node { *to } else { *from }));
+            let node_links = links.iter().rev().filter(|(from, to)| *from == node || *to == node);
+            stack.extend(node_links.map(|(from, to)| if *from == node { *to } else { *from }));
         }
     }
     sorted
@@ -85,17 +87,19 @@ pub(super) enum Shape {
     Grid(Vec<Vec<u32>>),
 }
 
-/// Smaller grids are drawn as a circle.
+/// Minimum number of nodes that are drawn as a grid. Smaller grids are drawn as a circle.
 const MIN_GRID_NODES: u32 = 6;
 
-/// Returns the shape of a tree or a grid. Regions take precedence over it.
-pub(super) fn shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
+/// Returns the shape of a tree or a grid. Returns `None` if the cluster has regions, because it is then drawn by region.
+pub(super) fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     let count = view.members.id_count();
-    let rows = |first_length: u32, growth: u32| {
-        let next_row = |(start, length): &(u32, u32)| Some((start + length, length * growth));
-        let rows = std::iter::successors(Some((0, first_length)), next_row);
-        let rows = rows.take_while(|(start, _)| *start < count);
-        rows.map(|(start, length)| (start..count.min(start + length)).collect()).collect()
+    let rows = |mut length: u32, growth: u32| {
+        let (mut rows, mut start) = (Vec::new(), 0);
+        while start < count {
+            rows.push((start..count.min(start + length)).collect());
+            (start, length) = (start + length, length * growth);
+        }
+        rows
     };
     match topology {
         _ if !view.spread.regions.is_empty() => None,
@@ -112,13 +116,13 @@ pub(super) fn shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     }
 }
 
-/// Smaller clusters are drawn as one area, unless they have regions.
-const SMALL_CLUSTER: u32 = 12;
+/// Maximum number of nodes that are drawn as one area even if they were partitioned.
+const MAX_UNDIVIDED_NODES: u32 = 12;
 /// Maximum number of groups of a partition that are drawn as areas.
 const MAX_AREAS: usize = 6;
 
-/// Returns the areas of the cluster: its regions, or else the sides of the longest partition, which have no name.
-pub(super) fn areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
+/// Returns the areas of the cluster: its regions, or else the groups of the longest partition. Only regions have names.
+pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let members = view.members;
     let in_area =
         |contains: &dyn Fn(NodeId) -> bool| NodeSet::of(members.iter().filter(|node| contains(*node)));
@@ -126,17 +130,19 @@ pub(super) fn areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let mut areas: Vec<(String, NodeSet)> =
         regions.iter().map(|(name, nodes)| (name.clone(), in_area(&|node| nodes.contains(node)))).collect();
     let is_in_region = |node| regions.iter().any(|(_, nodes)| nodes.contains(node));
-    let cut = groups_of_longest(view.run, members)
-        .filter(|_| regions.is_empty() && members.present_count() > SMALL_CLUSTER);
-    let sides: BTreeSet<Option<u32>> = cut.iter().flatten().copied().collect();
-    match cut.filter(|_| sides.len() <= MAX_AREAS) {
-        Some(cut) => {
-            areas.extend(
-                sides.iter().map(|side| (String::new(), in_area(&|node| cut[node.index()] == *side))),
-            );
+    let groups = longest_partition(view.run, members)
+        .filter(|_| regions.is_empty() && members.present_count() > MAX_UNDIVIDED_NODES);
+    let mut group_ids = groups.clone().unwrap_or_default();
+    sort::by_key(&mut group_ids, |group| *group);
+    group_ids.dedup();
+    match groups.filter(|_| group_ids.len() <= MAX_AREAS) {
+        Some(groups) => {
+            for group in group_ids {
+                areas.push((String::new(), in_area(&|node| groups[node.index()] == group)));
+            }
         }
         None => areas.push((String::new(), in_area(&|node| !is_in_region(node)))),
     }
-    areas.retain(|(_, nodes)| nodes.iter().next().is_some());
+    areas.retain(|(_, nodes)| !nodes.is_empty());
     areas
 }

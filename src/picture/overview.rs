@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, completeness};
+use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, draw_group_curves};
 use super::{RunView, Stretch};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::sim::fault::{Fault, FaultKind};
@@ -23,45 +23,35 @@ const CHAR_WIDTH: u32 = 80;
 /// Draws the overview of a run.
 pub fn overview(view: &RunView<'_>) -> Drawing {
     let mut drawing = Drawing::default();
-    let top = HEADER_HEIGHT;
-    let has_values = view.spread.is_any();
-    let mut bottom = top;
-    let mut reserve = |height| {
-        let panel_top = bottom;
-        bottom += LABEL_HEIGHT + height + GAP;
-        panel_top
-    };
-    let panels: Vec<(u32, DrawPanel)> = [
-        (has_values, COMPLETENESS_HEIGHT, draw_completeness as DrawPanel),
-        (has_failures(view), MARKS_HEIGHT, draw_operations),
+    let (mut panels, mut bottom) = (Vec::new(), HEADER_HEIGHT);
+    for (is_needed, height, draw) in [
+        (view.spread.is_any(), COMPLETENESS_HEIGHT, draw_completeness as DrawPanel),
+        (view.run.operations.iter().any(|op| op.outcome != Outcome::Ok), MARKS_HEIGHT, draw_operations),
         (!view.why.is_empty(), FAILURE_PROBABILITY_HEIGHT, draw_failure_curve),
-    ]
-    .into_iter()
-    .filter(|(is_needed, ..)| *is_needed)
-    .map(|(_, height, draw)| (reserve(height), draw))
-    .collect();
+    ] {
+        if is_needed {
+            panels.push((bottom, draw));
+            bottom += LABEL_HEIGHT + height + GAP;
+        }
+    }
     if panels.is_empty() && view.run.faults.is_empty() {
         return drawing;
     }
-    let bottom = bottom.max(top + 20);
-    draw_faults(&mut drawing, view, bottom - GAP);
-    draw_time_axis(&mut drawing, &view.stretch, top, bottom - GAP - top);
+    let bottom = bottom.max(HEADER_HEIGHT + 20) - GAP;
+    draw_faults(&mut drawing, view, bottom);
+    draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, bottom - HEADER_HEIGHT);
     panels.into_iter().for_each(|(top, draw)| draw(&mut drawing, view, top));
     drawing
 }
 
+/// Draws a panel whose top is at the given vertical position.
 type DrawPanel = fn(&mut Drawing, &RunView<'_>, u32);
 
-/// Draws how complete each part of the cluster is.
+/// Draws the share of the old values that each part of the cluster has.
 fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let title = format!("share of the values older than {} that the nodes have", view.spread.patience);
     let top = draw_panel_title(drawing, top, &title);
-    completeness(drawing, view, top);
-}
-
-/// Returns whether an operation failed.
-fn has_failures(view: &RunView<'_>) -> bool {
-    view.run.operations.iter().any(|operation| operation.outcome != Outcome::Ok)
+    draw_group_curves(drawing, view, top);
 }
 
 /// Draws a time axis: vertical lines at round times, with labels below.

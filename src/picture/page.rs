@@ -13,7 +13,7 @@ pub(super) struct Page<'a> {
     pub(super) title: &'a str,
     /// The body, as HTML.
     pub(super) body: String,
-    /// Data for the script: names, and texts that contain no markup.
+    /// Data for the scripts, as (element id, text). The texts must not contain markup.
     pub(super) data: Vec<(&'static str, String)>,
     /// The scripts, in the order in which they run. They share their top-level names.
     pub(super) scripts: &'a [&'static str],
@@ -50,8 +50,8 @@ impl Page<'_> {
     /// Like [`html`](Page::html), with more directives for the content security policy.
     pub(super) fn html_with_policy(&self, directives: &str) -> String {
         let Page { title, body, data, scripts, style } = self;
-        // The content security policy only allows scripts and styles with this nonce. It is derived from the content to keep the output
-        // deterministic.
+        // The content security policy only allows scripts and styles with this nonce. The nonce is a hash of the content, so that the
+        // output is deterministic.
         let nonce = format!("{:016x}", hash_of(&(body, data)));
         let title = escaped(title);
         let mut html = format!(
@@ -66,22 +66,18 @@ impl Page<'_> {
             _ = writeln!(html, "<script type=\"text/plain\" id=\"{name}\">{text}</script>");
         }
         for script in scripts.iter().chain([&include_str!("labels.js")]) {
-            _ = writeln!(
-                html,
-                "<script nonce=\"{nonce}\">\n\"use strict\";\n{}</script>",
-                strip_comments(script)
-            );
+            let script = strip_comments(script);
+            _ = writeln!(html, "<script nonce=\"{nonce}\">\n\"use strict\";\n{script}</script>");
         }
         html.push_str("</body>\n</html>\n");
         html
     }
 }
 
-/// Removes indentation, blank lines and comment lines from a script, which therefore must have no multi-line string literals.
+/// Removes indentation, blank lines and comment lines from a script. The script must not contain multi-line string literals.
 fn strip_comments(script: &str) -> String {
-    let lines =
-        script.lines().map(str::trim_start).filter(|line| !line.is_empty() && !line.starts_with("//"));
-    lines.flat_map(|line| [line, "\n"]).collect()
+    let is_code = |line: &&str| !line.is_empty() && !line.starts_with("//");
+    script.lines().map(str::trim_start).filter(is_code).map(|line| line.to_owned() + "\n").collect()
 }
 
 /// Serializes data as JSON that is safe inside a `<script>` element.

@@ -1,12 +1,14 @@
 //! The periods in which something was wrong with a node: it lacked old values, was down or paused, or others suspected or had removed it.
 
-use std::collections::BTreeMap;
-
 use super::RunView;
-use super::beliefs::{counts, downtimes, leaves};
+use super::beliefs::belief_periods;
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::watch::recording::Lifecycle;
+use crate::watch::recording::Lifecycle::{
+    self, Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync,
+};
+use crate::watch::recording::Outcome;
 
 /// The state of a node during a period. The page's scripts depend on these discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,74 +34,111 @@ pub(super) struct Period {
     pub(super) until: Time,
     pub(super) node: NodeId,
     pub(super) kind: PeriodKind,
-    /// Number of other nodes that suspected the node or had removed it; otherwise 1.
+    /// For `Suspected` and `Removed`, the number of nodes with this belief. 1 for all other kinds.
     pub(super) count: u32,
 }
 
+impl Period {
+    pub(super) fn contains(&self, time: Time) -> bool {
+        self.from <= time && time < self.until
+    }
+}
+
 /// Returns all periods, ordered by their beginning.
-pub(super) fn periods(view: &RunView<'_>) -> Vec<Period> {
-    let stale = view.spread.stale.iter();
-    let stale = stale.map(|stale| Period {
-        from: stale.from,
-        until: stale.until,
-        node: stale.node,
-        kind: PeriodKind::Stale,
-        count: 1,
-    });
-    let mut periods: Vec<Period> = stale.chain(pauses(view)).collect();
-    for (node, times) in downtimes(view, leaves(view)) {
-        let down = |(from, until)| Period { from, until, node, kind: PeriodKind::Down, count: 1 };
-        periods.extend(times.into_iter().map(down));
-    }
-    for (node, counts) in counts(view) {
-        let ends = counts.iter().skip(1).map(|(time, _)| *time).chain([view.run.ended]);
-        for ((from, count), until) in counts.iter().zip(ends) {
-            let (kind, count) = match (count.removed, count.suspect) {
-                (0, 0) => continue,
-                (0, suspect) => (PeriodKind::Suspected, suspect),
-                (removed, _) => (PeriodKind::Removed, removed),
-            };
-            periods.push(Period { from: *from, until, node, kind, count });
-        }
-    }
+pub(super) fn all_periods(view: &RunView<'_>) -> Vec<Period> {
+    let mut periods =
+        [stale_periods(view), pauses(view), downtimes(view, &leaves(view)), belief_periods(view)].concat();
     periods.retain(|period| period.from < period.until);
     periods.sort_by_key(|period| (period.from, period.node, period.kind));
     periods
 }
 
+/// Returns the periods of each node, by node index.
+pub(super) fn group_by_node(view: &RunView<'_>, periods: Vec<Period>) -> Vec<Vec<Period>> {
+    let mut by_node = vec![Vec::new(); view.members.id_count() as usize];
+    for period in periods {
+        if let Some(node_periods) = by_node.get_mut(period.node.index()) {
+            node_periods.push(period);
+        }
+    }
+    by_node
+}
+
+/// Returns when nodes lacked old values.
+pub(super) fn stale_periods(view: &RunView<'_>) -> Vec<Period> {
+    let to_period = |from, until, node| Period { from, until, node, kind: PeriodKind::Stale, count: 1 };
+    view.spread.stale.iter().map(|stale| to_period(stale.from, stale.until, stale.node)).collect()
+}
+
 /// Returns the number of nodes that lack old values over time, as a step function.
-pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, u32)> {
-    let stale = periods.iter().filter(|period| period.kind == PeriodKind::Stale);
-    let mut changes: Vec<(Time, i32)> =
-        stale.flat_map(|period| [(period.from, 1), (period.until, -1)]).collect();
-    changes.sort_unstable();
-    let mut count = 0_u32;
-    let at_same_time = changes.chunk_by(|(one, _), (other, _)| one == other);
-    at_same_time
-        .map(|changes| {
-            count = count.saturating_add_signed(changes.iter().map(|(_, delta)| delta).sum());
-            (changes[0].0, count)
-        })
-        .collect()
+pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, i64)> {
+    let mut counts = Vec::new();
+    for period in periods.iter().filter(|period| period.kind == PeriodKind::Stale) {
+        counts.extend([(period.from, 1), (period.until, -1)]);
+    }
+    accumulate(&mut counts);
+    counts
+}
+
+/// Turns unordered (time, delta) pairs into a step function: one (time, running total) pair for each distinct time.
+pub(super) fn accumulate(steps: &mut Vec<(Time, i64)>) {
+    steps.sort_by_key(|(time, _)| *time);
+    steps.dedup_by(|(time, delta), (previous_time, total)| {
+        let is_same_time = time == previous_time;
+        match is_same_time {
+            true => *total += *delta,
+            false => *delta += *total,
+        }
+        is_same_time
+    });
 }
 
 /// Returns when nodes were paused or waited for a sync. A crash ends both.
 pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
-    use Lifecycle::{Crashes, HasSynced, IsWiped, Pauses, Resumes, Starts, WaitsForSync};
-    let mut pauses = Vec::new();
-    for (kind, begin, end) in
-        [(PeriodKind::Paused, Pauses, Resumes), (PeriodKind::Syncing, WaitsForSync, HasSynced)]
-    {
-        let mut began_at = BTreeMap::new();
-        let period = |from, until, node| Period { from, until, node, kind, count: 1 };
-        for (time, node, event) in &view.run.lives {
-            if *event == begin {
-                began_at.entry(*node).or_insert(*time);
-            } else if [end, Starts, Crashes, IsWiped].contains(event) {
-                pauses.extend(began_at.remove(node).map(|from| period(from, *time, *node)));
-            }
+    let periods =
+        |kind, begin, end| lifecycle_periods(view, kind, &[begin], &[end, Starts, Crashes, IsWiped], &[]);
+    [periods(PeriodKind::Paused, Pauses, Resumes), periods(PeriodKind::Syncing, WaitsForSync, HasSynced)]
+        .concat()
+}
+
+/// Returns when nodes were down. The nodes in `leaves` count as down from the given time on.
+pub(super) fn downtimes(view: &RunView<'_>, leaves: &[(Time, NodeId)]) -> Vec<Period> {
+    lifecycle_periods(view, PeriodKind::Down, &[Crashes, IsWiped], &[Starts], leaves)
+}
+
+/// Returns the invocation time and the node of each successful `leave` request.
+pub(super) fn leaves(view: &RunView<'_>) -> Vec<(Time, NodeId)> {
+    let leave = view.run.functions.iter().position(|function| function == "leave");
+    let operations = view.run.operations.iter();
+    let leaves = operations.filter(|op| Some(usize::from(op.function)) == leave && op.outcome == Outcome::Ok);
+    leaves.map(|op| (op.asked, op.node)).collect()
+}
+
+/// Returns the periods from an event in `begins` to the node's next event in `ends`, or to the end of the run.
+///
+/// Each of `leaves` begins a period that lasts to the end of the run, unless the node already has one. Each node's periods are in order.
+fn lifecycle_periods(
+    view: &RunView<'_>,
+    kind: PeriodKind,
+    begins: &[Lifecycle],
+    ends: &[Lifecycle],
+    leaves: &[(Time, NodeId)],
+) -> Vec<Period> {
+    let (mut periods, mut began_at) = (Vec::new(), IndexMap::default());
+    for &(time, node, event) in &view.run.lives {
+        if begins.contains(&event) {
+            began_at.entry(node).or_insert(time);
+        } else if ends.contains(&event)
+            && let Some(from) = began_at.swap_remove(&node)
+        {
+            periods.push(Period { from, until: time, node, kind, count: 1 });
         }
-        pauses.extend(began_at.into_iter().map(|(node, from)| period(from, view.run.ended, node)));
     }
-    pauses
+    for &(time, node) in leaves {
+        began_at.entry(node).or_insert(time);
+    }
+    for (node, from) in began_at {
+        periods.push(Period { from, until: view.run.ended, node, kind, count: 1 });
+    }
+    periods
 }

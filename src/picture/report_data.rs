@@ -41,24 +41,22 @@ struct FigureData<'a> {
 
 impl<'a> ReportData<'a> {
     pub(super) fn new(report: &'a ReportSummary, sentence: &'a str) -> ReportData<'a> {
-        let main =
-            MAIN_FIGURES.iter().filter_map(|key| report.figures.iter().find(|figure| figure.key == *key));
-        let figures = main.filter(|figure| !figure.value.is_null()).map(
-            |ReportedFigure { key, value, text, .. }| {
-                let text = match value.as_f64() {
-                    Some(nanos) if key.ends_with("_ns") => format_duration(nanos),
-                    Some(number) if value.is_f64() && number > 1.0 => format!("{number:.1}"),
-                    Some(_) | None => text.clone(),
-                };
-                let label = figure_label(key.trim_end_matches("_ns")).into_owned();
-                FigureData { key, value, text, label }
-            },
-        );
-        ReportData {
-            sentence,
-            verdict: report.displayed_verdict().to_string(),
-            digest: &report.digest,
-            figures: figures.collect(),
+        let mut figures = Vec::new();
+        for key in MAIN_FIGURES {
+            let figure = report.figures.iter().find(|figure| figure.key == key);
+            let Some(ReportedFigure { value, text, .. }) = figure.filter(|figure| !figure.value.is_null())
+            else {
+                continue;
+            };
+            let text = match value.as_f64() {
+                Some(nanos) if key.ends_with("_ns") => format_duration(nanos),
+                Some(number) if value.is_f64() && number > 1.0 => format!("{number:.1}"),
+                Some(_) | None => text.clone(),
+            };
+            let label = figure_label(key.trim_end_matches("_ns")).into_owned();
+            figures.push(FigureData { key, value, text, label });
         }
+        let verdict = report.displayed_verdict().to_string();
+        ReportData { sentence, verdict, digest: &report.digest, figures }
     }
 }

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::charts::format_share;
 use super::scale::Scale;
+use crate::base::sort;
 use crate::epidemic::Round;
 use crate::epidemic::monte_carlo::Trials;
 pub use crate::former_names::rumour::*;
@@ -29,47 +30,37 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
         ),
         (None, None) => String::new(),
     };
-    let mut drawing = titled(&sentence, title);
+    let mut drawing = drawing_with_title(&sentence, title);
     let top = drawing.height() + 6;
-    let last = rounds.len().saturating_sub(1).max(1) as u32;
-    let x = |round: u32| LEFT + (RIGHT - LEFT) * round.min(last) / last;
+    let last_round = rounds.len().saturating_sub(1).max(1) as u32;
+    let x = |round: u32| LEFT + (RIGHT - LEFT) * round.min(last_round) / last_round;
     let y = |share: f64| HEIGHT - 6 - (f64::from(HEIGHT - 20) * share.clamp(0.0, 1.0)) as u32;
     let shares = [0.0, 0.25, 0.5, 0.75, 1.0].map(|share| (y(share), format!("{} %", 100.0 * share)));
-    let step = (last / 10 + 1) as usize;
-    let names = (0..=last).step_by(step).map(|round| (x(round), round.to_string()));
-    grid(&mut drawing, top, &shares, &names.collect::<Vec<_>>());
+    let step = (last_round / 10 + 1) as usize;
+    let names = (0..=last_round).step_by(step).map(|round| (x(round), round.to_string()));
+    draw_grid(&mut drawing, top, &shares, &names.collect::<Vec<_>>());
     let path = |share_of: fn(&Round) -> f64| {
         polyline((0..).zip(rounds).map(|(round, state)| (x(round), y(share_of(state)))))
     };
-    let (informed, all) = (path(|state| state.share_informed), path(|state| 1.0 - state.p_not_all));
-    drawing.paths(top, HEIGHT, &[("worst", &all), ("median", &informed)]);
+    let (informed, all_informed) = (path(|state| state.share_informed), path(|state| 1.0 - state.p_not_all));
+    drawing.paths(top, HEIGHT, &[("worst", &all_informed), ("median", &informed)]);
     if let Some(middle) = rounds.get(rounds.len() / 2) {
         let label_x = x(rounds.len() as u32 / 2) + 80;
-        // Both curves rise, so there is room on the left above one, and on the right below the other.
-        drawing.text(
-            label_x - 240,
-            top + y(middle.share_informed).saturating_sub(2),
-            Anchor::End,
-            "name first",
-            "share of informed nodes",
-        );
-        drawing.text(
-            label_x,
-            top + y(1.0 - middle.p_not_all) + 16,
-            Anchor::Start,
-            "name bad",
-            "probability that all are informed",
-        );
+        // Both curves rise, so there is room above and left of the upper curve, and below and right of the lower curve.
+        let baseline = top + y(middle.share_informed).saturating_sub(2);
+        drawing.text(label_x - 240, baseline, Anchor::End, "name first", "share of informed nodes");
+        let baseline = top + y(1.0 - middle.p_not_all) + 16;
+        drawing.text(label_x, baseline, Anchor::Start, "name bad", "probability that all are informed");
     }
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "rounds \u{2192}");
     if let Some(trials) = trials {
         let delivery_rate = trials.delivery_rate.mean;
         let title =
             format!("{} trials: {:.4} % of the nodes were informed", trials.trials, 100.0 * delivery_rate);
-        drawing.dot(x(last), top + y(delivery_rate), "", &title, "");
+        drawing.dot(x(last_round), top + y(delivery_rate), "", &title, "");
         let reached = trials.trials_reached_all as f64 / trials.trials.max(1) as f64;
         let title = format!("{} of {} trials reached all nodes", trials.trials_reached_all, trials.trials);
-        drawing.dot(x(last), top + y(reached), "never", &title, "");
+        drawing.dot(x(last_round), top + y(reached), "never", &title, "");
     }
     drawing
 }
@@ -88,44 +79,47 @@ pub fn sizes(title: &str, curves: &[FanoutSeries]) -> Drawing {
     sizes_with_answer(title, curves, None)
 }
 
-/// Like [`sizes`], and marks the cluster size and the fanout that the title names.
+/// Like [`sizes`], but also marks `answer`, a (cluster size, fanout) pair.
 pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Option<(u64, u64)>) -> Drawing {
     const CLASSES: [&str; 4] = ["each", "first", "third", "second"];
-    let mut drawing = titled(title, "The lowest fanout that is enough, for each number of nodes.");
+    let mut drawing =
+        drawing_with_title(title, "The lowest fanout that is enough, for each number of nodes.");
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
     let top = drawing.height() + 6;
-    let all = || curves.iter().flat_map(|curve| &curve.fanouts);
-    // The formula can need thousands of peers. Its curve is clipped, so that the others stay readable.
-    let without_formula =
-        curves.iter().filter(|curve| !curve.name.contains("formula")).flat_map(|curve| &curve.fanouts);
-    let max = 2.0 * without_formula.filter_map(|(_, fanout)| *fanout).max().unwrap_or(1) as f64;
-    let nodes = || all().map(|(nodes, _)| *nodes as f64);
-    let (y_scale, x_scale) =
-        (Scale::log(1.0, max), Scale::log(nodes().fold(f64::MAX, f64::min), nodes().fold(2.0, f64::max)));
+    let (mut min_nodes, mut max_nodes, mut max_fanout) = (f64::MAX, 2.0_f64, None);
+    for curve in curves {
+        for &(nodes, fanout) in &curve.fanouts {
+            (min_nodes, max_nodes) = (min_nodes.min(nodes as f64), max_nodes.max(nodes as f64));
+            // The formula can need thousands of peers. Its curve is clipped, so that the other curves stay readable.
+            if !curve.name.contains("formula") {
+                max_fanout = max_fanout.max(fanout);
+            }
+        }
+    }
+    let y_max = 2.0 * max_fanout.unwrap_or(1) as f64;
+    let (y_scale, x_scale) = (Scale::log(1.0, y_max), Scale::log(min_nodes, max_nodes));
     let x = |nodes: u64| LEFT + x_scale.at(nodes as f64, RIGHT - LEFT - 2_300);
     let y = |fanout: u64| HEIGHT - 6 - y_scale.at(fanout as f64, HEIGHT - 20);
     let fanouts: Vec<_> =
         y_scale.ticks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
     let sizes: Vec<_> = x_scale.ticks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
-    grid(&mut drawing, top, &fanouts, &sizes);
+    draw_grid(&mut drawing, top, &fanouts, &sizes);
     let mut names = Vec::new();
     for (curve, class) in curves.iter().zip(CLASSES) {
-        let points: Vec<_> = curve
-            .fanouts
-            .iter()
-            .filter_map(|(nodes, fanout)| {
-                Some((x(*nodes), y(fanout.filter(|fanout| *fanout as f64 <= max)?)))
-            })
-            .collect();
-        let path = polyline(points.iter().copied());
-        drawing.paths(top, HEIGHT, &[(class, &path)]);
-        // The label notes when the curve is clipped.
-        let is_clipped = points.len() < curve.fanouts.iter().filter(|(_, fanout)| fanout.is_some()).count();
+        let (mut points, mut is_clipped) = (Vec::new(), false);
+        for &(nodes, fanout) in &curve.fanouts {
+            match fanout {
+                Some(fanout) if fanout as f64 <= y_max => points.push((x(nodes), y(fanout))),
+                Some(_) => is_clipped = true,
+                None => {}
+            }
+        }
+        drawing.paths(top, HEIGHT, &[(class, &polyline(points.iter().copied()))]);
         let name =
             if is_clipped { format!("{} (higher and higher)", curve.name) } else { curve.name.to_owned() };
         names.extend(points.last().map(|(x, y)| (*y, *x, name, class)));
     }
-    names.sort_unstable();
+    sort::by(&mut names, Ord::cmp);
     for (y, x, name, class) in names {
         drawing.text(x + 90, top + y + 4, Anchor::Start, &format!("name {class}"), &name);
     }
@@ -138,7 +132,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     drawing
 }
 
-fn titled(title: &str, subtitle: &str) -> Drawing {
+fn drawing_with_title(title: &str, subtitle: &str) -> Drawing {
     let mut drawing = Drawing::default();
     drawing.paragraph("large", title, 80);
     drawing.paragraph("quiet", subtitle, 110);
@@ -146,7 +140,7 @@ fn titled(title: &str, subtitle: &str) -> Drawing {
 }
 
 /// Draws horizontal and vertical grid lines with their labels.
-fn grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks: &[(u32, String)]) {
+fn draw_grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks: &[(u32, String)]) {
     let mut lines = String::new();
     y_ticks.iter().for_each(|(y, _)| _ = write!(lines, "M{LEFT} {y}H{WIDTH}"));
     x_ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{HEIGHT}"));

@@ -3,23 +3,24 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-use super::beliefs::beliefs;
-use super::data::{Subject, data};
+use super::beliefs::draw_beliefs;
+use super::data::{Subject, page_data};
+use super::initial_view::slowest_first;
 use super::overview::overview;
 use super::page::{Page, RUN_SCRIPTS};
 use super::report_data::ReportData;
-use super::sentence::sentence;
-use super::sequence::sequence;
-use super::slowest::{slowest, slowest_first};
+use super::sentence::summary_sentence;
+use super::sequence::draw_sequence;
 use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
-use super::thinned::{MAX_PAGE_EVENTS, thinned};
+use super::thinned::{MAX_PAGE_EVENTS, thin_run};
+use super::words::format_duration;
 use super::{RunView, Stretch, page};
 use crate::base::text::{format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::report::{ReportSummary, ReportedFigure, ReportedProblem};
-use crate::watch::recording::spread::Spread;
+use crate::watch::recording::spread::{Spread, ValueSpread};
 use crate::watch::recording::{Lifecycle, Recording, label};
 use crate::workload::Verdict;
 
@@ -38,7 +39,7 @@ pub struct About<'a> {
     pub topology_seed: Option<u64>,
     /// The value that is selected when the page opens, as JSON.
     pub value: Option<&'a str>,
-    /// Text that the command prints. A short one is above the drawings, and a long one below them.
+    /// Text that the command prints. The page shows a short text above the drawings, and a long text below them.
     pub note: &'a str,
     /// HTML that the command adds below the drawings.
     pub above: &'a str,
@@ -59,7 +60,7 @@ pub(super) enum StaticDrawings {
 }
 
 pub(super) fn build_page<'a>(view: &RunView<'_>, about: &About<'a>, drawings: StaticDrawings) -> Page<'a> {
-    match subject(view, about.told) {
+    match detect_subject(view, about.told) {
         Subject::Values => render_page(Subject::Values, view, about, drawings),
         subject => without_values(view, |view| render_page(subject, view, about, drawings)),
     }
@@ -71,14 +72,15 @@ fn render_page<'a>(
     about: &About<'a>,
     drawings: StaticDrawings,
 ) -> Page<'a> {
+    let About { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
     let value = selected_value(view, about);
-    let thinned = thinned(view, about.at, MAX_PAGE_EVENTS);
+    let thinned = thin_run(view, cursor, MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: Stretch::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
-    let title = sentence(full_run, about.told);
+    let title = summary_sentence(full_run, report);
     add_header(&mut body, about, &title);
     body.push_str("<main>\n");
-    if let Some(drawing) = failure_diagram(full_run, about.told, value) {
+    if let Some(drawing) = failure_diagram(full_run, report, value) {
         let drawing = drawing.inline("the decisive events");
         _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
     }
@@ -86,40 +88,30 @@ fn render_page<'a>(
     if drawings == StaticDrawings::Included {
         add_static_drawings(&mut body, view, full_run);
     }
-    body.push_str(about.above);
+    body.push_str(extra_html);
     body.push_str("<footer>\n");
-    if !is_short(about.note) {
+    if !is_short_note(note) {
+        let note = text_lines(note);
         _ = writeln!(
             body,
-            "<details open><summary>Result</summary>\n<pre class=\"note\">{}</pre></details>",
-            text_lines(about.note)
+            "<details open><summary>Result</summary>\n<pre class=\"note\">{note}</pre></details>"
         );
     }
-    if let Some(report) = about.told {
+    if let Some(report) = report {
         add_report(&mut body, report);
     }
-    add_slow_values(&mut body, full_run);
-    if let Some(report) = about.told {
+    let slowest = slowest_first(view);
+    add_slow_values(&mut body, view, &slowest);
+    if let Some(report) = report {
         add_figures(&mut body, &report.figures);
     }
-    _ = write!(
-        body,
-        "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {}.</p>\n</footer>\n",
-        env!("CARGO_PKG_VERSION")
-    );
-    // Without a problem, the page opens with the slowest value.
-    let is_full_run = view.stretch.from == Time::ZERO && view.stretch.until == view.run.ended;
-    let slowest = || slowest_first(full_run).first().map(|(index, _)| *index);
-    let initial_value = value.or_else(|| if is_full_run { slowest() } else { None });
-    let report = about.told.map(|report| ReportData::new(report, &title));
-    let data = data(view, &thinned, subject, about, initial_value, report);
-    Page {
-        title: about.name,
-        body,
-        data: data.to_vec(),
-        scripts: RUN_SCRIPTS,
-        style: include_str!("run.css"),
-    }
+    let version = env!("CARGO_PKG_VERSION");
+    _ = write!(body, "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {version}.</p>\n</footer>\n");
+    // If no value is selected, a page of the full run opens with the slowest value.
+    let initial_value = value.or(slowest.first().map(|(index, _)| *index).filter(|_| view.shows_full_run()));
+    let report = report.map(|report| ReportData::new(report, &title));
+    let data = page_data(view, &thinned, subject, about, initial_value, report);
+    Page { title: name, body, data, scripts: RUN_SCRIPTS, style: include_str!("run.css") }
 }
 
 /// Returns the index of the value that the user or the report has selected.
@@ -129,18 +121,18 @@ fn selected_value(view: &RunView<'_>, about: &About<'_>) -> Option<usize> {
 }
 
 /// Returns what the drawings of a run are about.
-fn subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
+fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
     let has_figure = |key| report.is_some_and(|report| report.figures.iter().any(|figure| figure.key == key));
     let run = view.run;
     if !run.beliefs.is_empty() || has_figure("false_alarms") {
         return Subject::Members;
     }
     // Requests of other workloads can look like values, too. Without a report, only the names of the requests tell them apart.
-    let are_values = match report {
+    let tracks_values = match report {
         Some(_) => has_figure("time_to_all_p50_ns"),
         None => run.functions.iter().any(|function| ["broadcast", "add"].contains(&function)),
     };
-    if are_values && !run.values.is_empty() { Subject::Values } else { Subject::Requests }
+    if tracks_values && !run.values.is_empty() { Subject::Values } else { Subject::Requests }
 }
 
 /// Calls `draw` with a view from which all value tracking is removed, for workloads that do not broadcast values.
@@ -158,23 +150,16 @@ fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -
 
 /// Adds the drawings for readers without JavaScript.
 fn add_static_drawings(body: &mut String, view: &RunView<'_>, full_run: &RunView<'_>) {
-    let mut section = |title: &str, drawing: &Drawing, about: &str, legend: &str| {
-        _ = write!(
-            body,
-            "<section class=\"still\">\n<h2>{title}</h2>\n{}{legend}</section>\n",
-            drawing.inline(about)
-        );
+    let mut add_section = |title: &str, drawing: &Drawing, alt_text: &str, legend: &str| {
+        let svg = drawing.inline(alt_text);
+        _ = write!(body, "<section class=\"still\">\n<h2>{title}</h2>\n{svg}{legend}</section>\n");
     };
-    section("The whole run", &overview(full_run), "the whole run", "");
-    if let Some(drawing) = beliefs(full_run) {
-        section(
-            "Who is believed to be alive",
-            &drawing,
-            "what nodes believe about each member",
-            BELIEFS_LEGEND,
-        );
+    add_section("The whole run", &overview(full_run), "the whole run", "");
+    if let Some(drawing) = draw_beliefs(full_run) {
+        let alt_text = "what nodes believe about each member";
+        add_section("Who is believed to be alive", &drawing, alt_text, BELIEFS_LEGEND);
     }
-    section("Every node over time", &spacetime(view), "messages between nodes", LANES_LEGEND);
+    add_section("Every node over time", &spacetime(view), "messages between nodes", LANES_LEGEND);
 }
 
 /// Returns a sentence if the page has only a part of the messages.
@@ -198,13 +183,13 @@ fn failure_diagram(
     report: Option<&ReportSummary>,
     value: Option<usize>,
 ) -> Option<Drawing> {
-    let fails = report.is_some_and(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty());
-    if fails { sequence(view, value.map(|value| value as u32)) } else { None }
+    let has_failed = report.is_some_and(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty());
+    if has_failed { draw_sequence(view, value.map(|value| value as u32)) } else { None }
 }
 
 /// Returns the overview and the messages in one drawing, for an SVG file.
 pub fn drawing(view: &RunView<'_>, about: &About<'_>) -> Drawing {
-    match subject(view, about.told) {
+    match detect_subject(view, about.told) {
         Subject::Requests => without_values(view, |view| draw_run(view, about)),
         Subject::Values | Subject::Members => draw_run(view, about),
     }
@@ -212,7 +197,7 @@ pub fn drawing(view: &RunView<'_>, about: &About<'_>) -> Drawing {
 
 fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
     let mut drawing = Drawing::default();
-    drawing.paragraph("large", &sentence(view, about.told), 100);
+    drawing.paragraph("large", &summary_sentence(view, about.told), 100);
     drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
     drawing.add_space(8);
     let value = selected_value(view, about);
@@ -222,7 +207,7 @@ fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
     }
     drawing.append(&overview(view));
     drawing.add_space(8);
-    if let Some(beliefs) = beliefs(view) {
+    if let Some(beliefs) = draw_beliefs(view) {
         drawing.text(0, drawing.height() + 12, Anchor::Start, "title quiet", BELIEFS_CAPTION);
         drawing.append(&beliefs);
         return drawing;
@@ -248,8 +233,8 @@ fn lanes_caption(view: &RunView<'_>) -> String {
         legend.push(format!("yellow: {pronoun} lacks a value older than {}", view.spread.patience));
     }
     if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
-        let syncs = view.run.lives.iter().any(|(.., event)| *event == Lifecycle::WaitsForSync);
-        let or_syncs = if syncs { ", or waits for its disk" } else { "" };
+        let has_syncs = view.run.lives.iter().any(|(.., event)| *event == Lifecycle::WaitsForSync);
+        let or_syncs = if has_syncs { ", or waits for its disk" } else { "" };
         legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }
     let mut visible = view.run.messages.iter().filter(|message| view.stretch.shows(message.at));
@@ -261,18 +246,15 @@ fn lanes_caption(view: &RunView<'_>) -> String {
 
 /// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
 fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
-    let About { name, subject, told: report, note, .. } = about;
-    // A generated name only repeats the protocol and the workload, which are the start of the subject.
-    let generated =
-        subject.split_once(", ").and_then(|(names, rest)| Some((names.split_once(" under ")?, rest)));
-    let (name, subject) = match generated {
-        Some(((protocol, workload), rest))
-            if protocol == workload && *name == format!("{workload}-{protocol}") =>
-        {
-            (workload, rest)
-        }
-        _ => (*name, *subject),
-    };
+    let About { mut name, mut subject, told: report, note, .. } = *about;
+    // If protocol and workload have the same name, such as "echo", show that name once instead of "echo-echo: echo under echo".
+    if let Some((names, nodes_and_seed)) = subject.split_once(", ")
+        && let Some((protocol, workload)) = names.split_once(" under ")
+        && protocol == workload
+        && name == format!("{workload}-{protocol}")
+    {
+        (name, subject) = (workload, nodes_and_seed);
+    }
     body.push_str("<header>\n<h1>");
     if let Some(report) = report {
         let verdict = report.displayed_verdict().to_string();
@@ -301,14 +283,14 @@ fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
     if let Some(report) = report {
         add_problems(body, report);
     }
-    if !note.is_empty() && is_short(note) {
+    if !note.is_empty() && is_short_note(note) {
         _ = writeln!(body, "<pre class=\"note\">{}</pre>", text_lines(note));
     }
     body.push_str("</header>\n");
 }
 
 /// Returns whether a note is short enough to go above the drawings.
-fn is_short(note: &str) -> bool {
+fn is_short_note(note: &str) -> bool {
     note.lines().count() <= 3
 }
 
@@ -336,26 +318,26 @@ const MAX_LINE_CHARS: usize = 400;
 /// Maximum number of problems on the page.
 const MAX_PAGE_PROBLEMS: usize = 100;
 
-/// Adds the problems, missed bounds, warnings and notes. A problem with a value links to the history of that value. The sentence names the
-/// first problem, so the list of problems is folded.
+/// Adds the problems, missed bounds, warnings and notes. A problem with a value links to the history of that value. The list of problems
+/// is collapsed, because the heading already names the first problem.
 fn add_problems(body: &mut String, report: &ReportSummary) {
-    let line = |ReportedProblem { text, value }: &ReportedProblem| {
+    let list_item = |ReportedProblem { text, value }: &ReportedProblem| {
         let text = escaped(&truncate_chars(text, MAX_LINE_CHARS));
         match value {
             Some(value) => format!("<li><a href=\"#value={}\">{text}</a></li>\n", url_encode(&label(value))),
             None => format!("<li>{text}</li>\n"),
         }
     };
-    let unmet = report.unmet.iter().map(|text| format!("<li>{}</li>\n", escaped(text)));
-    let warnings = report.warnings.iter().chain(&report.notes);
-    let warnings = warnings.map(|text| format!("<li class=\"warn\">{}</li>\n", escaped(text)));
-    let items: String = unmet.chain(warnings).collect();
+    let mut items: String = report.unmet.iter().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
+    for text in report.warnings.iter().chain(&report.notes) {
+        _ = writeln!(items, "<li class=\"warn\">{}</li>", escaped(text));
+    }
     if !items.is_empty() {
         _ = write!(body, "<ul class=\"trouble\">\n{items}</ul>\n");
     }
     let count = report.problems.len();
     if count > 1 {
-        let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(line).collect();
+        let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(list_item).collect();
         let cutoff = if count > MAX_PAGE_PROBLEMS {
             format!(", the first {MAX_PAGE_PROBLEMS}")
         } else {
@@ -376,16 +358,11 @@ pub(super) fn text_lines(text: &str) -> String {
 
 /// Encodes a text for use in a URL.
 fn url_encode(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        _ = match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => {
-                write!(encoded, "{}", char::from(byte))
-            }
-            byte => write!(encoded, "%{byte:02X}"),
-        };
-    }
-    encoded
+    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encode).collect()
 }
 
 /// The cluster, its controls, the selected details, and the timeline. Scripts draw them.
@@ -401,10 +378,10 @@ const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>reque
 const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
 "#;
 
-/// Adds the slowest values, with their times as the report counts them.
-fn add_slow_values(body: &mut String, view: &RunView<'_>) {
-    let (slow, count) = slowest(view, 10);
-    if slow.len() < 2 {
+/// Adds a table of the first ten values in `slowest`, each given with its index.
+fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &ValueSpread)]) {
+    let count = slowest.len();
+    if count < 2 {
         return;
     }
     _ = write!(
@@ -412,14 +389,14 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>) {
         "<details id=\"slowest\"><summary>The slowest of {count} values</summary>\n<p class=\"quiet\">The time from the acknowledgement until the last live node has the value, without the time that nodes were down or paused.</p>\n\
          <table>\n<thead><tr><th>value</th><th class=\"number\">time to all nodes</th><th class=\"number\">requested at</th></tr></thead>\n"
     );
-    for slow in slow {
+    for (index, value) in slowest.iter().take(10) {
+        let (label, invoked_at) = (&view.run.values[*index], value.asked.unwrap_or_default());
+        let time = value.to_all.map_or("never".to_owned(), |span| format_duration(span.as_nanos() as f64));
         _ = writeln!(
             body,
-            "<tr><td><a href=\"#value={}\">{}</a></td><td class=\"number\">{}</td><td class=\"number\">{}</td></tr>",
-            url_encode(slow.label),
-            escaped(slow.label),
-            slow.time_to_all,
-            slow.invoked_at
+            "<tr><td><a href=\"#value={}\">{}</a></td><td class=\"number\">{time}</td><td class=\"number\">{invoked_at}</td></tr>",
+            url_encode(label),
+            escaped(label)
         );
     }
     body.push_str("</table></details>\n");
@@ -428,14 +405,10 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>) {
 fn add_figures(body: &mut String, figures: &[ReportedFigure]) {
     body.push_str("<details><summary>All figures</summary>\n<div class=\"wide\"><table id=\"figures\">\n");
     for ReportedFigure { key, value, text, about } in figures {
-        let raw = escaped(&page::json(value));
+        let [key, raw, text, about] = [key, &page::json(value), text, about].map(|text| escaped(text));
         _ = writeln!(
             body,
-            "<tr><th>{}</th><td class=\"number\" data-figure=\"{}\" data-raw=\"{raw}\">{}</td><td class=\"quiet\">{}</td></tr>",
-            escaped(key),
-            escaped(key),
-            escaped(text),
-            escaped(about)
+            "<tr><th>{key}</th><td class=\"number\" data-figure=\"{key}\" data-raw=\"{raw}\">{text}</td><td class=\"quiet\">{about}</td></tr>"
         );
     }
     body.push_str("</table></div></details>\n");

@@ -28,8 +28,8 @@ impl Scale {
     pub fn log(min: f64, max: f64) -> Scale {
         let min = if min > 0.0 { min } else { 1.0 };
         let max = max.max(min * 1.000_001);
-        let below = round_numbers(min / 10.0, max).rfind(|round| *round <= min).unwrap_or(min);
-        let above = round_numbers(min, max * 10.0).find(|round| *round >= max).unwrap_or(max);
+        let below = round_numbers(min / 10.0, max).into_iter().rfind(|number| *number <= min).unwrap_or(min);
+        let above = round_numbers(min, max * 10.0).into_iter().find(|number| *number >= max).unwrap_or(max);
         Scale { min: below, max: above, is_log: true }
     }
 
@@ -50,14 +50,14 @@ impl Scale {
     /// Returns round numbers for tick marks.
     pub fn ticks(&self) -> Vec<f64> {
         if self.is_log {
-            let all: Vec<f64> = round_numbers(self.min, self.max).collect();
-            let tens: Vec<f64> = all.iter().copied().filter(|mark| is_power_of_ten(*mark)).collect();
-            return if all.len() as f64 <= MAX_MARKS + 2.0 || tens.len() < 2 { all } else { tens };
+            let all = round_numbers(self.min, self.max);
+            let powers_of_ten: Vec<f64> = all.iter().copied().filter(|mark| is_power_of_ten(*mark)).collect();
+            let has_room = all.len() as f64 <= MAX_MARKS + 2.0;
+            return if has_room || powers_of_ten.len() < 2 { all } else { powers_of_ten };
         }
         let min_step = (self.max - self.min) / MAX_MARKS;
-        let step = round_numbers(min_step / 10.0, min_step * 10.0)
-            .find(|step| *step >= min_step)
-            .unwrap_or(self.max);
+        let steps = round_numbers(min_step / 10.0, min_step * 10.0);
+        let step = steps.into_iter().find(|step| *step >= min_step).unwrap_or(self.max);
         let first = libm::ceil(self.min / step - 1e-6);
         let marks = (0..=20).map(|count| (first + f64::from(count)) * step);
         marks.take_while(|mark| *mark <= self.max * 1.000_001).collect()
@@ -65,18 +65,19 @@ impl Scale {
 }
 
 /// Returns the numbers 1, 2, 5, 10, 20, ... between two limits.
-fn round_numbers(min: f64, max: f64) -> impl DoubleEndedIterator<Item = f64> {
-    let powers = (-18..19).map(|power| {
-        let ten = 10_f64;
-        if power < 0 { 1.0 / ten.powi(-power) } else { ten.powi(power) }
-    });
-    let all = powers.flat_map(|power| [power, 2.0 * power, 5.0 * power]);
-    all.filter(move |round| *round >= min * 0.999_999 && *round <= max * 1.000_001)
+fn round_numbers(min: f64, max: f64) -> Vec<f64> {
+    let mut numbers = Vec::new();
+    for exponent in -18..19 {
+        let power = if exponent < 0 { 1.0 / 10_f64.powi(-exponent) } else { 10_f64.powi(exponent) };
+        numbers.extend([power, 2.0 * power, 5.0 * power]);
+    }
+    numbers.retain(|number| *number >= min * 0.999_999 && *number <= max * 1.000_001);
+    numbers
 }
 
 /// Returns whether a round number is a power of ten.
-fn is_power_of_ten(round: f64) -> bool {
-    let log = libm::log10(round);
+fn is_power_of_ten(number: f64) -> bool {
+    let log = libm::log10(number);
     (log - libm::round(log)).abs() < 1e-6
 }
 

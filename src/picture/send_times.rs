@@ -13,7 +13,7 @@ use crate::watch::recording::{Lifecycle, Recording};
 struct InputTimes(Vec<Vec<u64>>);
 
 impl InputTimes {
-    fn of(&mut self, node: NodeId) -> &mut Vec<u64> {
+    fn times_mut(&mut self, node: NodeId) -> &mut Vec<u64> {
         if self.0.len() <= node.index() {
             // Every node starts at time 0.
             self.0.resize(node.index() + 1, vec![0]);
@@ -22,22 +22,22 @@ impl InputTimes {
     }
 
     fn record(&mut self, node: NodeId, time: u64) {
-        let times = self.of(node);
+        let times = self.times_mut(node);
         if times.last() != Some(&time) {
             times.push(time);
         }
     }
 
-    /// Returns how many inputs ago the node handled one at `time`; 1 is its latest input. Returns 0 if no input has this time.
+    /// Returns the position of `time` among the node's inputs, counted backwards: 1 is the latest input. Returns 0 if no input has this time.
     fn inputs_back(&mut self, node: NodeId, time: u64) -> u64 {
-        let times = self.of(node);
+        let times = self.times_mut(node);
         times.binary_search(&time).map_or(0, |index| (times.len() - index) as u64)
     }
 }
 
 /// Adds the columns from which the page computes the sending times.
 pub(super) fn add_send_times(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
-    let inputs = other_inputs(run, unit);
+    let inputs = non_message_inputs(run, unit);
     let (inputs_back, latencies) = encode(run, &inputs, unit);
     columns.numbers("messages.inputsBack", inputs_back.into_iter());
     columns.numbers("unmatched.latency", latencies.into_iter());
@@ -46,19 +46,18 @@ pub(super) fn add_send_times(columns: &mut Columns, run: &Recording, unit: TimeU
 }
 
 /// Returns the inputs that are not messages, in order of time: starts, timers and requests.
-fn other_inputs(run: &Recording, unit: TimeUnit) -> Vec<(u64, NodeId)> {
+fn non_message_inputs(run: &Recording, unit: TimeUnit) -> Vec<(u64, NodeId)> {
     let starts = run.lives.iter().filter(|(.., event)| *event == Lifecycle::Starts);
-    let starts = starts.map(|(time, node, _)| (*time, *node));
-    let timers = run.firings.iter().map(|(time, node, _)| (*time, *node));
-    let requests = run.operations.iter().map(|op| (op.asked, op.node));
-    let mut inputs: Vec<_> =
-        starts.chain(timers).chain(requests).map(|(time, node)| (unit.time(time), node)).collect();
+    let mut inputs: Vec<_> = starts.map(|(time, node, _)| (unit.time(*time), *node)).collect();
+    inputs.extend(run.firings.iter().map(|(time, node, _)| (unit.time(*time), *node)));
+    inputs.extend(run.operations.iter().map(|op| (unit.time(op.asked), op.node)));
     inputs.sort();
     inputs
 }
 
-/// Returns the [number of inputs back](InputTimes::inputs_back) for each message, counted from its arrival, and the latencies of the
-/// messages for which that is 0.
+/// Encodes the sending time of each message as [`InputTimes::inputs_back`] of its sender, counted when the message arrives.
+///
+/// The second list has the latencies of the messages whose sending time matches no input.
 fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64>, Vec<u64>) {
     let mut inputs = inputs.iter().peekable();
     let (mut handled, mut inputs_back, mut latencies) = (InputTimes::default(), Vec::new(), Vec::new());
@@ -101,7 +100,7 @@ mod tests {
         let mut recorder = Recorder::new(Window::ALL);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
         let (run, unit) = (recorder.finish(), TimeUnit::MICROSECOND);
-        let inputs = other_inputs(&run, unit);
+        let inputs = non_message_inputs(&run, unit);
         let (inputs_back, latencies) = encode(&run, &inputs, unit);
         assert!(run.messages.len() > 1_000 && latencies.len() < 50, "{latencies:?}");
         // The same steps as in the page's script.
@@ -112,7 +111,7 @@ mod tests {
             while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {
                 handled.record(node, time);
             }
-            let times = handled.of(message.passage.src);
+            let times = handled.times_mut(message.passage.src);
             let sent = match count {
                 0 => now - latencies.next().unwrap(),
                 count => times[times.len() - count as usize],

@@ -1,8 +1,7 @@
 //! A sequence diagram of a small failure: only the events that decide it, evenly spaced, each with its time.
 //!
-//! It needs only a recording, so it also works for traces. It follows the first lost value, or else shows all events of a short run.
+//! The diagram needs only a recording, so it also works for traces. It follows the first lost value, or else shows all events of a short run.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use super::RunView;
@@ -14,10 +13,9 @@ use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::sim::deviations::Deviation;
 use crate::watch::descriptions;
-use crate::watch::recording::{Lifecycle, Operation, Outcome, UpdateKind};
+use crate::watch::recording::{Lifecycle, Message, Operation, Outcome, UpdateKind};
 use crate::workload::ReadOrWrite;
 
-/// Maximum number of nodes and of events.
 const MAX_SEQUENCE_NODES: usize = 8;
 const MAX_SEQUENCE_EVENTS: usize = 32;
 /// Height of a message, and of any other event, in pixels.
@@ -29,7 +27,6 @@ const MIN_GAP: Span = Span::from_millis(500);
 const MAX_EVENT_CHARS: usize = 54;
 
 /// An event of the diagram.
-#[derive(Clone, Debug, PartialEq, Eq)]
 struct Event {
     time: Time,
     text: String,
@@ -38,7 +35,13 @@ struct Event {
     repeats: u32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+impl Event {
+    fn new(time: Time, kind: RowKind, text: String) -> Event {
+        Event { time, text, kind, repeats: 0 }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum RowKind {
     /// A fault or a deviation.
     Note,
@@ -49,18 +52,23 @@ enum RowKind {
     Message {
         src: NodeId,
         dst: NodeId,
-        arrives: bool,
+        is_delivered: bool,
     },
 }
 
 /// Draws the run, or returns `None` if it is too large for a sequence diagram. `value` is the index of the value to follow.
-pub(super) fn sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing> {
-    let mut events = events(view, value)?;
-    // At one instant, what clients and faults do comes before the messages that it causes.
+pub(super) fn draw_sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing> {
+    let mut events = message_events(view, value)?;
+    add_requests(&mut events, view, value);
+    if let Some(value) = value {
+        add_final_reads(&mut events, view, value);
+    }
+    add_faults(&mut events, view);
+    // At the same instant, requests and faults come before the messages that they cause.
     sort::by_key(&mut events, |event| (event.time, matches!(event.kind, RowKind::Message { .. })));
     let mut folded: Vec<Event> = Vec::new();
     for event in events {
-        let is_same = |other: &&mut Event| other.text == event.text && other.kind == event.kind;
+        let is_same = |earlier: &&mut Event| earlier.text == event.text && earlier.kind == event.kind;
         match folded.iter_mut().rev().take(4).find(is_same) {
             Some(earlier) => earlier.repeats += 1,
             None => folded.push(event),
@@ -70,65 +78,60 @@ pub(super) fn sequence(view: &RunView<'_>, value: Option<u32>) -> Option<Drawing
         let gap = folded[index].time.since(folded[index - 1].time);
         if gap >= MIN_GAP {
             let text = format!("... {:.1} s later", gap.as_nanos() as f64 / 1e9);
-            folded.insert(index, Event { time: folded[index].time, text, kind: RowKind::Gap, repeats: 0 });
+            folded.insert(index, Event::new(folded[index].time, RowKind::Gap, text));
         }
     }
-    let nodes: BTreeSet<NodeId> = folded
-        .iter()
-        .flat_map(|event| match event.kind {
-            RowKind::Note | RowKind::Gap => [None, None],
-            RowKind::Node(node) => [Some(node), None],
-            RowKind::Message { src, dst, .. } => [Some(src), Some(dst)],
-        })
-        .flatten()
-        .collect();
+    let mut nodes = Vec::new();
+    for event in &folded {
+        match event.kind {
+            RowKind::Note | RowKind::Gap => {}
+            RowKind::Node(node) => nodes.push(node),
+            RowKind::Message { src, dst, .. } => nodes.extend([src, dst]),
+        }
+    }
+    sort::by_key(&mut nodes, |node| *node);
+    nodes.dedup();
     let fits = folded.len() <= MAX_SEQUENCE_EVENTS && (2..=MAX_SEQUENCE_NODES).contains(&nodes.len());
-    fits.then(|| draw(&folded, &nodes.into_iter().collect::<Vec<_>>()))
+    fits.then(|| draw_events(&folded, &nodes))
 }
 
-/// Returns the events that concern a value, or all events if there is no value to follow. Returns `None` if there are far too many.
-fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
-    let run = view.run;
-    let mut events = Vec::new();
-    let mut add =
-        |time: Time, kind: RowKind, text: String| events.push(Event { time, text, kind, repeats: 0 });
-    let kinds: Vec<&str> = run.kinds.iter().collect();
-    let functions: Vec<&str> = run.functions.iter().collect();
-    let name = value.map(|value| truncate_chars(&run.values[value as usize], 16).into_owned());
+fn value_label(view: &RunView<'_>, value: u32) -> String {
+    truncate_chars(&view.run.values[value as usize], 16).into_owned()
+}
 
-    // The indices of the messages to draw, and whether each carries the value. Their replies, often acks, are drawn too.
-    let mut drawn_messages: BTreeMap<usize, bool> = BTreeMap::new();
-    match value {
-        None if run.messages.len() > 4 * MAX_SEQUENCE_EVENTS => return None,
-        None => drawn_messages.extend((0..run.messages.len()).map(|index| (index, false))),
-        Some(value) => {
-            let updates = run.news.iter().filter(|update| update.value == value);
-            drawn_messages.extend(updates.filter_map(|update| Some((update.message? as usize, true))));
-            let missed = run.missed.iter().filter(|(_, missed)| *missed == value);
-            drawn_messages.extend(missed.map(|(message, _)| (*message as usize, true)));
-            if drawn_messages.len() > 4 * MAX_SEQUENCE_EVENTS {
-                return None;
-            }
-            let replies: Vec<usize> =
-                drawn_messages.keys().filter_map(|index| find_reply(view, *index)).collect();
-            replies.into_iter().for_each(|index| _ = drawn_messages.entry(index).or_insert(false));
-        }
+/// Returns the messages that carry `value` and their replies, or all messages if there is no value. Returns `None` if there are far too many.
+fn message_events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
+    let run = view.run;
+    let updates = run.news.iter().filter(|update| Some(update.value) == value);
+    let mut carriers: Vec<usize> = updates.filter_map(|update| Some(update.message? as usize)).collect();
+    let dropped = run.missed.iter().filter(|(_, dropped_value)| Some(*dropped_value) == value);
+    carriers.extend(dropped.map(|(message, _)| *message as usize));
+    carriers.sort_unstable();
+    carriers.dedup();
+    let mut indices = if value.is_some() { carriers.clone() } else { (0..run.messages.len()).collect() };
+    if indices.len() > 4 * MAX_SEQUENCE_EVENTS {
+        return None;
     }
-    for (index, has_value) in drawn_messages {
+    indices.extend(carriers.iter().filter_map(|index| find_reply(view, *index)));
+    indices.sort_unstable();
+    indices.dedup();
+    let kinds: Vec<&str> = run.kinds.iter().collect();
+    let mut events = Vec::new();
+    for index in indices {
         let message = &run.messages[index];
         let (src, dst) = (message.passage.src, message.passage.dst);
         let kind = kinds.get(usize::from(message.kind)).copied().unwrap_or("message");
         let mut text = format!("{src} to {dst}: {kind}");
-        if let Some(name) = name.as_ref().filter(|_| has_value) {
-            _ = write!(text, " {name}");
+        if let Some(value) = value.filter(|_| carriers.contains(&index)) {
+            _ = write!(text, " {}", value_label(view, value));
         }
-        let arrives = message.dropped.is_none();
+        let is_delivered = message.dropped.is_none();
         match message.dropped {
             None => {}
             Some(_) if run.unsent.contains(&(index as u32)) => {
-                text += &run
-                    .send_failure(index as u32)
-                    .map_or(String::new(), |failure| format!(", {}", failure.describe()));
+                if let Some(failure) = run.send_failure(index as u32) {
+                    _ = write!(text, ", {}", failure.describe());
+                }
             }
             Some(Cause::Loss) => text += ", lost",
             Some(Cause::Cut(_)) => text += ", the link is cut",
@@ -137,72 +140,64 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
                 _ = write!(text, ", {dst} is down");
             }
         }
-        let time = if arrives { message.at } else { message.passage.sent };
-        add(time, RowKind::Message { src, dst, arrives }, text);
+        let time = if is_delivered { message.at } else { message.passage.sent };
+        events.push(Event::new(time, RowKind::Message { src, dst, is_delivered }, text));
     }
+    Some(events)
+}
 
-    let mut last_reads: BTreeMap<NodeId, &Operation> = BTreeMap::new();
-    for operation in &run.operations {
+/// Adds the writes of `value`. Without a value, adds all requests, but omits the reads if there are many requests.
+fn add_requests(events: &mut Vec<Event>, view: &RunView<'_>, value: Option<u32>) {
+    let functions: Vec<&str> = view.run.functions.iter().collect();
+    let omits_reads = value.is_some() || view.run.operations.len() > MAX_SEQUENCE_EVENTS;
+    let argument = value.map_or(String::new(), |value| format!(" {}", value_label(view, value)));
+    for operation @ Operation { client, node, .. } in &view.run.operations {
+        if (omits_reads && operation.effects == ReadOrWrite::Reads)
+            || (value.is_some() && operation.value != value)
+        {
+            continue;
+        }
         let function = functions.get(usize::from(operation.function)).copied().unwrap_or("request");
-        let (client, node) = (operation.client, operation.node);
-        let is_read = operation.effects == ReadOrWrite::Reads;
-        if is_read {
-            last_reads.insert(node, operation);
-        }
-        if value.is_some() && (operation.value != value || is_read) {
-            continue;
-        }
-        if value.is_none() && is_read && run.operations.len() > MAX_SEQUENCE_EVENTS {
-            continue;
-        }
         let outcome = match operation.outcome {
             Outcome::Ok => "ok",
             Outcome::Fail => "fails",
             Outcome::Info => "no answer",
             Outcome::Open => "still open at the end",
         };
-        let subject = name
-            .as_ref()
-            .filter(|_| operation.value.is_some())
-            .map_or_else(String::new, |name| format!(" {name}"));
-        add(
-            operation.asked,
-            RowKind::Node(node),
-            format!("client {client} asks {node}: {function}{subject}, {outcome}"),
-        );
+        let text = format!("client {client} asks {node}: {function}{argument}, {outcome}");
+        events.push(Event::new(operation.asked, RowKind::Node(*node), text));
     }
-    if let (Some(value), Some(name)) = (value, &name) {
-        for (node, read) in
-            last_reads.iter().filter(|(_, read)| read.lacks > 0 && read.outcome == Outcome::Ok)
-        {
-            if !node_has_value(view, *node, value, read.asked) {
-                add(
-                    read.asked,
-                    RowKind::Node(*node),
-                    format!("{node} is read for the last time, without {name}"),
-                );
-            }
-        }
-    }
+}
 
-    for (index, fault) in &run.faults {
-        let text =
-            truncate_chars(&descriptions::fault(*index, &fault.fault), MAX_EVENT_CHARS - 8).into_owned();
-        add(fault.from, RowKind::Note, format!("begins: {text}"));
-        if let Some(until) = fault.until {
-            add(until, RowKind::Note, format!("ends: {text}"));
+/// Adds each node's last read, if the node lacked `value` at that time.
+fn add_final_reads(events: &mut Vec<Event>, view: &RunView<'_>, value: u32) {
+    let mut reads: Vec<_> =
+        view.run.operations.iter().rev().filter(|op| op.effects == ReadOrWrite::Reads).collect();
+    sort::by_key(&mut reads, |read| read.node);
+    reads.dedup_by_key(|read| read.node);
+    for &Operation { node, asked: invoked_at, lacks: missing_count, outcome, .. } in reads {
+        if missing_count > 0 && outcome == Outcome::Ok && !node_has_value(view, node, value, invoked_at) {
+            let text = format!("{node} is read for the last time, without {}", value_label(view, value));
+            events.push(Event::new(invoked_at, RowKind::Node(node), text));
         }
     }
-    run.deviations
-        .iter()
-        .filter(|(_, deviation)| deviation.is_of_message() && !matches!(deviation, Deviation::Lose(_)))
-        .for_each(|(time, deviation)| {
-            add(
-                *time,
-                RowKind::Note,
-                truncate_chars(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned(),
-            );
-        });
+}
+
+/// Adds faults, deviations, and the state changes of nodes.
+fn add_faults(events: &mut Vec<Event>, view: &RunView<'_>) {
+    let run = view.run;
+    for (index, fault) in &run.faults {
+        let description = descriptions::fault(*index, &fault.fault);
+        let text = truncate_chars(&description, MAX_EVENT_CHARS - 8);
+        events.push(Event::new(fault.from, RowKind::Note, format!("begins: {text}")));
+        events.extend(fault.until.map(|until| Event::new(until, RowKind::Note, format!("ends: {text}"))));
+    }
+    for (time, deviation) in &run.deviations {
+        if deviation.is_of_message() && !matches!(deviation, Deviation::Lose(_)) {
+            let text = truncate_chars(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned();
+            events.push(Event::new(*time, RowKind::Note, text));
+        }
+    }
     for (time, node, event) in run.lives.iter().filter(|(time, ..)| *time > Time::ZERO) {
         let change = match event {
             Lifecycle::Starts => "starts again",
@@ -215,43 +210,38 @@ fn events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> {
             Lifecycle::LosesWrites => "loses unsynced writes",
             Lifecycle::MissesAnswer => continue,
         };
-        add(*time, RowKind::Node(*node), format!("{node} {change}"));
+        events.push(Event::new(*time, RowKind::Node(*node), format!("{node} {change}")));
     }
-    Some(events)
 }
 
-/// Returns the next message in the opposite direction after the arrival of a message.
+/// Returns the index of the likely reply to a message: the next message in the opposite direction that was sent after its arrival.
 fn find_reply(view: &RunView<'_>, index: usize) -> Option<usize> {
     let message = view.run.messages.get(index).filter(|message| message.dropped.is_none())?;
     let (src, dst) = (message.passage.src, message.passage.dst);
-    let later = view.run.messages.iter().enumerate().skip(index + 1).take(2_000);
-    let mut replies = later.filter(|(_, other)| {
-        other.passage.src == dst && other.passage.dst == src && other.passage.sent >= message.at
-    });
-    replies.next().map(|(index, _)| index)
+    let is_reply = |Message { passage: envelope, .. }: &Message| {
+        envelope.src == dst && envelope.dst == src && envelope.sent >= message.at
+    };
+    let offset = view.run.messages[index + 1..].iter().take(2_000).position(is_reply)?;
+    Some(index + 1 + offset)
 }
 
 /// Returns whether a node has a value at a time.
 fn node_has_value(view: &RunView<'_>, node: NodeId, value: u32, time: Time) -> bool {
-    let mut updates = view
-        .run
-        .news
-        .iter()
-        .filter(|update| update.node == node && update.value == value && update.at <= time);
-    updates
-        .rfind(|update| update.how.is_new() || update.how == UpdateKind::Gone)
-        .is_some_and(|update| update.how.is_new())
+    let updates = view.run.news.iter().filter(|update| update.node == node && update.value == value);
+    let mut changes = updates.filter(|update| update.how.is_new() || update.how == UpdateKind::Gone);
+    changes.rfind(|update| update.at <= time).is_some_and(|update| update.how.is_new())
 }
 
 fn height_of(kind: RowKind) -> u32 {
     if matches!(kind, RowKind::Message { .. }) { MESSAGE_HEIGHT } else { NOTE_HEIGHT }
 }
 
-fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
+/// Draws a vertical lane for each of `nodes`, and a row for each event.
+fn draw_events(events: &[Event], nodes: &[NodeId]) -> Drawing {
     let mut drawing = Drawing::default();
     // The first and the last node leave room for their names.
     let lane_gap = (WIDTH - 1_200) / (nodes.len() as u32 - 1);
-    let x = |node: NodeId| 600 + lane_gap * nodes.iter().position(|other| *other == node).unwrap_or(0) as u32;
+    let x = |node: NodeId| 600 + lane_gap * nodes.iter().position(|lane| *lane == node).unwrap_or(0) as u32;
     for node in nodes {
         drawing.text(x(*node), 12, Anchor::Middle, "strong", &node.to_string());
     }
@@ -266,13 +256,10 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
             1 => " (twice)".to_owned(),
             repeats => format!(" ({} times)", repeats + 1),
         };
+        let timed_text = format!("{} {text}{suffix}", descriptions::seconds(*time));
         let text = match kind {
             RowKind::Gap => text.clone(),
-            _ => truncate_chars(
-                &format!("{} {text}{suffix}", descriptions::seconds(*time)),
-                MAX_EVENT_CHARS + 6,
-            )
-            .into_owned(),
+            _ => truncate_chars(&timed_text, MAX_EVENT_CHARS + 6).into_owned(),
         };
         match *kind {
             RowKind::Note => texts.push((0, y + 13, Anchor::Start, "bad", text)),
@@ -286,24 +273,19 @@ fn draw(events: &[Event], nodes: &[NodeId]) -> Drawing {
                 };
                 texts.push((text_x, y + 13, anchor, "", text));
             }
-            RowKind::Message { src, dst, arrives } => {
-                let (from, to, line) = (x(src), x(dst), y + 22);
-                // A lost message ends on its way.
-                let end = if arrives { to } else { (from + 4 * to) / 5 };
-                _ = write!(if arrives { &mut arrows } else { &mut lost }, "M{from} {line}H{end}");
-                let head = match (arrives, from < to) {
+            RowKind::Message { src, dst, is_delivered } => {
+                let (from, to, arrow_y) = (x(src), x(dst), y + 22);
+                // The arrow of a lost message ends before the receiver.
+                let end = if is_delivered { to } else { (from + 4 * to) / 5 };
+                _ = write!(if is_delivered { &mut arrows } else { &mut lost }, "M{from} {arrow_y}H{end}");
+                let head = match (is_delivered, from < to) {
                     (false, _) => "✕",
                     (true, true) => "▶",
                     (true, false) => "◀",
                 };
-                markers.push((end, line, head));
-                texts.push((
-                    from.midpoint(to),
-                    y + 14,
-                    Anchor::Middle,
-                    if arrives { "" } else { "bad" },
-                    text,
-                ));
+                markers.push((end, arrow_y, head));
+                let class = if is_delivered { "" } else { "bad" };
+                texts.push((from.midpoint(to), y + 14, Anchor::Middle, class, text));
             }
         }
         y += height_of(*kind);

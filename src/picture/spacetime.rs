@@ -3,16 +3,15 @@
 //! Messages are drawn only if they are few enough to tell them apart. Nodes are sorted by the groups of the longest partition, so the partition
 //! appears as a gap without messages.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::RunView;
-use super::beliefs::downtimes;
-use super::node_order::{groups, sorted_by_partition};
+use super::node_order::{partition_groups, sorted_by_partition};
 use super::overview::{draw_faults, draw_time_axis};
-use super::periods::pauses;
+use super::periods::{Period, downtimes, pauses, stale_periods};
+use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::sort;
 use crate::picture::svg::{Anchor, Drawing, WIDTH};
 use crate::sim::Cause;
 use crate::watch::recording::{Message, UpdateKind};
@@ -69,9 +68,9 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     draw_node_states(&mut drawing, view, &lanes);
-    let in_view = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
+    let is_visible = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
     let messages: Vec<&Message> =
-        view.run.messages.iter().filter(in_view).take(MAX_DRAWN_MESSAGES + 1).collect();
+        view.run.messages.iter().filter(is_visible).take(MAX_DRAWN_MESSAGES + 1).collect();
     if messages.len() <= MAX_DRAWN_MESSAGES {
         draw_messages(&mut drawing, view, &lanes, &messages);
     }
@@ -80,66 +79,46 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     drawing
 }
 
-/// Horizontal bars on lanes. If there are many lanes, several of them share a row.
-struct Bars<'a> {
-    view: &'a RunView<'a>,
-    lanes: &'a Lanes,
-    rows: u32,
-    /// Start and end of the bars in each row.
-    bars: Vec<Vec<(u32, u32)>>,
-}
-
-impl<'a> Bars<'a> {
-    fn new(view: &'a RunView<'a>, lanes: &'a Lanes) -> Bars<'a> {
-        let rows = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
-        Bars { view, lanes, rows, bars: vec![Vec::new(); rows as usize] }
+/// Returns a path with a horizontal bar for each visible period. If there are many lanes, several of them share a row.
+fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String {
+    let row_count = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
+    let mut bars_by_row = vec![Vec::new(); row_count as usize];
+    for period in periods.iter().filter(|period| view.stretch.touches(period.from, period.until)) {
+        let row = lanes.lane_of[period.node.index()] * row_count / lanes.count();
+        let left = view.stretch.x(period.from);
+        bars_by_row[row as usize].push((left, view.stretch.x(period.until).max(left + 10)));
     }
-
-    fn add(&mut self, node: NodeId, from: Time, until: Time) {
-        if self.view.stretch.touches(from, until) {
-            let row = self.lanes.lane_of[node.index()] * self.rows / self.lanes.count();
-            let end = self.view.stretch.x(until).max(self.view.stretch.x(from) + 10);
-            self.bars[row as usize].push((self.view.stretch.x(from), end));
-        }
-    }
-
-    fn path(mut self) -> String {
-        let (mut path, height) = (String::new(), self.lanes.height());
-        for (row, bars) in (0..self.rows).zip(&mut self.bars) {
-            bars.sort_unstable();
-            let (top, bottom) = (height * row / self.rows, height * (row + 1) / self.rows);
-            let mut bars = bars.iter().copied().peekable();
-            while let Some((from, mut until)) = bars.next() {
-                // Merge bars that touch.
-                while let Some((_, next)) = bars.next_if(|(from, _)| *from <= until + 20) {
-                    until = until.max(next);
-                }
-                _ = write!(path, "M{from} {top}H{until}V{bottom}H{from}z");
+    let (mut path, height) = (String::new(), lanes.height());
+    for (row, mut bars) in (0..).zip(bars_by_row) {
+        sort::by_key(&mut bars, |bar| *bar);
+        let (top, bottom) = (height * row / row_count, height * (row + 1) / row_count);
+        let mut bars = bars.into_iter().peekable();
+        while let Some((left, mut right)) = bars.next() {
+            // Merge bars that touch.
+            while let Some((_, next_right)) = bars.next_if(|(next_left, _)| *next_left <= right + 20) {
+                right = right.max(next_right);
             }
+            _ = write!(path, "M{left} {top}H{right}V{bottom}H{left}z");
         }
-        path
     }
+    path
 }
 
 /// Draws the times at which nodes lacked old values, were down or were paused.
 fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
-    let [mut stale, mut down, mut paused] = [(); 3].map(|()| Bars::new(view, lanes));
-    view.spread.stale.iter().for_each(|period| stale.add(period.node, period.from, period.until));
-    pauses(view).iter().for_each(|pause| paused.add(pause.node, pause.from, pause.until));
-    for (node, outages) in downtimes(view, []) {
-        outages.into_iter().for_each(|(from, until)| down.add(node, from, until));
-    }
+    let stale = period_bars(view, lanes, &stale_periods(view));
+    let paused = period_bars(view, lanes, &pauses(view));
+    let down = period_bars(view, lanes, &downtimes(view, &[]));
     let mut lane_lines = String::new();
     if lanes.count() <= MAX_VISIBLE_LANES {
         (0..lanes.count()).for_each(|lane| _ = write!(lane_lines, "M0 {}H{WIDTH}", lanes.y(lane)));
     }
-    let (stale, down, paused) = (stale.path(), down.path(), paused.path());
     let paths = [("stale", stale.as_str()), ("paused", &paused), ("down", &down), ("lane", &lane_lines)];
     drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);
 }
 
 /// Returns the types of messages that brought a value to a node at least once.
-fn value_carrying_kinds(view: &RunView<'_>) -> BTreeSet<u16> {
+fn value_carrying_kinds(view: &RunView<'_>) -> IndexSet<u16> {
     let updates = view.run.news.iter().filter(|update| update.how != UpdateKind::Known);
     updates.filter_map(|update| Some(view.run.messages[update.message? as usize].kind)).collect()
 }
@@ -151,21 +130,22 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
     let [mut solid, mut faint, mut lost, mut cut, mut undelivered] = [const { String::new() }; 5];
     let x = |time| view.stretch.x(time);
     for Message { passage: envelope, at: time, kind, dropped } in messages {
-        let (from, to) = (lanes.node_y(envelope.src), lanes.node_y(envelope.dst));
-        let line = if value_kinds.contains(kind) || value_kinds.is_empty() { &mut solid } else { &mut faint };
+        let (src_y, dst_y) = (lanes.node_y(envelope.src), lanes.node_y(envelope.dst));
+        let (sent_x, arrival_x) = (x(envelope.sent), x(*time));
+        let line = format!("M{sent_x} {src_y}L{arrival_x} {dst_y}");
+        let path = if value_kinds.contains(kind) || value_kinds.is_empty() { &mut solid } else { &mut faint };
         match dropped {
-            None => _ = write!(line, "M{} {from}L{} {to}", x(envelope.sent), x(*time)),
-            Some(Cause::Loss) => _ = write!(lost, "M{} {from}h0", x(envelope.sent)),
+            None => *path += &line,
+            Some(Cause::Loss) => _ = write!(lost, "M{sent_x} {src_y}h0"),
             // A short stub shows a message dropped by a cut link.
             Some(Cause::Cut(_)) => {
-                let stub = if to > from { 7 } else { -7 };
-                _ = write!(cut, "M{} {from}v{stub}", x(envelope.sent));
+                _ = write!(cut, "M{sent_x} {src_y}v{}", if dst_y > src_y { 7 } else { -7 })
             }
             // The run ended before the message arrived.
-            Some(Cause::UnderWay) => _ = write!(faint, "M{} {from}L{} {to}", x(envelope.sent), x(*time)),
+            Some(Cause::UnderWay) => faint += &line,
             Some(Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread) => {
-                _ = write!(faint, "M{} {from}L{} {to}", x(envelope.sent), x(*time));
-                _ = write!(undelivered, "M{} {}v4", x(*time), to.saturating_sub(2));
+                faint += &line;
+                _ = write!(undelivered, "M{arrival_x} {}v4", dst_y.saturating_sub(2));
             }
         }
     }
@@ -175,9 +155,8 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
         _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
     }
     let mut events = String::new();
-    for (time, node, _) in
-        view.run.events.iter().filter(|(time, ..)| view.stretch.shows(*time)).take(MAX_DRAWN_MESSAGES)
-    {
+    let visible_events = view.run.events.iter().filter(|(time, ..)| view.stretch.shows(*time));
+    for (time, node, _) in visible_events.take(MAX_DRAWN_MESSAGES) {
         _ = write!(events, "M{} {}l4 4l-4 4l-4-4z", x(*time), lanes.node_y(*node).saturating_sub(4));
     }
     let paths = [
@@ -197,15 +176,13 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
 fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
     let mut path = String::new();
     for fault in view.run.faults.values() {
-        let until = fault.until.unwrap_or(view.run.ended);
-        let Some(groups) = groups(fault, view.members).filter(|_| view.stretch.touches(fault.from, until))
-        else {
-            continue;
-        };
+        let until = view.fault_end(fault);
+        let groups = partition_groups(fault, view.members);
+        let Some(groups) = groups.filter(|_| view.stretch.touches(fault.from, until)) else { continue };
         let (x, end) = (view.stretch.x(fault.from), view.stretch.x(until));
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =
-            (1..lanes.order.len()).filter(|i| is_split(&lanes.order[i - 1..=*i])).collect();
+            (1..lanes.order.len()).filter(|lane| is_split(&lanes.order[lane - 1..=*lane])).collect();
         // If the nodes are not sorted by this partition, there would be too many lines to be useful.
         if borders.len() <= 4 {
             for lane in borders {

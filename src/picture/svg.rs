@@ -19,7 +19,7 @@ pub const STYLE: &str = include_str!("svg/drawing.css");
 /// A drawing under construction.
 #[derive(Clone, Debug, Default)]
 pub struct Drawing {
-    parts: Vec<SvgElement>,
+    elements: Vec<SvgElement>,
     height: u32,
 }
 
@@ -35,11 +35,11 @@ enum SvgElement {
         markup: String,
     },
     Text(Label),
-    /// Another drawing below the earlier parts.
+    /// Another drawing below the earlier elements.
     Nested {
         top: u32,
         height: u32,
-        parts: Vec<SvgElement>,
+        elements: Vec<SvgElement>,
     },
 }
 
@@ -89,10 +89,10 @@ pub(super) fn polyline(points: impl Iterator<Item = (u32, u32)>) -> String {
     path
 }
 
-fn sign_markup(x: u32, y: u32, class: &str, sign: &str, title: &str) -> String {
+fn sign_markup(x: u32, y: u32, class: &str, sign: &str, tooltip: &str) -> String {
     let left = PercentOfWidth(x);
     format!(
-        "<text x=\"{left}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{title}</text>\n",
+        "<text x=\"{left}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{tooltip}</text>\n",
         y + 4
     )
 }
@@ -110,8 +110,8 @@ impl std::fmt::Display for PercentOfWidth {
         write!(f, "{}", hundredths / 100)?;
         match hundredths % 100 {
             0 => {}
-            rest if rest % 10 == 0 => write!(f, ".{}", rest / 10)?,
-            rest => write!(f, ".{rest:02}")?,
+            fraction if fraction % 10 == 0 => write!(f, ".{}", fraction / 10)?,
+            fraction => write!(f, ".{fraction:02}")?,
         }
         f.write_str("%")
     }
@@ -123,14 +123,14 @@ impl Drawing {
         self.height
     }
 
-    /// Returns the trailing markup buffer to append to, and starts one if the last element is not markup.
+    /// Returns the buffer of the last element. First adds an empty markup element, unless the last element is one.
     fn markup(&mut self) -> &mut String {
-        if !matches!(self.parts.last(), Some(SvgElement::Markup(_))) {
-            self.parts.push(SvgElement::Markup(String::new()));
+        if !matches!(self.elements.last(), Some(SvgElement::Markup(_))) {
+            self.elements.push(SvgElement::Markup(String::new()));
         }
-        match self.parts.last_mut() {
+        match self.elements.last_mut() {
             Some(SvgElement::Markup(markup)) => markup,
-            _ => unreachable!("the last part is markup"),
+            _ => unreachable!("the last element is markup"),
         }
     }
 
@@ -143,15 +143,17 @@ impl Drawing {
         self.height += pixels;
     }
 
-    /// Draws text with its baseline at `baseline`. If there is no room for all texts, those of the classes "large", "title" and "strong" are kept
-    /// first, and those of the class "quiet" last. A text of the class "name" belongs to a dot, and can move below or above it.
+    /// Draws text with its baseline at `baseline`.
+    ///
+    /// If texts overlap, the CSS class decides which one stays: "large", "title" and "strong" have priority, and "quiet" has the least. A text
+    /// of the class "name" labels a dot, and may move up or down.
     pub fn text(&mut self, x: u32, baseline: u32, anchor: Anchor, class: &str, text: &str) {
         let (class, text) = (class.to_owned(), text.to_owned());
-        self.parts.push(SvgElement::Text(Label { x, baseline, anchor, class, text }));
+        self.elements.push(SvgElement::Text(Label { x, baseline, anchor, class, text }));
         self.extend_to(baseline + 4);
     }
 
-    /// Draws a long text below the rest, in lines of at most this many characters.
+    /// Draws a text at the bottom of the drawing, wrapped at `max_chars` characters.
     pub fn paragraph(&mut self, class: &str, text: &str, max_chars: usize) {
         let mut line = String::new();
         let mut add_line = |line: &str| {
@@ -171,19 +173,19 @@ impl Drawing {
     /// Draws a dashed line across the drawing.
     pub fn limit(&mut self, y: u32) {
         let markup = format!("<line x1=\"0\" x2=\"100%\" y1=\"{y}\" y2=\"{y}\" class=\"limit\"/>\n");
-        self.parts.push(SvgElement::Obstacle { x: None, y, markup });
+        self.elements.push(SvgElement::Obstacle { x: None, y, markup });
         self.extend_to(y + 1);
     }
 
     /// Draws a cross with a tooltip, to mark a failure.
-    pub fn cross(&mut self, x: u32, y: u32, title: &str) {
-        let title = format!("<title>{}</title>", escaped(title));
-        let markup = sign_markup(x, y, "bad", "✕", &title);
-        self.parts.push(SvgElement::Obstacle { x: Some(x), y, markup });
+    pub fn cross(&mut self, x: u32, y: u32, tooltip: &str) {
+        let tooltip = format!("<title>{}</title>", escaped(tooltip));
+        let markup = sign_markup(x, y, "bad", "✕", &tooltip);
+        self.elements.push(SvgElement::Obstacle { x: Some(x), y, markup });
         self.extend_to(y + 5);
     }
 
-    /// Draws a sign with its middle at a position. Labels can cover it.
+    /// Draws a symbol, such as an arrowhead, centred on a position. Labels may cover the symbol.
     pub fn sign(&mut self, x: u32, y: u32, class: &str, text: &str) {
         let markup = sign_markup(x, y, class, text, "");
         self.markup().push_str(&markup);
@@ -191,39 +193,39 @@ impl Drawing {
     }
 
     /// Draws a rectangle with a tooltip.
-    pub fn band(&mut self, [from, until]: [u32; 2], top: u32, height: u32, class: &str, title: &str) {
+    pub fn band(&mut self, [from, until]: [u32; 2], top: u32, height: u32, class: &str, tooltip: &str) {
         let (x, width) =
             (PercentOfWidth(from), PercentOfWidth(until.saturating_sub(from).max(WIDTH / 2_000)));
         _ = write!(
             self.markup(),
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"{class}\""
         );
-        _ = match title {
+        _ = match tooltip {
             "" => writeln!(self.markup(), "/>"),
-            title => writeln!(self.markup(), "><title>{}</title></rect>", escaped(title)),
+            tooltip => writeln!(self.markup(), "><title>{}</title></rect>", escaped(tooltip)),
         };
         self.extend_to(top + height);
     }
 
     /// Draws a rectangle with a tooltip and an opacity from 0 to 100 %.
-    pub fn cell(&mut self, [from, until]: [u32; 2], top: u32, height: u32, opacity: u32, title: &str) {
-        let (x, width, title) = (PercentOfWidth(from), PercentOfWidth(until - from), escaped(title));
+    pub fn cell(&mut self, [from, until]: [u32; 2], top: u32, height: u32, opacity: u32, tooltip: &str) {
+        let (x, width, tooltip) = (PercentOfWidth(from), PercentOfWidth(until - from), escaped(tooltip));
         _ = writeln!(
             self.markup(),
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"cell\" fill-opacity=\"{}\">\
-             <title>{title}</title></rect>",
+             <title>{tooltip}</title></rect>",
             f64::from(opacity) / 100.0
         );
         self.extend_to(top + height);
     }
 
     /// Draws a dot with a tooltip. `attrs` is added to the attributes of its element.
-    pub fn dot(&mut self, x: u32, y: u32, class: &str, title: &str, attrs: &str) {
-        let (left, title, class) = (PercentOfWidth(x), escaped(title), class_attribute(class));
+    pub fn dot(&mut self, x: u32, y: u32, class: &str, tooltip: &str, attrs: &str) {
+        let (left, tooltip, class) = (PercentOfWidth(x), escaped(tooltip), class_attribute(class));
         let markup = format!(
-            "<circle cx=\"{left}\" cy=\"{y}\" r=\"4\"{class}{attrs}><title>{title}</title></circle>\n"
+            "<circle cx=\"{left}\" cy=\"{y}\" r=\"4\"{class}{attrs}><title>{tooltip}</title></circle>\n"
         );
-        self.parts.push(SvgElement::Obstacle { x: Some(x), y, markup });
+        self.elements.push(SvgElement::Obstacle { x: Some(x), y, markup });
         self.extend_to(y + 4);
     }
 
@@ -256,29 +258,29 @@ impl Drawing {
 
     /// Adds another drawing below this one.
     pub fn append(&mut self, other: &Drawing) {
-        let Drawing { parts, height } = other;
-        self.parts.push(SvgElement::Nested { top: self.height, height: *height, parts: parts.clone() });
+        let Drawing { elements, height } = other.clone();
+        self.elements.push(SvgElement::Nested { top: self.height, height, elements });
         self.height += height;
     }
 
     /// Returns the drawing as an element for an HTML page that includes [`STYLE`].
     pub fn inline(&self, title: &str) -> String {
-        let (parts, height, title) =
-            (fit::markup(&self.parts, None, self.height), self.height, escaped(title));
+        let (markup, height, title) =
+            (fit::to_markup(&self.elements, None, self.height), self.height, escaped(title));
         format!(
-            "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{title}\">\n{parts}</svg>\n"
+            "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{title}\">\n{markup}</svg>\n"
         )
     }
 
     /// Returns the drawing as an SVG file with this width in pixels.
     pub fn file(&self, width: u32, title: &str) -> String {
-        let (inner, height) = (width.saturating_sub(2 * MARGIN).max(1), self.height);
-        let (parts, title, outer_height) =
-            (fit::markup(&self.parts, Some(inner), height), escaped(title), height + 2 * MARGIN);
+        let (inner_width, height) = (width.saturating_sub(2 * MARGIN).max(1), self.height);
+        let (markup, title, outer_height) =
+            (fit::to_markup(&self.elements, Some(inner_width), height), escaped(title), height + 2 * MARGIN);
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" width=\"{width}\" height=\"{outer_height}\" \
              viewBox=\"0 0 {width} {outer_height}\" role=\"img\">\n<title>{title}</title>\n<style>\n{STYLE}</style>\n\
-             <svg x=\"{MARGIN}\" y=\"{MARGIN}\" width=\"{inner}\" height=\"{height}\">\n{parts}</svg>\n</svg>\n"
+             <svg x=\"{MARGIN}\" y=\"{MARGIN}\" width=\"{inner_width}\" height=\"{height}\">\n{markup}</svg>\n</svg>\n"
         )
     }
 }

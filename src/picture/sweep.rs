@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
-use super::charts::{CostPoint, cost_chart, format_share, heat_map, rates};
+use super::charts::{CostPoint, cost_chart, format_share, heat_map, rate_chart};
 use super::page::Page;
 use super::run::text_lines;
 use super::words::figure_label;
@@ -11,7 +11,7 @@ use crate::base::figure::{Metric, Unit};
 use crate::base::sort;
 use crate::base::text::{capitalized, format_count};
 use crate::base::time::Span;
-use crate::picture::svg::{Drawing, escaped};
+use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::sweep::columns::Column;
 use crate::run::sweep::findings::{COST, Findings, LATENCY};
 use crate::run::sweep::survey::Row;
@@ -32,89 +32,87 @@ const MAX_CHART_ROWS: usize = 60;
 
 /// Returns the page as HTML.
 pub fn page(findings: &Findings<'_>) -> String {
-    let name = &findings.scenario.name;
-    let head = findings.header_text();
-    let rest = head.split_once("\n\n").map_or("", |(_, rest)| rest);
-    let mut body = header("", &findings.answer(), &conditions(findings), &findings.repeat);
+    let header_text = findings.header_text();
+    let (_answer, totals) = header_text.split_once("\n\n").unwrap_or_default();
+    let mut body = header_html("", &findings.answer(), &describe_conditions(findings), &findings.repeat);
     let cheapest = findings.cheapest();
     if cheapest.len() > 1 && findings.has_choices() {
-        _ = writeln!(
-            body,
-            "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>"
-        );
+        body +=
+            "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>\n";
         cheapest.iter().for_each(|line| _ = writeln!(body, "<li>{}</li>", escaped(line)));
         body.push_str("</ul>\n</details>\n");
     }
-    charts(findings, Selection::All).iter().for_each(|chart| body.push_str(&section(chart)));
-    _ = write!(body, "<section>\n<h2>The runs</h2>\n<pre>{}</pre>\n</section>\n", text_lines(rest));
+    charts(findings, Selection::All).iter().for_each(|chart| body.push_str(&section_html(chart)));
+    _ = write!(body, "<section>\n<h2>The runs</h2>\n<pre>{}</pre>\n</section>\n", text_lines(totals));
     add_failure_kinds(&mut body, findings);
     add_table(&mut body, findings);
+    finish_page(&findings.scenario.name, body)
+}
+
+/// Adds the footer to the body of a page with charts, and returns the page as HTML.
+pub(super) fn finish_page(title: &str, mut body: String) -> String {
     _ = writeln!(body, "<p class=\"quiet\">Made by rumormill {}.</p>", env!("CARGO_PKG_VERSION"));
-    Page { title: name, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
+    Page { title, body, data: Vec::new(), scripts: &[include_str!("charts.js")], style: "" }.html()
 }
 
 /// Returns the main charts as one drawing, for a slide.
 pub fn drawing(findings: &Findings<'_>) -> Drawing {
-    stack_charts(
-        &findings.answer(),
-        &conditions(findings),
-        &charts(findings, Selection::Main),
-        &findings.repeat,
-    )
+    let charts = charts(findings, Selection::Main);
+    stack_charts(&findings.answer(), &describe_conditions(findings), &charts, &findings.repeat)
 }
 
 /// Returns the conditions under which the runs were made, in a phrase.
-fn conditions(findings: &Findings<'_>) -> String {
+fn describe_conditions(findings: &Findings<'_>) -> String {
     let scenario = findings.scenario;
-    let varies = |key: &str| findings.manifest.vary.iter().any(|vary| vary.key == key);
-    let mut parts = vec![scenario.name.clone()];
-    if !varies("nodes") {
-        parts.push(format_count(scenario.nodes.into(), "node"));
+    let mut phrases = vec![scenario.name.clone()];
+    if !findings.is_varied("nodes") {
+        phrases.push(format_count(scenario.nodes.into(), "node"));
     }
-    if !varies("protocol") {
-        parts.push(scenario.protocol_or_program().to_owned());
+    if !findings.is_varied("protocol") {
+        phrases.push(scenario.protocol_or_program().to_owned());
     }
     let loss = scenario.network.loss.as_f64();
-    if loss > 0.0 && !varies("network.loss") {
-        parts.push(format!("{} of the messages lost", format_share(loss)));
+    if loss > 0.0 && !findings.is_varied("network.loss") {
+        phrases.push(format!("{} of the messages lost", format_share(loss)));
     }
     match scenario.faults.len() {
-        0 if scenario.nemesis.is_none() => parts.push("no faults".to_owned()),
-        0 => parts.push("random faults".to_owned()),
-        count => parts.push(format_count(count as u64, "fault")),
+        0 if scenario.nemesis.is_none() => phrases.push("no faults".to_owned()),
+        0 => phrases.push("random faults".to_owned()),
+        count => phrases.push(format_count(count as u64, "fault")),
     }
-    parts.push(format_count(findings.survey.runs(), "run"));
-    parts.join(", ")
+    phrases.push(format_count(findings.survey.runs(), "run"));
+    phrases.join(", ")
 }
 
-/// Places charts below each other, each with its title and description, under a sentence that sums them up.
-pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], repeat: &str) -> Drawing {
+/// Places charts below each other, each with its title and description, under a summary sentence. `command` repeats the runs.
+pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], command: &str) -> Drawing {
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
     stack.paragraph("quiet", conditions, 150);
     stack.add_space(14);
     for Chart { title, caption, drawing } in charts {
         let top = stack.height();
-        stack.text(0, top + 16, crate::picture::svg::Anchor::Start, "strong", title);
+        stack.text(0, top + 16, Anchor::Start, "strong", title);
         stack.paragraph("quiet", caption, 150);
         stack.add_space(8);
         stack.append(drawing);
         stack.add_space(16);
     }
-    if !repeat.is_empty() {
-        stack.paragraph("quiet", &format!("Repeat: {repeat}"), 140);
+    if !command.is_empty() {
+        stack.paragraph("quiet", &format!("Repeat: {command}"), 140);
     }
     stack
 }
 
-/// Returns the top of a page. Its heading is the first sentence of the answer, after `badge`, which is HTML.
-pub(super) fn header(badge: &str, answer: &str, conditions: &str, repeat: &str) -> String {
-    let (first, rest) = answer.split_at(answer.find(". ").map_or(answer.len(), |index| index + 1));
-    let [first, rest, conditions] = [first, rest.trim_start(), conditions].map(escaped);
-    let mut html =
-        format!("<header>\n<h1>{badge}{first}</h1>\n<p>{rest}</p>\n<p class=\"quiet\">{conditions}</p>\n");
-    if !repeat.is_empty() {
-        _ = writeln!(html, "<p class=\"quiet\">Repeat: <code id=\"repeat\">{}</code></p>", escaped(repeat));
+/// Returns the top of a page. The heading is the HTML in `badge`, then the first sentence of `answer`. `command` repeats the runs.
+pub(super) fn header_html(badge: &str, answer: &str, conditions: &str, command: &str) -> String {
+    let (heading, details) = answer.split_at(answer.find(". ").map_or(answer.len(), |index| index + 1));
+    let [heading, details, conditions] = [heading, details.trim_start(), conditions].map(escaped);
+    let mut html = format!(
+        "<header>\n<h1>{badge}{heading}</h1>\n<p>{details}</p>\n<p class=\"quiet\">{conditions}</p>\n"
+    );
+    if !command.is_empty() {
+        _ = writeln!(html, "<p class=\"quiet\">Repeat: <code id=\"repeat\">{}</code></p>", escaped(command));
     }
     html + "</header>\n"
 }
@@ -122,13 +120,13 @@ pub(super) fn header(badge: &str, answer: &str, conditions: &str, repeat: &str) 
 /// Returns the title of the chart of a figure: its meaning and its name.
 pub(super) fn figure_title(column: &Column) -> String {
     match figure_label(&column.name) {
-        plain if *plain == column.name => plain.into_owned(),
-        words => format!("{} ({})", capitalized(&words), column.name),
+        label if *label == column.name => label.into_owned(),
+        label => format!("{} ({})", capitalized(&label), column.name),
     }
 }
 
 /// Returns a chart as a section of an HTML page.
-pub(super) fn section(chart: &Chart) -> String {
+pub(super) fn section_html(chart: &Chart) -> String {
     let Chart { title, caption, drawing } = chart;
     format!(
         "<section class=\"chart\">\n<h2>{}</h2>\n<p class=\"quiet\">{}</p>\n{}<button type=\"button\" class=\"live save\">save as SVG</button>\n</section>\n",
@@ -161,11 +159,11 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
                 ),
                 None => "The share of failing runs for each combination of settings, with its 95 % confidence interval.".to_owned(),
             },
-            drawing: rates(&rows),
+            drawing: rate_chart(&rows),
         });
     }
-    // Figures with the same value in all runs come last, and only if the table has them.
-    let mut constant = Vec::new();
+    // A figure with the same value in all runs gets a chart only if it is in the table. Such charts come last.
+    let mut constant_charts = Vec::new();
     for (index, column) in survey.all_columns().enumerate() {
         let mut values = survey.points.iter().flat_map(|row| &row.values[index]);
         let Some(first) = values.next() else { continue };
@@ -174,39 +172,37 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
             charts.extend(heat_map_chart(findings, column, index));
             charts.push(seeds_chart(findings, column, index));
         } else if is_in_table {
-            constant.push(
-                heat_map_chart(findings, column, index)
-                    .unwrap_or_else(|| seeds_chart(findings, column, index)),
-            );
+            let heat_map = heat_map_chart(findings, column, index);
+            constant_charts.push(heat_map.unwrap_or_else(|| seeds_chart(findings, column, index)));
         }
     }
-    charts.extend(constant);
+    charts.extend(constant_charts);
     charts
 }
 
 /// Returns the chart of cost against latency.
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     // Several environments have no single cheapest setting.
-    let has_one_environment =
-        |first: &&Point| findings.points.iter().all(|point| point.environment() == first.environment());
-    let best = findings
-        .points
-        .first()
-        .filter(has_one_environment)
-        .and_then(|point| findings.best(&point.environment()))
-        .map(|(index, _)| index);
+    let environment = findings.points.first()?.environment();
+    let has_one_environment = findings.points.iter().all(|point| point.environment() == environment);
+    let best = if has_one_environment { findings.best(&environment) } else { None };
     let find_column =
         |name| findings.survey.all_columns().enumerate().find(|(_, column)| column.name == name);
-    let (costs, latency) = (find_column(COST)?, find_column(LATENCY)?);
-    let choice = |(index, (point, row)): (usize, (&Point, &Row))| {
-        let [cost, latency] = [costs, latency].map(|(index, column)| {
+    let ((cost_index, cost_column), (latency_index, latency_column)) =
+        (find_column(COST)?, find_column(LATENCY)?);
+    let mut choices = Vec::new();
+    for (index, (point, row)) in findings.points.iter().zip(&findings.survey.points).enumerate() {
+        let values = |column: &Column, index: usize| {
             SeedValues::new(capitalized(&figure_label(&column.name)), column, &row.values[index])
-        });
-        let (is_good, is_cheapest) = (findings.meets_requirements(row), best == Some(index));
-        Some(CostPoint { name: point.short(), cost: cost?, latency: latency?, is_good, is_cheapest })
-    };
-    let choices: Vec<CostPoint> =
-        findings.points.iter().zip(&findings.survey.points).enumerate().filter_map(choice).collect();
+        };
+        if let Some(cost) = values(cost_column, cost_index)
+            && let Some(latency) = values(latency_column, latency_index)
+        {
+            let meets_requirements = findings.meets_requirements(row);
+            let is_cheapest = best.is_some_and(|(best, _)| best == index);
+            choices.push(CostPoint { name: point.short(), cost, latency, meets_requirements, is_cheapest });
+        }
+    }
     let error_bars = match choices.iter().any(|choice| choice.latency.interval.is_some()) {
         true => "Error bars there show the 95 % confidence intervals of the medians.",
         false => "Error bars need 6 seeds.",
@@ -218,7 +214,7 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
              thin line goes down to the median run. {error_bars} Nothing is both cheaper and faster than the settings on the thick line. \
              \u{2715}: a run failed or exceeded the limit."
         ),
-        drawing: cost_chart(costs.1, latency.1, &choices, findings.within),
+        drawing: cost_chart(cost_column, latency_column, &choices, findings.within),
     })
 }
 
@@ -229,24 +225,23 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
         && axis.values.len() > 2
         && axis.values.iter().all(|value| parse_number(value).is_some())
     {
-        let point = |(value, row): (&Raw, &Row)| {
-            parse_number(value).zip(SeedValues::new(format_unquoted(value), column, &row.values[index]))
-        };
-        let mut points: Vec<_> = axis.values.iter().zip(rows).filter_map(point).collect();
+        let mut points = Vec::new();
+        for (value, row) in axis.values.iter().zip(rows) {
+            let values = SeedValues::new(format_unquoted(value), column, &row.values[index]);
+            points.extend(parse_number(value).zip(values));
+        }
         sort::by(&mut points, |a, b| a.0.total_cmp(&b.0));
         let (numbers, settings): (Vec<_>, Vec<_>) = points.into_iter().unzip();
-        return Chart {
-            title,
-            caption: caption(&settings),
-            drawing: line_chart(column, &axis.key, &numbers, &settings),
-        };
+        let drawing = line_chart(column, &axis.key, &numbers, &settings);
+        return Chart { title, caption: caption(&settings), drawing };
     }
-    let setting = |(point, row): (&Point, &Row)| {
-        let name = if point.0.is_empty() { format_count(row.runs, "run") } else { point.short() };
-        SeedValues::new(name, column, &row.values[index])
-    };
-    let settings: Vec<_> =
-        findings.points.iter().zip(rows).filter_map(setting).take(MAX_CHART_ROWS).collect();
+    let mut settings = Vec::new();
+    for (point, row) in findings.points.iter().zip(rows) {
+        if settings.len() < MAX_CHART_ROWS {
+            let name = if point.0.is_empty() { format_count(row.runs, "run") } else { point.short() };
+            settings.extend(SeedValues::new(name, column, &row.values[index]));
+        }
+    }
     let mut caption = caption(&settings);
     if settings.len() < rows.len() {
         _ = write!(caption, " {} of {} settings are shown.", settings.len(), rows.len());
@@ -256,8 +251,8 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
 
 /// Returns the heat map of a figure, if two settings are varied and their values fit.
 fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
-    let [down, across] = findings.manifest.vary.as_slice() else { return None };
-    if across.values.len() > 20 || down.values.len() > 40 {
+    let [y_axis, x_axis] = findings.manifest.vary.as_slice() else { return None };
+    if x_axis.values.len() > 20 || y_axis.values.len() > 40 {
         return None;
     }
     let bound = valid_bounds(&findings.scenario.expect.bounds)
@@ -276,12 +271,12 @@ fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Opt
     if bound.is_some() {
         caption += " \u{2715}: the worst run misses the limit of the scenario.";
     }
-    let names = [across, down].map(|axis| axis.values.iter().map(label).collect::<Vec<_>>());
-    let drawing = heat_map(column, [&across.key, &down.key], [&names[0], &names[1]], &cells, misses_bound);
+    let names = [x_axis, y_axis].map(|axis| axis.values.iter().map(label).collect::<Vec<_>>());
+    let drawing = heat_map(column, [&x_axis.key, &y_axis.key], [&names[0], &names[1]], &cells, &misses_bound);
     Some(Chart { title: format!("{}: overview", figure_title(column)), caption, drawing })
 }
 
-/// Returns a value of a figure in its own unit.
+/// Converts a value of a column to a [`Metric`], so that it can be checked against a bound.
 fn to_metric(column: &Column, value: f64) -> Metric {
     match column.unit {
         _ if value.is_infinite() => Metric::Never,
@@ -307,7 +302,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
         let seed = format!("seed {}", kind.seed);
         let replay = findings.replay(kind.point, kind.seed).unwrap_or_else(|| {
             let settings = findings.points[kind.point].short();
-            if settings.is_empty() { seed.clone() } else { format!("{seed}, {settings}") }
+            if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
         _ = writeln!(
             body,
@@ -323,18 +318,17 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
 /// Adds a table with a row for each combination of the varied settings.
 fn add_table(body: &mut String, findings: &Findings<'_>) {
     let table = findings.table();
-    body.push_str("<section>\n<h2>All points</h2>\n<div class=\"wide\"><table id=\"points\">\n<thead>");
-    let row = |cells: &mut dyn Iterator<Item = String>, tag: &str| {
-        let cells: String = cells.map(|cell| format!("<{tag} class=\"number\">{cell}</{tag}>")).collect();
-        format!("<tr>{cells}</tr>\n")
-    };
-    let group_headers = table
-        .groups
-        .iter()
-        .map(|(name, count)| format!("<th class=\"number\" colspan=\"{count}\">{}</th>", escaped(name)));
-    _ = writeln!(body, "<tr>{}</tr>", group_headers.collect::<String>());
-    body.push_str(&row(&mut table.head.iter().map(|head| escaped(head)), "th"));
-    body.push_str("</thead>\n");
-    table.cells().for_each(|cells| body.push_str(&row(&mut cells.map(escaped), "td")));
+    body.push_str("<section>\n<h2>All points</h2>\n<div class=\"wide\"><table id=\"points\">\n<thead><tr>");
+    for (name, span) in &table.groups {
+        _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
+    }
+    body.push_str("</tr>\n<tr>");
+    table.head.iter().for_each(|head| _ = write!(body, "<th class=\"number\">{}</th>", escaped(head)));
+    body.push_str("</tr>\n</thead>\n");
+    for cells in table.cells() {
+        body.push_str("<tr>");
+        cells.for_each(|cell| _ = write!(body, "<td class=\"number\">{}</td>", escaped(cell)));
+        body.push_str("</tr>\n");
+    }
     body.push_str("</table></div>\n</section>\n");
 }

@@ -14,11 +14,11 @@ use crate::sim::Cause;
 use crate::watch::recording::spread::ValueSpread;
 use crate::watch::recording::{Lifecycle, Message, Outcome, Recording, UpdateKind, ValueUpdate};
 
-/// Maximum size of the texts of all requests, and of all responses, in bytes.
+/// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;
 
-/// Returns the tables that the page needs when it opens. `thinned` has the messages that it shows.
-pub(super) fn tables(
+/// Returns the tables that the page needs when it opens. `thinned` has the messages that the page shows.
+pub(super) fn event_columns(
     view: &RunView<'_>,
     thinned: &Recording,
     periods: &[Period],
@@ -47,11 +47,12 @@ pub(super) fn tables(
 }
 
 /// Returns the texts of messages, requests and responses, which the page decodes only when they are needed.
-pub(super) fn bodies(run: &Recording) -> Columns {
+pub(super) fn body_columns(run: &Recording) -> Columns {
     let mut columns = Columns::default();
     columns.lines("bodies.messages", &run.bodies.lines);
-    columns.lines("bodies.requests", &lines(run.operations.iter().map(|op| &*op.request), MAX_BODY_BYTES));
-    columns.lines("bodies.answers", &lines(run.operations.iter().map(|op| &*op.answer), MAX_BODY_BYTES));
+    let ops = || run.operations.iter();
+    columns.lines("bodies.requests", &join_lines(ops().map(|op| &*op.request), MAX_BODY_BYTES));
+    columns.lines("bodies.answers", &join_lines(ops().map(|op| &*op.answer), MAX_BODY_BYTES));
     columns
 }
 
@@ -74,15 +75,15 @@ fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         Some(Cause::UnderWay) => 7,
     };
     columns.numbers("messages.delivery", (0..).zip(messages()).map(delivery_code));
-    // The page numbers only the faults that began.
-    let cut_by = |message: &Message| match message.dropped {
+    // The page lists only faults that began, so convert the index in the schedule to an index in that list.
+    let cutting_fault = |message: &Message| match message.dropped {
         Some(Cause::Cut(fault)) => Some(run.faults.range(..fault).count() as u64),
         Some(_) | None => None,
     };
-    columns.optional("messages.cutBy", messages().map(cut_by));
+    columns.optional("messages.cutBy", messages().map(cutting_fault));
 }
 
-/// Adds the values that reached a node, and those that were in a dropped message.
+/// Adds the arrivals of values at nodes, and the values in dropped messages.
 fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     let updates = || run.news.iter();
     let kind_code = |update: &ValueUpdate| match update.how {
@@ -91,7 +92,7 @@ fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         UpdateKind::Known => 2,
         // If a node ignored a value that a client sent to it, the page treats the value as already known to the node.
         UpdateKind::Ignored if update.message.is_none() => 2,
-        // The page can still distinguish the two: only an ignored value came with a message.
+        // The page can tell an ignored value from a removed one, because only the ignored value came with a message.
         UpdateKind::Ignored | UpdateKind::Gone => 3,
     };
     columns.numbers("updates.kind", updates().map(kind_code));
@@ -157,7 +158,7 @@ fn add_values(columns: &mut Columns, view: &RunView<'_>, unit: TimeUnit) {
     let forgiven_at = |value: &ValueSpread| {
         value.holders.iter().find(|(_, count)| value.is_forgiven && *count == 0).map(|(time, _)| *time)
     };
-    columns.lines("values.label", &lines(view.run.values.iter().map(String::as_str), usize::MAX));
+    columns.lines("values.label", &join_lines(view.run.values.iter().map(String::as_str), usize::MAX));
     columns.optional("values.askedAt", values().map(|value| time(value.asked)));
     columns.optional("values.ackedAt", values().map(|value| time(value.acknowledged)));
     columns.optional("values.toAll", values().map(|value| value.to_all.map(|span| unit.span(span))));
@@ -172,10 +173,10 @@ fn add_periods(columns: &mut Columns, periods: &[Period], unit: TimeUnit) {
     columns.numbers("periods.count", periods.iter().map(|period| period.count));
     let stale = stale_counts(periods);
     columns.ascending("stale.at", stale.iter().map(|(time, _)| unit.time(*time)));
-    columns.numbers("stale.count", stale.iter().map(|(_, count)| *count));
+    columns.numbers("stale.count", stale.iter().map(|(_, count)| *count as u64));
 }
 
-/// Adds the numbers of messages of each node. They include the messages that the page leaves out.
+/// Adds the message counts of each node. The counts include messages that the page leaves out.
 fn add_traffic(columns: &mut Columns, view: &RunView<'_>) {
     let [mut sent, mut received, mut dropped] =
         [(); 3].map(|()| vec![0_u64; view.members.id_count() as usize]);
@@ -190,7 +191,7 @@ fn add_traffic(columns: &mut Columns, view: &RunView<'_>) {
 }
 
 /// Writes each text as a line, until `max_bytes` bytes are exceeded.
-fn lines<'a>(texts: impl Iterator<Item = &'a str>, max_bytes: usize) -> String {
+fn join_lines<'a>(texts: impl Iterator<Item = &'a str>, max_bytes: usize) -> String {
     let mut lines = String::new();
     for text in texts {
         if lines.len() > max_bytes {

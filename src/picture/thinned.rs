@@ -3,55 +3,56 @@
 //! Events near a fault or a node's state change are kept, as are all messages that carry a value.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::RunView;
-use super::periods::{Period, PeriodKind, periods};
+use super::periods::{Period, PeriodKind, all_periods};
+use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Recording, Texts};
 
-/// Maximum number of messages and timers for the page of a run in which few of them matter.
+/// Number of messages and timers above which the recording of a page is thinned.
 pub(super) const MAX_PAGE_EVENTS: usize = 100_000;
 
 /// The part of a run that its page shows.
-pub(super) struct Thinned<'a> {
+pub(super) struct ThinnedRun<'a> {
     pub(super) run: Cow<'a, Recording>,
     pub(super) periods: Vec<Period>,
 }
 
-/// Thins the recording to about `limit` messages and timers. Messages that carry values or lie in the selected time range are always kept. `cursor`
-/// is the selected time.
-pub(super) fn thinned<'a>(view: &RunView<'a>, cursor: Option<Time>, limit: usize) -> Thinned<'a> {
-    let (run, periods) = (view.run, periods(view));
-    if run.messages.len() + run.firings.len() <= limit {
-        return Thinned { run: Cow::Borrowed(run), periods };
+/// Thins the recording to about `max_events` messages and timers. `cursor` is the selected time.
+///
+/// Messages that carry values or lie in the selected time range are always kept.
+pub(super) fn thin_run<'a>(view: &RunView<'a>, cursor: Option<Time>, max_events: usize) -> ThinnedRun<'a> {
+    let (run, periods) = (view.run, all_periods(view));
+    if run.messages.len() + run.firings.len() <= max_events {
+        return ThinnedRun { run: Cow::Borrowed(run), periods };
     }
-    let windows = detail_windows(view, cursor, limit);
-    Thinned { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
+    let windows = detail_windows(view, cursor, max_events);
+    ThinnedRun { run: Cow::Owned(thin_events(run, &windows)), periods: merge_suspicions(periods, &windows) }
 }
 
-/// Merges adjacent periods in which the same member is suspected, except in `windows`, the time ranges that are shown in full detail.
+/// Merges adjacent periods in which the same member is suspected. Periods that overlap `windows` keep their full detail.
 ///
 /// A new period begins whenever the number of suspecting nodes changes, so one refuted suspicion yields two periods for each node in the
 /// cluster. The merged period keeps the peak number of suspecting nodes.
 fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period> {
     let mut merged: Vec<Period> = Vec::new();
     // For each member, the index of its latest suspicion outside the windows.
-    let mut latest: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut latest_suspicion: IndexMap<NodeId, usize> = IndexMap::default();
     for period in periods {
         let next_window = windows.get(windows.partition_point(|window| window.end <= period.from));
         if period.kind == PeriodKind::Suspected
             && next_window.is_none_or(|window| period.until <= window.start)
         {
-            let previous = latest.get(&period.node).map(|index| &mut merged[*index]);
+            let previous = latest_suspicion.get(&period.node).map(|index| &mut merged[*index]);
             if let Some(previous) = previous.filter(|previous| previous.until == period.from) {
                 (previous.until, previous.count) = (period.until, previous.count.max(period.count));
                 continue;
             }
-            latest.insert(period.node, merged.len());
+            latest_suspicion.insert(period.node, merged.len());
         }
         merged.push(period);
     }
@@ -66,11 +67,9 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         is_kept[messages].fill(true);
         firings.extend_from_slice(&run.firings[timers]);
     }
-    let with_values = run.news.iter().filter_map(|update| update.message);
-    with_values.chain(run.missed.iter().map(|(message, _)| *message)).for_each(|message| {
-        is_kept[message as usize] = true;
-    });
-    // Bodies are stored for a contiguous range of messages, so all of these are kept.
+    run.news.iter().filter_map(|update| update.message).for_each(|message| is_kept[message as usize] = true);
+    run.missed.iter().for_each(|(message, _)| is_kept[*message as usize] = true);
+    // Bodies are stored for a contiguous range of messages, so that whole range is kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
     let (mut messages, mut new_index) = (Vec::new(), vec![0; is_kept.len()]);
@@ -78,7 +77,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         new_index[old_index] = messages.len() as u32;
         messages.push(run.messages[old_index]);
     }
-    // `..run.clone()` would copy all messages and timers. The periods replace the beliefs.
+    // `..run.clone()` would copy all messages and timers. The beliefs are left out, because the page shows periods instead.
     let mut thinned = Recording {
         messages,
         firings,
@@ -103,13 +102,11 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         shown: run.shown.clone(),
         last_reads: run.last_reads.clone(),
     };
-    thinned.news.iter_mut().filter_map(|update| update.message.as_mut()).for_each(|message| {
-        *message = new_index[*message as usize];
-    });
-    thinned.missed.iter_mut().for_each(|(message, _)| *message = new_index[*message as usize]);
+    let renumber = |message: u32| new_index[message as usize];
+    thinned.news.iter_mut().for_each(|update| update.message = update.message.map(renumber));
+    thinned.missed.iter_mut().for_each(|(message, _)| *message = renumber(*message));
     for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {
-        let messages = all.iter().filter(|message| is_kept[**message as usize]);
-        kept.extend(messages.map(|message| new_index[*message as usize]));
+        kept.extend(all.iter().copied().filter(|message| is_kept[*message as usize]).map(renumber));
     }
     thinned.bodies.first = new_index.get(first).map_or(0, |index| *index as usize);
     thinned
@@ -122,20 +119,26 @@ fn indices_in(run: &Recording, window: &Range<Time>) -> (Range<usize>, Range<usi
     (message(window.start)..message(window.end), timer(window.start)..timer(window.end))
 }
 
-/// Returns sorted, disjoint time windows around faults and node events, halving their length until they hold at most `limit` events.
-fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec<Range<Time>> {
+/// Returns sorted, disjoint time windows around faults and node events.
+///
+/// Halves the length of the windows until they hold at most `max_events` messages and timers.
+fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -> Vec<Range<Time>> {
     let run = view.run;
-    let faults = run.faults.values().flat_map(|fault| [Some(fault.from), fault.until]).flatten();
-    let node_events = run.lives.iter().map(|(time, ..)| *time);
-    let mut changes: Vec<Time> = faults.chain(node_events).chain(cursor).chain([Time::ZERO]).collect();
+    let mut changes = vec![Time::ZERO];
+    changes.extend(cursor);
+    changes.extend(run.lives.iter().map(|(time, ..)| *time));
+    for fault in run.faults.values() {
+        changes.push(fault.from);
+        changes.extend(fault.until);
+    }
     changes.sort_unstable();
     changes.dedup();
     let selected = view.stretch.from..view.stretch.until;
     let is_selected = selected.start > Time::ZERO || selected.end < run.ended;
-    let windows_of = |length: Span| {
-        let lead = Span::from_nanos(length.as_nanos() / 4);
-        let window =
-            |time: &Time| Time::from_nanos(time.as_nanos().saturating_sub(lead.as_nanos()))..*time + length;
+    let windows_with_length = |length: Span| {
+        let window = |time: &Time| {
+            Time::from_nanos(time.as_nanos().saturating_sub(length.as_nanos() / 4))..*time + length
+        };
         let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
         windows.extend(is_selected.then(|| selected.clone()));
         sort::by_key(&mut windows, |window| window.start);
@@ -154,8 +157,8 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, limit: usize) -> Vec
     };
     let mut length = run.ended - Time::ZERO;
     loop {
-        let windows = windows_of(length);
-        if length == Span::ZERO || windows.iter().map(count_events).sum::<usize>() <= limit {
+        let windows = windows_with_length(length);
+        if length == Span::ZERO || windows.iter().map(count_events).sum::<usize>() <= max_events {
             return windows;
         }
         length = Span::from_nanos(length.as_nanos() / 2);
@@ -205,8 +208,8 @@ mod tests {
             stretch: Stretch::new(Time::ZERO, run.ended),
             why: &[],
         };
-        assert!(matches!(thinned(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
-        let reduced = thinned(&view, None, 300).run;
+        assert!(matches!(thin_run(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
+        let reduced = thin_run(&view, None, 300).run;
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
         let (kept, all) = (reduced.messages.len(), run.messages.len());
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");

@@ -45,8 +45,8 @@ impl Stretch {
     /// Returns round times with their positions, such as 0s, 5s, 10s.
     pub fn ticks(&self) -> Vec<(u32, String)> {
         let min_step = self.length().as_nanos() / MAX_TICKS;
-        let steps = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
-        let step = steps.into_iter().find(|step| *step > min_step).unwrap_or(u64::MAX);
+        let magnitude = 10_u64.pow(min_step.checked_ilog10().unwrap_or(0));
+        let step = magnitude * [1, 2, 5].into_iter().find(|digit| digit * magnitude > min_step).unwrap_or(10);
         let first = self.from.as_nanos().div_ceil(step);
         let times = (first..).map(|count| count.saturating_mul(step));
         let visible = times.take_while(|time| *time <= self.until.as_nanos());

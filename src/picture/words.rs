@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 pub(super) use crate::run::report::sentence::format_duration;
 
-/// Returns a description of a common figure, or else its name.
+/// Returns a description of a figure, or its name if there is no description.
 pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
     if let Some(limit) = figure.strip_prefix("time_to_all_within_") {
         return format!("share of the values on all nodes within {limit}").into();

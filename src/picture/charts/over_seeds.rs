@@ -4,7 +4,10 @@
 
 use std::fmt::Write as _;
 
-use super::{HEIGHT, LEFT, RIGHT, format_value, scale, shorten, with_axes, x_grid, y_grid};
+use super::{
+    HEIGHT, LEFT, RIGHT, choose_scale, draw_x_grid, draw_y_grid, format_value, label_ticks, shorten_label,
+    with_axes,
+};
 use crate::picture::scale::Scale;
 use crate::picture::svg::{Anchor, Drawing, polyline};
 use crate::picture::words::figure_label;
@@ -53,7 +56,7 @@ impl SeedValues {
             .map(move |index| (self.sorted[index * last / (count - 1).max(1)], (5 + 7 * index as u32) % 11))
     }
 
-    /// Returns the high quantiles for which there are enough runs. With fewer runs they would only repeat the worst run.
+    /// Returns the 95th percentile from 20 runs on, and the 99th from 100 runs on. With fewer runs, a percentile equals the worst run.
     fn tail_marks(&self) -> impl Iterator<Item = (&'static str, f64)> {
         let Quantiles { runs, p95, p99, .. } = self.quantiles;
         [(runs >= 20).then_some(("95 %", p95)), (runs >= 100).then_some(("99 %", p99))].into_iter().flatten()
@@ -72,8 +75,8 @@ impl SeedValues {
 fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
     let count = sorted.len();
     let ranks: Vec<usize> = (0..count / 2).collect();
-    let valid = ranks.partition_point(|rank| sign_test(*rank as u64, (count - rank) as u64) <= 0.05);
-    let rank = valid.checked_sub(1)?;
+    let valid_ranks = ranks.partition_point(|rank| sign_test(*rank as u64, (count - rank) as u64) <= 0.05);
+    let rank = valid_ranks.checked_sub(1)?;
     Some([sorted[rank], sorted[count - 1 - rank]])
 }
 
@@ -97,43 +100,36 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
     format!("Pale dots: {dots}. {median}{marks}")
 }
 
-/// Returns a scale for all runs, and its tick marks. Infinity is among them if a run never finished.
-fn axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
-    let values = || settings.iter().flat_map(|setting| setting.sorted.iter().copied());
-    let scale = scale(column, values());
-    let mut marks = if values().any(f64::is_finite) { scale.ticks() } else { Vec::new() };
-    marks.extend(values().find(|value| value.is_infinite()));
+/// Returns a scale for all runs, and its tick marks. If a run has an infinite value, the last mark is infinite.
+fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
+    let mut values = Vec::new();
+    settings.iter().for_each(|setting| values.extend_from_slice(&setting.sorted));
+    let scale = choose_scale(column, &values);
+    let mut marks = if values.iter().any(|value| value.is_finite()) { scale.ticks() } else { Vec::new() };
+    marks.extend(values.into_iter().find(|value| value.is_infinite()));
     (scale, marks)
 }
 
 /// Draws a row for each setting.
 pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) -> Drawing {
-    let (scale, marks) = axis(column, settings);
+    let (scale, marks) = choose_axis(column, settings);
     let x = |value: f64| if value.is_finite() { LEFT / 2 + scale.at(value, RIGHT - 2 * LEFT) } else { RIGHT };
     let mut drawing = Drawing::default();
-    let marks = marks.into_iter().map(|mark| (x(mark), format_value(column, mark)));
-    x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, marks);
+    draw_x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, label_ticks(column, &marks, &x));
     for (index, setting) in settings.iter().enumerate() {
         let (top, Quantiles { p50, .. }) = (STRIP_HEIGHT * index as u32, setting.quantiles);
-        drawing.text(0, top + 12, Anchor::Start, "strong", &shorten(&setting.name));
+        drawing.text(0, top + 12, Anchor::Start, "strong", &shorten_label(&setting.name));
         drawing.text(x(p50), top + 57, Anchor::Middle, "", &format_value(column, p50));
         let (mut dots, mut ticks) = (String::new(), String::new());
-        setting.dots().for_each(|(value, offset)| _ = write!(dots, "M{} {}h0", x(value), 20 + offset));
+        setting.dots().for_each(|(value, jitter)| _ = write!(dots, "M{} {}h0", x(value), 20 + jitter));
         setting.tail_marks().for_each(|(_, value)| _ = write!(ticks, "M{} 17v18", x(value)));
         let ends = setting.interval.map(|ends| ends.map(x));
         let bar = ends.map_or(String::new(), |[low, high]| format!("M{low} 35v10m0 -5H{high}m0 -5v10"));
         let (pale, solid) =
             if setting.is_baseline { ("faint dots", "before") } else { ("each dots", "first") };
-        drawing.paths(
-            top,
-            STRIP_HEIGHT,
-            &[
-                (pale, &dots),
-                ("worst", &ticks),
-                (solid, &bar),
-                ("grid", &format!("M0 {STRIP_HEIGHT}H{RIGHT}")),
-            ],
-        );
+        let divider = format!("M0 {STRIP_HEIGHT}H{RIGHT}");
+        let paths = [(pale, &*dots), ("worst", &ticks), (solid, &bar), ("grid", &divider)];
+        drawing.paths(top, STRIP_HEIGHT, &paths);
         drawing.dot(x(p50), top + 40, solid, &setting.tooltip(column), "");
         // The labels point away from each other, since the marks can be close.
         let anchors = if column.unit.is_lower_worse() {
@@ -156,36 +152,33 @@ pub(in crate::picture) fn line_chart(
     numbers: &[f64],
     settings: &[SeedValues],
 ) -> Drawing {
-    let (scale, marks) = axis(column, settings);
+    let (scale, marks) = choose_axis(column, settings);
     let y = |value: f64| if value.is_finite() { HEIGHT - 6 - scale.at(value, HEIGHT - 40) } else { 14 };
     let mut drawing = Drawing::default();
     let (Some(min), Some(max)) = (numbers.first(), numbers.last()) else { return drawing };
     let x_scale = Scale::even(max - min);
-    let points =
-        || numbers.iter().map(|number| LEFT + 200 + x_scale.at(number - min, RIGHT - 2 * LEFT)).zip(settings);
-    y_grid(&mut drawing, marks.into_iter().map(|mark| (y(mark), format_value(column, mark))));
-    x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())));
+    let x = |number: &f64| LEFT + 200 + x_scale.at(number - min, RIGHT - 2 * LEFT);
+    let points = || numbers.iter().map(x).zip(settings);
+    draw_y_grid(&mut drawing, HEIGHT, label_ticks(column, &marks, &y));
+    draw_x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())).collect());
     let step = (150 / settings.len() as u32).min(30);
     let (mut dots, mut ticks, mut bars) = (String::new(), String::new(), String::new());
     for (x, setting) in points() {
-        // The dots lie beside the error bar, which they would hide.
-        setting
-            .dots()
-            .for_each(|(value, offset)| _ = write!(dots, "M{} {}h0", x + 80 + step * offset, y(value)));
-        setting
-            .tail_marks()
-            .for_each(|(_, value)| _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * step));
+        // The dots lie beside the error bar, so that they do not hide it.
+        for (value, jitter) in setting.dots() {
+            _ = write!(dots, "M{} {}h0", x + 80 + step * jitter, y(value));
+        }
+        for (_, value) in setting.tail_marks() {
+            _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * step);
+        }
         if let Some([low, high]) = setting.interval {
             _ = write!(bars, "M{} {}h100m-50 0V{}m-50 0h100", x - 50, y(low), y(high));
         }
     }
     let finite = points().filter(|(_, setting)| setting.quantiles.p50.is_finite());
     let medians = polyline(finite.map(|(x, setting)| (x, y(setting.quantiles.p50))));
-    drawing.paths(
-        0,
-        HEIGHT,
-        &[("each dots", &dots), ("worst", &ticks), ("first", &medians), ("first", &bars)],
-    );
+    let paths = [("each dots", &*dots), ("worst", &ticks), ("first", &medians), ("first", &bars)];
+    drawing.paths(0, HEIGHT, &paths);
     for (x, setting) in points() {
         let median = setting.quantiles.p50;
         drawing.dot(x, y(median), "", &setting.tooltip(column), "");

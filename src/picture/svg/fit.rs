@@ -1,14 +1,14 @@
 //! Finds room for the labels of a drawing with a fixed width, and writes the drawing.
 //!
-//! The important labels are placed first. A label that would overlap another one, or a dot, is left out. `labels.js` has the same rules for
-//! pages, with the real size of each text. Here the size is estimated.
+//! The important labels are placed first. A label that would overlap another one, or a dot, is left out. This module estimates the size
+//! of each text. `labels.js` applies the same rules to pages, with the measured sizes.
 
 use std::fmt::Write as _;
 
 use super::{Anchor, Label, PercentOfWidth, SvgElement, WIDTH, class_attribute, escaped};
 use crate::base::sort;
 
-/// Vertical shifts that are tried for a label of the class "name", in pixels.
+/// Vertical shifts in pixels, tried in this order for the label of a dot (CSS class "name").
 const NAME_SHIFTS: [i32; 5] = [0, 26, -13, 39, 52];
 
 /// A rectangle in pixels.
@@ -36,32 +36,32 @@ impl Rect {
 /// The shift (dx, dy) of a label in pixels, or `None` if the label is hidden for lack of room.
 type LabelOffset = Option<(f64, i32)>;
 
-/// Returns the markup of the parts. With a width in pixels, labels that do not fit are left out.
-pub(super) fn markup(parts: &[SvgElement], width: Option<u32>, height: u32) -> String {
+/// Returns the markup of the elements. With a width in pixels, labels that do not fit are left out.
+pub(super) fn to_markup(elements: &[SvgElement], width: Option<u32>, height: u32) -> String {
     let offsets = width.map(|width| {
         let (mut labels, mut obstacles) = (Vec::new(), Vec::new());
-        collect(parts, width, 0.0, &mut labels, &mut obstacles);
+        collect_boxes(elements, width, 0.0, &mut labels, &mut obstacles);
         place_labels(&labels, &obstacles, [width, height])
     });
     let mut offsets = offsets.map(Vec::into_iter);
     let mut markup = String::new();
-    write(&mut markup, parts, &mut || {
+    write_elements(&mut markup, elements, &mut || {
         offsets.as_mut().map_or(Some((0.0, 0)), |offsets| offsets.next().flatten())
     });
     markup
 }
 
 /// Collects the labels and the obstacles, with their positions in the whole drawing.
-fn collect<'a>(
-    parts: &'a [SvgElement],
+fn collect_boxes<'a>(
+    elements: &'a [SvgElement],
     width: u32,
     top: f64,
     labels: &mut Vec<(&'a Label, Rect)>,
     obstacles: &mut Vec<Rect>,
 ) {
     let pixels = |x: u32| f64::from(x) * f64::from(width) / f64::from(WIDTH);
-    for part in parts {
-        match part {
+    for element in elements {
+        match element {
             SvgElement::Markup(_) => {}
             SvgElement::Obstacle { x, y, .. } => {
                 let y = top + f64::from(*y);
@@ -71,8 +71,8 @@ fn collect<'a>(
                 });
             }
             SvgElement::Text(label) => labels.push((label, bounding_box(label, pixels(label.x), top))),
-            SvgElement::Nested { top: inner, parts, .. } => {
-                collect(parts, width, top + f64::from(*inner), labels, obstacles);
+            SvgElement::Nested { top: nested_top, elements, .. } => {
+                collect_boxes(elements, width, top + f64::from(*nested_top), labels, obstacles);
             }
         }
     }
@@ -109,33 +109,37 @@ fn place_labels(
     [width, height]: [u32; 2],
 ) -> Vec<LabelOffset> {
     let mut order: Vec<usize> = (0..labels.len()).collect();
-    sort::by_key(&mut order, |i| priority(&labels[*i].0.class));
-    let (mut offsets, mut taken): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
-    for i in order {
-        let (label, rect) = labels[i];
+    sort::by_key(&mut order, |index| priority(&labels[*index].0.class));
+    let (mut offsets, mut occupied): (Vec<LabelOffset>, Vec<Rect>) = (vec![None; labels.len()], Vec::new());
+    for index in order {
+        let (label, rect) = labels[index];
+        // Move the label inside the drawing. If it is too wide, its start stays visible.
         let dx = (f64::from(width) - rect.right).min(0.0).max(-rect.left);
-        let dx = if rect.left < 0.0 { -rect.left } else { dx };
         let is_name = label.class.split(' ').any(|word| word == "name");
         let shifts = if is_name { &NAME_SHIFTS[..] } else { &NAME_SHIFTS[..1] };
         let is_free = |rect: &Rect| {
             let obstacles = if is_name { obstacles } else { &[] };
             let is_outside = is_name && rect.bottom > f64::from(height);
-            let is_taken = || taken.iter().chain(obstacles).any(|other| rect.overlaps(other));
+            let is_taken = || occupied.iter().chain(obstacles).any(|obstacle| rect.overlaps(obstacle));
             !is_outside && !is_taken()
         };
-        let candidates = shifts.iter().map(|dy| (*dy, rect.moved(dx, f64::from(*dy))));
-        if let Some((dy, rect)) = candidates.into_iter().find(|(_, rect)| is_free(rect)) {
-            offsets[i] = Some((dx, dy));
-            taken.push(rect);
+        let mut candidates = shifts.iter().map(|dy| (*dy, rect.moved(dx, f64::from(*dy))));
+        if let Some((dy, rect)) = candidates.find(|(_, rect)| is_free(rect)) {
+            offsets[index] = Some((dx, dy));
+            occupied.push(rect);
         }
     }
     offsets
 }
 
-/// Writes the parts. `next_offset` returns the offset of each label in turn.
-fn write(markup: &mut String, parts: &[SvgElement], next_offset: &mut dyn FnMut() -> LabelOffset) {
-    for part in parts {
-        match part {
+/// Writes the elements. `next_offset` returns the offset of each label in turn.
+fn write_elements(
+    markup: &mut String,
+    elements: &[SvgElement],
+    next_offset: &mut dyn FnMut() -> LabelOffset,
+) {
+    for element in elements {
+        match element {
             SvgElement::Markup(text) | SvgElement::Obstacle { markup: text, .. } => markup.push_str(text),
             SvgElement::Text(label) => {
                 let Some((dx, dy)) = next_offset() else { continue };
@@ -155,9 +159,9 @@ fn write(markup: &mut String, parts: &[SvgElement], next_offset: &mut dyn FnMut(
                     escaped(text)
                 );
             }
-            SvgElement::Nested { top, height, parts } => {
+            SvgElement::Nested { top, height, elements } => {
                 _ = writeln!(markup, "<svg y=\"{top}\" width=\"100%\" height=\"{height}\">");
-                write(markup, parts, next_offset);
+                write_elements(markup, elements, next_offset);
                 markup.push_str("</svg>\n");
             }
         }
