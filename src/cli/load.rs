@@ -186,7 +186,7 @@ pub(super) fn table_columns(
 pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|text| from_os(&text));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
-        "scenario" | "what" | "args" => arg.value_parser(parser()),
+        "scenario" | "input" | "args" => arg.value_parser(parser()),
         _ => arg,
     };
     command.mut_subcommands(|command| command.mut_args(set_parser))
