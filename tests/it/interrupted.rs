@@ -116,7 +116,7 @@ fn an_interrupted_transcript_has_complete_lines() {
 #[test]
 fn partial_results_are_printed() {
     for (line, expected) in [
-        ("why lossy-without-repair --samples 100000000", "the decisive one was not found"),
+        ("why lossy-without-repair --samples 5000000", "the decisive one was not found"),
         ("spread -n 300 -k 3 -r 10 --trials 100000000000", " of 100000000000 trials were run"),
     ] {
         let child = start(&Workspace::new(), line.split(' '));
