@@ -11,7 +11,7 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
 use rumormill::process::{Guard, Logs, Program, Wire};
-use rumormill::protocol::{Named, all};
+use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::time::Span;
@@ -103,7 +103,7 @@ const FIGURES: [&str; 5] =
     ["msgs_per_op", "stable_latency_p50", "stable_latency_p95", "stable_latency_p99", "stable_latency_max"];
 
 impl Row {
-    fn named(&self) -> Named {
+    fn named(&self) -> ProtocolEntry {
         *all().find(self.protocol).expect("the protocol is in the registry")
     }
 

@@ -1,13 +1,26 @@
 //! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
 
-mod picture_methods;
-#[cfg(unix)]
-mod process_methods;
-mod run_methods;
+mod methods;
 
 pub(crate) mod picture {
     #[doc(hidden)]
-    pub use crate::picture::RunView as Look;
+    pub use crate::picture::{RunView as Look, TimeRange as Stretch};
+}
+pub(crate) mod comparison_page {
+    #[doc(hidden)]
+    pub use crate::picture::compare::ComparisonPage as Compared;
+}
+pub(crate) mod run_page {
+    #[doc(hidden)]
+    pub use crate::picture::run::RunDescription as About;
+}
+pub(crate) mod protocol {
+    #[doc(hidden)]
+    pub use crate::protocol::ProtocolEntry as Named;
+}
+pub(crate) mod glossary {
+    #[doc(hidden)]
+    pub use crate::protocol::glossary::DocumentedSetting as Knob;
 }
 pub(crate) mod rumour {
     #[doc(hidden)]

@@ -5,7 +5,7 @@
 #![allow(clippy::unwrap_used, reason = "the liars are those of the tests")]
 
 use rayon::prelude::*;
-use rumormill::explore::{Bounds, Class, Found, Kind, SearchOrder};
+use rumormill::explore::{Bounds, Class, ExploreResults, Kind, SearchOrder};
 use rumormill::run::QuietPanics;
 use rumormill::text::grouped;
 
@@ -43,7 +43,7 @@ fn of_protocols() -> String {
     let kinds = [(&Kind::ALL[..1], "messages are lost"), (&Kind::ALL, "all of the above")];
     let rows: Vec<_> = subjects.flat_map(|subject| kinds.map(|kinds| (subject.clone(), kinds))).collect();
     let row = |(subject, (kinds, words)): (Subject, (&[Kind], &str))| {
-        let bounds = Bounds::of(20, kinds.iter().copied());
+        let bounds = Bounds::new(20, kinds.iter().copied());
         let explored = |nodes| explored(subject.protocol, &subject.scope(nodes), bounds.clone());
         let cells = [3, 4, 5].map(|nodes| cell(&explored(nodes)));
         format!("| {} | {words} | {} |", subject.name, cells.join(" | "))
@@ -55,7 +55,7 @@ fn of_protocols() -> String {
 }
 
 /// Returns a table cell that summarizes an exploration.
-fn cell(found: &Found) -> String {
+fn cell(found: &ExploreResults) -> String {
     let closed = found.closed();
     let runs: u64 = found.0.range(..=closed.unwrap_or(0)).map(|(_, level)| level.runs).sum();
     let gone = found.fewest(Class::NoDiskLeft).filter(|(fewest, _)| closed >= Some(*fewest));
@@ -82,7 +82,7 @@ fn against_random(subjects: &[Subject]) -> (String, Vec<String>) {
             found.each_ref().map(|found| first(found).map_or("-".to_owned(), |(_, runs)| grouped(runs)));
         let not_found =
             first(&found[0]).is_none().then(|| format!("- *{name}*: {}.", why_not(subject, &found[0])));
-        let fewest = match (first(&found[0]), found[0].empty(), found[0].closed()) {
+        let fewest = match (first(&found[0]), found[0].vacuous_reason(), found[0].closed()) {
             (Some((fewest, _)), ..) => fewest.to_string(),
             (None, None, Some(closed)) => format!("more than {closed}"),
             (None, ..) => "-".to_owned(),
@@ -97,10 +97,10 @@ fn against_random(subjects: &[Subject]) -> (String, Vec<String>) {
 }
 
 /// Returns why exploration does not find a known mistake.
-fn why_not(subject: &Subject, found: &Found) -> String {
+fn why_not(subject: &Subject, found: &ExploreResults) -> String {
     if !subject.why_not.is_empty() {
         subject.why_not.to_owned()
-    } else if found.empty().is_some() {
+    } else if found.vacuous_reason().is_some() {
         "a node that never answers gives no wrong answer, so there is nothing to judge".to_owned()
     } else {
         let next = found.closed().map_or(0, |closed| closed + 1);

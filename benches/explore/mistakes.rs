@@ -101,7 +101,7 @@ fn liars<N: Node<Workload: Workload>>(lies: &[Lie]) -> Vec<Subject> {
                "settle": "5s", "topology": "total", "network": {{ "latency": {{ "constant": "10ms" }} }}"#
         );
         // Restart nodes quickly, while clients still send requests.
-        let bounds = Bounds { lasting: Span::from_millis(100), ..Bounds::of(20, Kind::ALL) };
+        let bounds = Bounds { lasting: Span::from_millis(100), ..Bounds::new(20, Kind::ALL) };
         Subject { name: format!("{workload}: {what}"), protocol: of::<N>(), rest, bounds, why_not }
     };
     lies.iter().map(liar).collect()

@@ -5,7 +5,7 @@
 use std::cell::Cell;
 
 use rayon::prelude::*;
-use rumormill::explore::{Bounds, Class, Explorer, Found, PARTS, base};
+use rumormill::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, base};
 use rumormill::run::{Protocol, no_disk_left, read};
 use rumormill::scenario::Scenario;
 use rumormill::text::grouped;
@@ -24,16 +24,16 @@ fn scenario(protocol: &dyn Protocol, text: &str) -> Scenario {
 }
 
 /// Explores until a partition has a run that breaks the protocol, or until the limit is reached.
-pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds) -> Found {
+pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds) -> ExploreResults {
     let scenario = base(protocol, &scenario(protocol, text));
     let most = bounds.most;
     let explorer = Explorer::new(protocol, &scenario, bounds);
-    let (made, mut found) = (Cell::new(0), Found::default());
+    let (made, mut found) = (Cell::new(0), ExploreResults::default());
     let goes_on = || made.replace(made.get() + 1) < MOST_RUNS;
     for deviations in 0..=most {
         for part in 0..PARTS {
             found.add(deviations, explorer.part(deviations, part, &goes_on));
-            if found.is_answered() || !found.is_whole() {
+            if found.has_answer() || !found.is_whole() {
                 return found;
             }
         }
@@ -45,7 +45,7 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds) -> F
 }
 
 /// Returns the minimum number of deviations that break the protocol, and the number of runs until the first such failure.
-pub(crate) fn first(found: &Found) -> Option<(u32, u64)> {
+pub(crate) fn first(found: &ExploreResults) -> Option<(u32, u64)> {
     let (fewest, sort) = found.fewest(Class::Broken)?;
     let before: u64 = found.0.range(..fewest).map(|(_, level)| level.runs).sum();
     Some((fewest, before + sort.place))

@@ -62,7 +62,7 @@ fn subject(name: &str, protocol: &'static dyn Protocol, knobs: &str, workload: &
            "topology": "total", "network": {{ "latency": {{ "constant": "10ms" }} }},
            "operations": [{{ "at": "100ms", "node": "n0", "request": {asked} }}]"#
     );
-    Subject { name: name.to_owned(), protocol, rest, bounds: Bounds::of(20, Kind::ALL), why_not: "" }
+    Subject { name: name.to_owned(), protocol, rest, bounds: Bounds::new(20, Kind::ALL), why_not: "" }
 }
 
 /// Returns protocols that lack retransmission or one of their safeguards.
@@ -99,7 +99,7 @@ fn guarded(
                {{ "at": "700ms", "node": "n1", "request": {{ "type": "broadcast", "message": 2 }} }}
            ]"#
     );
-    let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::of(20, kinds.iter().copied()) };
+    let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::new(20, kinds.iter().copied()) };
     let kinds: Vec<&str> = kinds.iter().map(|kind| kind.name()).collect();
     let name = format!("{name} without `{without}` ({})", kinds.join(", "));
     Subject { name, protocol, rest, bounds, why_not }

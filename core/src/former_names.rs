@@ -1,12 +1,18 @@
 //! Names that public items had in released versions. Each module re-exports its part, so that old programs compile. New code does not use them.
 
-mod base_methods;
-mod node_methods;
-mod run_methods;
-mod scenario_methods;
-mod sim_methods;
-mod watch_methods;
-mod workload_methods;
+mod methods;
+
+/// Defines a method under its former name, which calls the current one.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! forward {
+    ($former:ident => $current:ident($($argument:ident: $type:ty),*) $(-> $output:ty)?) => {
+        #[doc(hidden)]
+        pub fn $former($($argument: $type),*) $(-> $output)? {
+            Self::$current($($argument),*)
+        }
+    };
+}
 
 pub(crate) mod figure {
     #[doc(hidden)]
@@ -43,11 +49,11 @@ pub(crate) mod flood {
 }
 pub(crate) mod explore {
     #[doc(hidden)]
-    pub use crate::run::explore::{SearchOrder as First, VacuousReason as Empty};
+    pub use crate::run::explore::{ExploreResults as Found, SearchOrder as First, VacuousReason as Empty};
 }
 pub(crate) mod run {
     #[doc(hidden)]
-    pub use crate::run::RepeatedRuns as Trials;
+    pub use crate::run::{DrawnSchedule as Drawn, RepeatedRuns as Trials, SnapshotUnsupported as NotCopied};
 }
 pub(crate) mod why {
     #[doc(hidden)]

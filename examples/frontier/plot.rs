@@ -36,7 +36,7 @@ fn x(millis: f64) -> u32 {
 
 fn y(messages: f64) -> u32 {
     assert!((FEWEST..=MOST).contains(&messages), "{messages} messages are beyond the plot");
-    HEIGHT - Scale::log(FEWEST, MOST).at(messages, HEIGHT)
+    HEIGHT - Scale::log(FEWEST, MOST).position(messages, HEIGHT)
 }
 
 /// The lines of a panel, and what they stand for.

@@ -1,8 +1,8 @@
 //! What is fed, and what must hold: no panic, whatever comes; no byte on a terminal that steers it; JSON that is JSON; a trace
 //! that is told again is written again.
 
-use rumormill::picture::run::{About, page};
-use rumormill::picture::{RunView, Stretch};
+use rumormill::picture::run::{RunDescription, page};
+use rumormill::picture::{RunView, TimeRange};
 use rumormill::protocol::{Protocols, all, gossip::Gossip};
 use rumormill::report::{Overridden, Paint, Report};
 use rumormill::rng::{Key, Stream};
@@ -169,9 +169,9 @@ fn printers(seed: u64) -> Input {
 /// Draws a run as a page. What is shown in it ends no script.
 fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
     let (members, told) = (scenario.members(), Report::new(scenario, summary, Overridden::Yes, "").told());
-    let spread = Spread::of(recording, &members);
-    let stretch = Stretch::new(Time::ZERO, recording.ended);
-    let about = About {
+    let spread = Spread::from_recording(recording, &members);
+    let stretch = TimeRange::new(Time::ZERO, recording.ended);
+    let about = RunDescription {
         topology_seed: None,
         name: &scenario.name,
         subject: &told.subject,

@@ -11,7 +11,7 @@ use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
 use crate::base::text::{format_count, printable, wrapped};
-use crate::picture::compare::{Compared, drawing, page, sentence};
+use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::protocol::Protocols;
 use crate::run::sweep::columns::{Column, in_json};
 use crate::run::sweep::compare::{Change, ComparedRuns, Comparison};
@@ -101,13 +101,16 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let read_runs = |sweep: &StoredSweep<'_>| {
         let mut runs = ComparedRuns::default();
         sweep.for_each_run(&mut |point, run| {
-            let point =
-                if is_single_point { String::new() } else { sweep.points[point].in_normal_form().short() };
+            let point = if is_single_point {
+                String::new()
+            } else {
+                sweep.points[point].in_normal_form().short_label()
+            };
             runs.add(&point, run, &columns);
         })?;
         Ok::<_, Failure>(runs)
     };
-    let comparison = Comparison::of(&read_runs(&before)?, &read_runs(&after)?, &columns);
+    let comparison = Comparison::new(&read_runs(&before)?, &read_runs(&after)?, &columns);
     let names = [&*folders[0].to_string_lossy(), &*folders[1].to_string_lossy()];
     if comparison.pairs == 0 {
         let names = names.join(" and ");
@@ -120,7 +123,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let text = report.to_text();
     print(out, &if args.json { report.to_json() } else { text.clone() })?;
     let (is_worse, word, repeat) = (report.is_worse(), report.verdict(), &command_for_charts());
-    let compared = Compared { names, columns, comparison, text: &text, word, is_worse, repeat };
+    let compared = ComparisonPage { names, columns, comparison, text: &text, word, is_worse, repeat };
     let svg = || drawing(&compared).file(960, "comparison");
     if let Some(path) = &args.html.html {
         write_picture_file(path, "--html", &page(&compared))?;

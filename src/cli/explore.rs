@@ -22,7 +22,7 @@ use crate::base::id::NodeSet;
 use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::protocol::Protocols;
-use crate::run::explore::{Bounds, Explorer, Found, KINDS, Kind, Part, SearchOrder, base};
+use crate::run::explore::{Bounds, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base};
 use crate::run::sweep::folder::{Folder, FolderState};
 use crate::run::sweep::shard::Shard;
 use crate::run::sweep::sweep as run_in_parallel;
@@ -142,15 +142,15 @@ impl Args {
         Ok(Bounds {
             from: self.within.as_ref().map_or(Time::ZERO, |within| within.start),
             until: self.within.as_ref().map(|within| within.end),
-            nodes: (!self.nodes.is_empty()).then(|| NodeSet::of(nodes)),
+            nodes: (!self.nodes.is_empty()).then(|| NodeSet::from_nodes(nodes)),
             lasting: self.lasting,
             first: self.first,
-            ..Bounds::of(self.deviations, kinds)
+            ..Bounds::new(self.deviations, kinds)
         })
     }
 
     fn jobs(&self) -> usize {
-        self.jobs.unwrap_or_else(crate::base::thread_pool::cores)
+        self.jobs.unwrap_or_else(crate::base::thread_pool::core_count)
     }
 
     /// Returns the scenario without deviations and, unless `--as-drawn` is given, without random network faults.
@@ -224,10 +224,10 @@ fn run_remaining(
     scope: &ExploreScope<'_>,
     budget: &TimeBudget,
     durations: &mut LevelDurations,
-) -> Result<Found, Failure> {
+) -> Result<ExploreResults, Failure> {
     let (manifest, points) = storage::build_manifest(scope);
     let manifest = resume_manifest(protocols, args.out.as_deref(), manifest)?;
-    let (mut results, mut stored_parts) = (Found::default(), 0);
+    let (mut results, mut stored_parts) = (ExploreResults::default(), 0);
     let mut folder = None;
     if let Some(path) = &args.out {
         let on_line = |deviations: usize, stored_part: &StoredPart| {
@@ -240,11 +240,11 @@ fn run_remaining(
         let folder = folder.insert(open_folder);
         if stored_parts > 0 && !folder.manifest.has_current_engine() {
             restart_sweep(path, folder, &manifest)?;
-            (results, stored_parts) = (Found::default(), 0);
+            (results, stored_parts) = (ExploreResults::default(), 0);
         }
     }
     let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
-    let part_range = manifest.share();
+    let part_range = manifest.shard_seeds();
     let parts_per_level = part_range.end - part_range.start;
     let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_parts);
     for (deviations, point) in (0..).zip(&points) {
@@ -253,8 +253,7 @@ fn run_remaining(
         // A level is skipped if a lower level breaks the protocol. Without shards it is also skipped if a lower level has no runs. A shard
         // may have no run with two deviations, but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
-        let has_conclusion =
-            if scope.shard.is_some() { results.is_answered() } else { results.is_finished() };
+        let has_conclusion = if scope.shard.is_some() { results.has_answer() } else { results.is_finished() };
         let is_needed = is_started || (stored_in_level == 0 && !has_conclusion);
         let run_part =
             |part| Ok(is_needed.then(|| explorer.part(deviations, part, &|| budget.has_time_left())));

@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-use crate::protocol::Named;
+use crate::protocol::ProtocolEntry;
 use crate::workload::FaultClass;
 
 /// Lists kinds of faults for a sentence.
@@ -12,7 +12,7 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 }
 
 /// Prints a note to stderr if the nemesis has kinds of faults that the protocol does not have to survive.
-pub(super) fn note_unsupported_faults(registry_entry: &Named, nemesis: &[&str]) {
+pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[&str]) {
     // `swarm` only mixes other kinds of faults. `churn` and `disk` count as crashes.
     let kinds = nemesis.iter().copied().filter(|kind| *kind != "swarm");
     let nemesis =

@@ -33,7 +33,7 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     let (program, arguments) = args.node.split_first().expect("a program is required");
     let mut node = Command::new(program);
     node.args(arguments);
-    args.files.into_iter().for_each(process::lower);
+    args.files.into_iter().for_each(process::set_open_file_limit);
     #[cfg(target_arch = "x86_64")]
     if args.sockets {
         process::trap_socket_calls()

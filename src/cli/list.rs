@@ -8,7 +8,7 @@ use super::load::program_path;
 use super::{CliResult, fault_tolerance, print};
 use crate::base::text::wrapped;
 use crate::protocol::Protocols;
-use crate::protocol::glossary::{Knob, glossary, of_protocols};
+use crate::protocol::glossary::{DocumentedSetting, glossary, of_protocols};
 use crate::scenario::document::Document;
 
 #[derive(clap::Args)]
@@ -29,7 +29,7 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     for (protocol, settings) in of_protocols(protocols) {
         _ = writeln!(text, "  {:<width$}  serves {}", protocol.name, protocol.workload);
         write_description(&mut text, width + 4, protocol.about);
-        for Knob { name, default, is_required, .. } in settings {
+        for DocumentedSetting { name, default, is_required, .. } in settings {
             let default =
                 default.unwrap_or_else(|| if is_required { "(must be given)" } else { "null" }.to_owned());
             _ = writeln!(text, "{:>indent$}{name} = {default}", "", indent = width + 6);

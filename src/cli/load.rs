@@ -14,12 +14,12 @@ use super::{Exit, Failure, builtin, shell_word, shell_words, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::time::Span;
-use crate::protocol::{Named, Protocols};
+use crate::protocol::{ProtocolEntry, Protocols};
 use crate::run::Protocol;
 use crate::run::report::Overridden;
 use crate::run::sweep::columns::{self, Column};
 use crate::run::sweep::findings::COST;
-use crate::run::sweep::folder::kept_figures;
+use crate::run::sweep::folder::stored_figure_keys;
 use crate::run::sweep::short_form;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError, nearest};
@@ -107,7 +107,7 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
 /// A valid scenario with its protocol, and the document that it was parsed from.
 pub(super) struct LoadedScenario<'a> {
     /// The scenario's protocol in the registry, with its workload and figures.
-    pub(super) registry_entry: &'a Named,
+    pub(super) registry_entry: &'a ProtocolEntry,
     /// The scenario with all defaults filled in.
     pub(super) scenario: Scenario,
     pub(super) document: Document,
@@ -157,7 +157,7 @@ pub(super) fn stored_columns(
         common
     };
     let LoadedScenario { scenario, registry_entry, .. } = loaded;
-    match folders.iter().filter_map(|folder| kept_figures(folder)).reduce(keep_common) {
+    match folders.iter().filter_map(|folder| stored_figure_keys(folder)).reduce(keep_common) {
         Some(stored_figures) if requested.is_empty() => {
             Ok(columns::default_columns_among(scenario, registry_entry.figures, &stored_figures))
         }

@@ -6,8 +6,8 @@ use super::Failure;
 use crate::base::id::{Members, NodeSet};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
-use crate::picture::run::{About, drawing, page};
-use crate::picture::{RunView, Stretch};
+use crate::picture::run::{RunDescription, drawing, page};
+use crate::picture::{RunView, TimeRange};
 use crate::run::atomic_file;
 use crate::run::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, QuietPanics, run_with_stories};
@@ -84,14 +84,14 @@ impl<'a> RunPage<'a> {
     }
 
     /// Calls `draw` with the input for pages and drawings.
-    pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &About<'_>) -> String) -> String {
+    pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &RunDescription<'_>) -> String) -> String {
         let (run, members) = (self.recording, &self.members);
-        let spread = Spread { regions: self.regions.clone(), ..Spread::of(run, members) };
+        let spread = Spread { regions: self.regions.clone(), ..Spread::from_recording(run, members) };
         let stretch =
-            Stretch::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
+            TimeRange::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
         let RunPage { name, subject, topology, topology_seed, value, report, .. } = *self;
         let Annotations { note, extra_html, failure_curve, cursor } = self.annotations;
-        let about = About {
+        let about = RunDescription {
             name,
             subject,
             topology,

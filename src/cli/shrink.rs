@@ -113,7 +113,7 @@ impl ShrinkResult {
         interrupt: &Interrupt,
     ) -> Result<ShrinkResult, Failure> {
         let scenario = failing.clone();
-        let first_run = interrupt.run_interruptible(move || Reason::of(protocol, &scenario))?;
+        let first_run = interrupt.run_interruptible(move || Reason::from_run(protocol, &scenario))?;
         let first_run =
             first_run.ok_or_else(|| interrupt.to_failure(", before it was known why the run fails"))?;
         let (reason, before) = first_run.ok_or_else(|| no_failure_error(&failing))?;
@@ -148,7 +148,7 @@ impl ShrinkResult {
             ));
             elapsed < budget && !interrupt.is_set()
         };
-        let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
+        let jobs = jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let end = search(&mut shrinker, jobs, still_fails, should_continue);
         drop(status);
         let stop_reason = if interrupt.is_set() {
@@ -323,7 +323,7 @@ mod tests {
     use super::*;
     use crate::base::rng::Reseed;
     use crate::protocol::gossip::Gossip;
-    use crate::run::{Drawn, RepeatedRuns, of};
+    use crate::run::{DrawnSchedule, RepeatedRuns, of};
     use crate::scenario::document::{Document, ScenarioError};
     use crate::sim::Observer;
 
@@ -337,7 +337,7 @@ mod tests {
         fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
             of::<Gossip>().in_full(scenario, document)
         }
-        fn drawn(&self, scenario: &Scenario) -> Drawn {
+        fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
             of::<Gossip>().drawn(scenario)
         }
         fn run(

@@ -160,7 +160,7 @@ fn run_trials(
     count: u64,
     interrupt: &Interrupt,
 ) -> Result<Option<Trials>, Failure> {
-    let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
+    let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     let mut bar = ProgressBar::new("trials", count, 0);
     let progress = |done| bar.show(done, None);
     let stop = interrupt.flag();

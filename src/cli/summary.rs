@@ -120,7 +120,11 @@ impl Exports {
             || point_count > 1;
         let summary = SweepSummary::new(point_count, columns);
         let is_needed = needs_chart_figures && !chart_figures.is_empty();
-        Ok(summary.with(if is_needed { load::columns(&chart_figures, base)? } else { Vec::new() }))
+        Ok(summary.with_chart_columns(if is_needed {
+            load::columns(&chart_figures, base)?
+        } else {
+            Vec::new()
+        }))
     }
 }
 

@@ -133,7 +133,7 @@ pub(super) fn sweep_loaded(
         protocol: Some(base.scenario.protocol_or_program().to_owned()),
         scenario: Raw(stored_document(&base).root().json()),
     };
-    if manifest.share().is_empty() {
+    if manifest.shard_seeds().is_empty() {
         let seeds = args.seeds.end - args.seeds.start;
         let text = format!(
             "--shard {}: this shard is empty, since there are only {seeds} seeds; use fewer shards",
@@ -170,7 +170,7 @@ fn run_remaining(
     let interrupt = Interrupt::install()?;
     let columns = summary.columns.clone();
     let empty_summary = summary.clone();
-    let seeds = manifest.share();
+    let seeds = manifest.shard_seeds();
     let seeds_per_point = seeds.end - seeds.start;
     let total = seeds_per_point.saturating_mul(points.len() as u64);
     let mut folder = None;
@@ -214,7 +214,7 @@ fn run_remaining(
     }
     let (mut done, mut failures) = (summary.runs(), summary.failures());
     let mut bar = ProgressBar::new("seeds", total, done);
-    let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
+    let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
     let run = |run_index: u64| {
         let (point_index, seed) =

@@ -21,7 +21,7 @@ pub(super) fn parse(text: &str) -> Result<Topology, String> {
 pub(super) fn check(topology: Topology, nodes: u64) -> Result<(), Failure> {
     const MAX_TOPOLOGY_NODES: u32 = 1_000_000;
     let problem = match u32::try_from(nodes) {
-        Ok(nodes @ ..=MAX_TOPOLOGY_NODES) => topology.problem(nodes),
+        Ok(nodes @ ..=MAX_TOPOLOGY_NODES) => topology.validation_error(nodes),
         Ok(_) | Err(_) => Some(format!("at most {MAX_TOPOLOGY_NODES} nodes are possible with neighbours")),
     };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--topology: {text}"))))

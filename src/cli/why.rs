@@ -65,7 +65,7 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     check_conflicts(&[loaded.reserved_file()], &[("--html", args.html.html.as_deref())])?;
-    let jobs = args.jobs.map_or_else(crate::base::thread_pool::cores, |jobs| jobs.get().min(MAX_JOBS));
+    let jobs = args.jobs.map_or_else(crate::base::thread_pool::core_count, |jobs| jobs.get().min(MAX_JOBS));
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();

@@ -139,7 +139,7 @@ struct Bars(Vec<(u32, u32, u32)>);
 impl Bars {
     /// Adds a bar for a period, if it is visible. The bars of one row must be added from left to right.
     fn add(&mut self, view: &RunView<'_>, period: &Period, top: u32) {
-        if !view.stretch.touches(period.from, period.until) {
+        if !view.stretch.overlaps(period.from, period.until) {
             return;
         }
         let left = view.stretch.x(period.from);
@@ -204,7 +204,7 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
             let shade = ((count * 3).div_ceil(peer_count).clamp(1, 3) - 1) as usize;
             removed[shade].add(view, period, top + 1);
             let is_down = outages.iter().any(|outage| outage.contains(from));
-            if !is_down && view.stretch.shows(from) && crosses.len() < MAX_BELIEF_CROSSES {
+            if !is_down && view.stretch.contains(from) && crosses.len() < MAX_BELIEF_CROSSES {
                 let tooltip =
                     format!("{node} is alive, but {count} of {peer_count} others have removed it at {from}");
                 let label = format!("removed by {count} of {peer_count}");

@@ -48,7 +48,7 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
             let nodes: Vec<NodeId> =
                 view.members.iter().filter(|node| group_of[node.index()] == group).collect();
             if !nodes.is_empty() {
-                groups.push((NodeSet::of(nodes.clone()).to_string(), nodes));
+                groups.push((NodeSet::from_nodes(nodes.clone()).to_string(), nodes));
             }
         }
     }
@@ -154,7 +154,7 @@ fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
         |fault| (partition_groups(fault, view.members).is_some(), view.fault_end(fault));
     let Some((_, healed_at)) = view.run.faults.values().map(is_partition_and_end).max() else { return };
     if let Some((time, _)) = missing_replicas.iter().find(|(time, count)| *time >= healed_at && *count == 0)
-        && view.stretch.shows(*time)
+        && view.stretch.contains(*time)
     {
         let x = view.stretch.x(*time);
         drawing.paths(top, HEIGHT, &[("axis", &format!("M{x} 0v{HEIGHT}"))]);

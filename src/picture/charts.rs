@@ -90,11 +90,11 @@ fn choose_scale(column: &Column, values: &[f64]) -> Scale {
     match column.unit {
         // Near 100 % small differences count, so the axis begins just below the lowest share.
         Unit::Share | Unit::Within if min > 0.5 => Scale::around([min, 1.0].into_iter()),
-        Unit::Share | Unit::Within => Scale::even(1.0),
+        Unit::Share | Unit::Within => Scale::linear(1.0),
         Unit::Count | Unit::Gain | Unit::Number | Unit::Span if min > 0.0 && max > 20.0 * min => {
             Scale::log(min, max)
         }
-        Unit::Count | Unit::Gain | Unit::Number | Unit::Span => Scale::even(max * 1.02),
+        Unit::Count | Unit::Gain | Unit::Number | Unit::Span => Scale::linear(max * 1.02),
     }
 }
 
@@ -139,7 +139,7 @@ pub(super) fn heat_map(
         extremes.extend(cell.extremes());
     }
     let (min, max) = finite_extremes(&scores);
-    let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::even(max) };
+    let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::linear(max) };
     let bar_scale = choose_scale(column, &extremes);
     let width = (RIGHT - CELLS_LEFT) / x_names.len().max(1) as u32;
     let x = |index: usize| CELLS_LEFT + width * index as u32;
@@ -156,7 +156,7 @@ pub(super) fn heat_map(
             let Quantiles { p50, worst, .. } = cell.quantiles;
             let opacity = match badness(p50).is_finite() {
                 true if min == max => 8,
-                true => 8 + shade_scale.at(badness(p50), 42),
+                true => 8 + shade_scale.position(badness(p50), 42),
                 false => 60,
             };
             let is_over_limit = misses_bound(worst);
@@ -195,7 +195,7 @@ struct SpreadBars {
 impl SpreadBars {
     /// Adds a bar whose scale begins at `left`. Runs that never finish are at its right end.
     fn add(&mut self, values: &SeedValues, scale: &Scale, left: u32, width: u32) {
-        let x = |value: f64| left + scale.at(value, width);
+        let x = |value: f64| left + scale.position(value, width);
         _ = write!(self.tracks, "M{left} 5h{width}");
         let [min, max] = values.extremes().map(x);
         _ = write!(self.ranges, "M{min} 0v10m0 -5H{max}m0 -5v10");
@@ -256,9 +256,9 @@ pub(super) fn cost_chart(
     times.extend(limit.map(|limit| limit.as_nanos() as f64));
     let (x_scale, y_scale) = (Scale::around(costs.into_iter()), choose_scale(latency_column, &times));
     let y = |value: f64| {
-        if value.is_finite() { COST_HEIGHT - 8 - y_scale.at(value, COST_HEIGHT - 40) } else { 8 }
+        if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - 40) } else { 8 }
     };
-    let x = |value: f64| LEFT + x_scale.at(value, RIGHT - LEFT - 300);
+    let x = |value: f64| LEFT + x_scale.position(value, RIGHT - LEFT - 300);
     let mut drawing = Drawing::default();
     draw_y_grid(&mut drawing, COST_HEIGHT, label_ticks(latency_column, &y_scale.ticks(), &y));
     draw_x_grid(&mut drawing, COST_HEIGHT, label_ticks(cost_column, &x_scale.ticks(), &x));
@@ -316,8 +316,8 @@ pub(super) fn cost_chart(
 /// Draws the share of failing runs for each name, with its 95 % confidence interval.
 pub(super) fn rate_chart(rates: &[(String, Rate)]) -> Drawing {
     let max = rates.iter().map(|(_, rate)| rate.high).fold(0.0, f64::max);
-    let scale = Scale::even((max * 100.0).max(1.0));
-    let x = |share: f64| LEFT / 2 + scale.at(100.0 * share, RIGHT - LEFT);
+    let scale = Scale::linear((max * 100.0).max(1.0));
+    let x = |share: f64| LEFT / 2 + scale.position(100.0 * share, RIGHT - LEFT);
     let mut drawing = Drawing::default();
     let height = ROW_HEIGHT * rates.len() as u32;
     let marks = scale.ticks().into_iter().map(|percent| (x(percent / 100.0), format!("{percent} %")));

@@ -9,13 +9,14 @@ use super::sweep::{Chart, figure_title, finish_page, header_html, section_html, 
 use super::words::figure_label;
 use crate::base::sort;
 use crate::base::text::format_count;
+pub use crate::former_names::comparison_page::*;
 use crate::picture::svg::Drawing;
 use crate::run::sweep::columns::Column;
 use crate::run::sweep::compare::{Change, Comparison};
 
 /// Input for the page.
 #[derive(Clone, Copy, Debug)]
-pub struct Compared<'a> {
+pub struct ComparisonPage<'a> {
     /// Names of the two sweeps: before and after.
     pub names: [&'a str; 2],
     /// The compared figures.
@@ -36,8 +37,8 @@ pub struct Compared<'a> {
 const MAX_COMPARED_POINTS: usize = 30;
 
 /// Returns a chart for each figure, in descending order of the largest significant change.
-fn charts(input: &Compared<'_>) -> Vec<Chart> {
-    let Compared { columns, comparison, .. } = input;
+fn charts(input: &ComparisonPage<'_>) -> Vec<Chart> {
+    let ComparisonPage { columns, comparison, .. } = input;
     let significant = significant_changes(columns, comparison);
     let mut order: Vec<usize> = (0..columns.len()).collect();
     sort::by_key(&mut order, |index| {
@@ -47,7 +48,7 @@ fn charts(input: &Compared<'_>) -> Vec<Chart> {
 }
 
 /// Returns the chart of the figure with this column index: two rows for each point, before and after.
-fn figure_chart(input: &Compared<'_>, index: usize) -> Option<Chart> {
+fn figure_chart(input: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
     let ([before, after], column) = (input.names, &input.columns[index]);
     let changes: Vec<_> = input.comparison.changes.iter().filter(|change| change.column == index).collect();
     let title = match changes.as_slice() {
@@ -78,7 +79,7 @@ fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
 }
 
 /// Returns the page as HTML.
-pub fn page(input: &Compared<'_>) -> String {
+pub fn page(input: &ComparisonPage<'_>) -> String {
     let [before, after] = input.names;
     let (verdict, class) = (input.word, if input.is_worse { "fail" } else { "pass" });
     let (_, figures_text) = input.text.split_once("\n\n").unwrap_or_default();
@@ -92,12 +93,12 @@ pub fn page(input: &Compared<'_>) -> String {
 }
 
 /// Returns all charts in one drawing.
-pub fn drawing(input: &Compared<'_>) -> Drawing {
+pub fn drawing(input: &ComparisonPage<'_>) -> Drawing {
     let answer = sentence(input.names, input.columns, input.comparison);
     stack_charts(&answer, &describe_conditions(input), &charts(input), input.repeat)
 }
 
-fn describe_conditions(input: &Compared<'_>) -> String {
+fn describe_conditions(input: &ComparisonPage<'_>) -> String {
     let ([before, after], pairs) = (input.names, format_count(input.comparison.pairs, "pair"));
     format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
 }

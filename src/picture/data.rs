@@ -10,7 +10,7 @@ use super::initial_view::InitialView;
 use super::moments::{key_moments, without_index};
 use super::node_order::{Shape, cluster_areas, cluster_shape, drawn_links, partition_groups};
 use super::report_data::ReportData;
-use super::run::About;
+use super::run::RunDescription;
 use super::tables::{body_columns, event_columns};
 use super::thinned::ThinnedRun;
 use super::{RunView, page};
@@ -122,7 +122,7 @@ pub(super) fn page_data(
     view: &RunView<'_>,
     thinned: &ThinnedRun<'_>,
     subject: Subject,
-    about: &About<'_>,
+    about: &RunDescription<'_>,
     value: Option<usize>,
     report: Option<ReportData<'_>>,
 ) -> Vec<(&'static str, String)> {
@@ -172,7 +172,7 @@ fn fault_data(view: &RunView<'_>, index: usize, fault: &RecordedFault, unit: Tim
         let nodes_of = |group| {
             let nodes =
                 (0..).map(NodeId).zip(&group_of).filter(|(_, node_group)| **node_group == Some(group));
-            node_ranges(&NodeSet::of(nodes.map(|(node, _)| node)))
+            node_ranges(&NodeSet::from_nodes(nodes.map(|(node, _)| node)))
         };
         (0..count.min(MAX_GROUPS)).map(nodes_of).collect()
     };

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::Scale;
 use crate::base::text::format_thousands;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::run::explore::{Class, Found, Level};
+use crate::run::explore::{Class, ExploreResults, Level};
 
 /// Left and right edge of the bars, in horizontal units.
 const LEFT: u32 = 1_400;
@@ -18,7 +18,7 @@ const ROW_HEIGHT: u32 = 20;
 /// Returns a section for an HTML page, with a chart and a table.
 ///
 /// `durations` has the time taken for each number of deviations. It lacks the numbers that were finished before the exploration was resumed.
-pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
+pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\
          <p class=\"quiet\">The length of a bar is the number of runs, on a logarithmic scale. Red: runs that break the protocol. \
@@ -46,7 +46,7 @@ pub fn section(results: &Found, durations: &BTreeMap<u32, Duration>) -> String {
 }
 
 /// Returns one sentence with the result.
-fn sentence(results: &Found) -> String {
+fn sentence(results: &ExploreResults) -> String {
     let Some((deviations, level)) = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0)
     else {
         let runs = format_thousands(results.0.values().map(|level| level.runs).sum());
@@ -66,7 +66,7 @@ fn sentence(results: &Found) -> String {
 }
 
 /// Draws a bar for each number of deviations. The length of a bar is on a logarithmic scale.
-fn draw_bars(results: &Found) -> Drawing {
+fn draw_bars(results: &ExploreResults) -> Drawing {
     let max = results.0.values().map(|level| level.runs).max().unwrap_or(1);
     let scale = Scale::log(0.5, max as f64 + 1.0);
     let mut drawing = Drawing::default();
@@ -79,7 +79,7 @@ fn draw_bars(results: &Found) -> Drawing {
 }
 
 fn draw_bar(drawing: &mut Drawing, scale: &Scale, top: u32, level: &Level) {
-    let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.at(runs as f64, RIGHT - LEFT) };
+    let bar_end = |runs: u64| LEFT + if runs == 0 { 0 } else { scale.position(runs as f64, RIGHT - LEFT) };
     let broken = level.failing(Class::Broken);
     let [run_count, broken_count] = [level.runs, broken].map(format_thousands);
     let title = format!("{run_count} runs, {broken_count} of them break the protocol");

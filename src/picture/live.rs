@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::RunView;
 use super::moments::without_index;
 use super::page::{Page, RUN_SCRIPTS, json};
-use super::run::{About, StaticDrawings, build_page};
+use super::run::{RunDescription, StaticDrawings, build_page};
 use super::svg::escaped;
 use crate::base::text::truncate_chars;
 use crate::sim::fault::Fault;
@@ -95,7 +95,7 @@ fn fault_times(fault: &Fault) -> String {
 }
 
 /// Returns the page as HTML.
-pub(crate) fn page(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_>) -> String {
+pub(crate) fn page(view: &RunView<'_>, about: &RunDescription<'_>, controls: &Controls<'_>) -> String {
     let mut page = build_page(view, about, StaticDrawings::Included);
     let sliders: String = controls.sliders.iter().map(|listed| listed.slider.html()).collect();
     page.body.insert_str(0, &include_str!("script/live.html").replace("SLIDERS", &sliders));
@@ -107,7 +107,7 @@ pub(crate) fn page(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_
 }
 
 /// Returns an update for an open page: the data and the body of a new run, as a JSON object of texts.
-pub(crate) fn update(view: &RunView<'_>, about: &About<'_>, controls: &Controls<'_>) -> String {
+pub(crate) fn update(view: &RunView<'_>, about: &RunDescription<'_>, controls: &Controls<'_>) -> String {
     let Page { body, data, .. } = build_page(view, about, StaticDrawings::Omitted);
     let mut update = serde_json::json!({ "controls": json(controls), "html": body });
     for (name, text) in data {

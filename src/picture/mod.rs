@@ -38,7 +38,7 @@ mod time_axis;
 mod words;
 
 pub use scale::Scale;
-pub use time_axis::Stretch;
+pub use time_axis::TimeRange;
 
 /// Input for the drawings of a run.
 #[derive(Clone, Copy, Debug)]
@@ -50,7 +50,7 @@ pub struct RunView<'a> {
     /// How the values spread.
     pub spread: &'a Spread,
     /// The time range to show.
-    pub stretch: Stretch,
+    pub stretch: TimeRange,
     /// Probability that the run still fails if everything random is redrawn from a given time on, for several times. Empty if it was not
     /// computed.
     pub why: &'a [(Time, f64)],

@@ -124,8 +124,9 @@ const MAX_AREAS: usize = 6;
 /// Returns the areas of the cluster: its regions, or else the groups of the longest partition. Only regions have names.
 pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let members = view.members;
-    let in_area =
-        |contains: &dyn Fn(NodeId) -> bool| NodeSet::of(members.iter().filter(|node| contains(*node)));
+    let in_area = |contains: &dyn Fn(NodeId) -> bool| {
+        NodeSet::from_nodes(members.iter().filter(|node| contains(*node)))
+    };
     let regions = &view.spread.regions;
     let mut areas: Vec<(String, NodeSet)> =
         regions.iter().map(|(name, nodes)| (name.clone(), in_area(&|node| nodes.contains(node)))).collect();

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::by_group::{HEIGHT as COMPLETENESS_HEIGHT, draw_group_curves};
-use super::{RunView, Stretch};
+use super::{RunView, TimeRange};
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::descriptions;
@@ -55,7 +55,7 @@ fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
 }
 
 /// Draws a time axis: vertical lines at round times, with labels below.
-pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &Stretch, top: u32, height: u32) {
+pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &TimeRange, top: u32, height: u32) {
     let ticks = stretch.ticks();
     let mut lines = String::new();
     ticks.iter().for_each(|(x, _)| _ = write!(lines, "M{x} 0v{height}"));
@@ -75,7 +75,7 @@ pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32
     let mut next_free_x = 0;
     for (index, RecordedFault { from, until, fault }) in &view.run.faults {
         let until = until.unwrap_or(view.run.ended);
-        if !view.stretch.touches(*from, until) {
+        if !view.stretch.overlaps(*from, until) {
             continue;
         }
         let (x, end) = (view.stretch.x(*from), view.stretch.x(until));
@@ -115,7 +115,7 @@ fn is_link_fault(fault: &Fault) -> bool {
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.
 fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let (mut fail, mut info, mut stale) = (Marks::default(), Marks::default(), Marks::default());
-    for operation in view.run.operations.iter().filter(|op| view.stretch.shows(op.asked)) {
+    for operation in view.run.operations.iter().filter(|op| view.stretch.contains(op.asked)) {
         let x = view.stretch.x(operation.asked);
         match operation.outcome {
             Outcome::Fail => fail.add(x),

@@ -98,8 +98,8 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     }
     let y_max = 2.0 * max_fanout.unwrap_or(1) as f64;
     let (y_scale, x_scale) = (Scale::log(1.0, y_max), Scale::log(min_nodes, max_nodes));
-    let x = |nodes: u64| LEFT + x_scale.at(nodes as f64, RIGHT - LEFT - 2_300);
-    let y = |fanout: u64| HEIGHT - 6 - y_scale.at(fanout as f64, HEIGHT - 20);
+    let x = |nodes: u64| LEFT + x_scale.position(nodes as f64, RIGHT - LEFT - 2_300);
+    let y = |fanout: u64| HEIGHT - 6 - y_scale.position(fanout as f64, HEIGHT - 20);
     let fanouts: Vec<_> =
         y_scale.ticks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
     let sizes: Vec<_> = x_scale.ticks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();

@@ -14,10 +14,11 @@ use super::sequence::draw_sequence;
 use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
 use super::thinned::{MAX_PAGE_EVENTS, thin_run};
 use super::words::format_duration;
-use super::{RunView, Stretch, page};
+use super::{RunView, TimeRange, page};
 use crate::base::text::{format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
+pub use crate::former_names::run_page::*;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::{Spread, ValueSpread};
@@ -26,7 +27,7 @@ use crate::workload::Verdict;
 
 /// Input for the page, apart from the recorded events.
 #[derive(Clone, Copy, Debug)]
-pub struct About<'a> {
+pub struct RunDescription<'a> {
     /// Name of the scenario.
     pub name: &'a str,
     /// Protocol, number of nodes and seed.
@@ -48,7 +49,7 @@ pub struct About<'a> {
 }
 
 /// Returns the page as HTML.
-pub fn page(view: &RunView<'_>, about: &About<'_>) -> String {
+pub fn page(view: &RunView<'_>, about: &RunDescription<'_>) -> String {
     build_page(view, about, StaticDrawings::Included).html()
 }
 
@@ -59,7 +60,11 @@ pub(super) enum StaticDrawings {
     Omitted,
 }
 
-pub(super) fn build_page<'a>(view: &RunView<'_>, about: &About<'a>, drawings: StaticDrawings) -> Page<'a> {
+pub(super) fn build_page<'a>(
+    view: &RunView<'_>,
+    about: &RunDescription<'a>,
+    drawings: StaticDrawings,
+) -> Page<'a> {
     match detect_subject(view, about.told) {
         Subject::Values => render_page(Subject::Values, view, about, drawings),
         subject => without_values(view, |view| render_page(subject, view, about, drawings)),
@@ -72,10 +77,10 @@ fn render_page<'a>(
     about: &About<'a>,
     drawings: StaticDrawings,
 ) -> Page<'a> {
-    let About { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
+    let RunDescription { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
     let value = selected_value(view, about);
     let thinned = thin_run(view, cursor, MAX_PAGE_EVENTS);
-    let full_run = &RunView { stretch: Stretch::new(Time::ZERO, view.run.ended), ..*view };
+    let full_run = &RunView { stretch: TimeRange::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
     let title = summary_sentence(full_run, report);
     add_header(&mut body, about, &title);
@@ -115,7 +120,7 @@ fn render_page<'a>(
 }
 
 /// Returns the index of the value that the user or the report has selected.
-fn selected_value(view: &RunView<'_>, about: &About<'_>) -> Option<usize> {
+fn selected_value(view: &RunView<'_>, about: &RunDescription<'_>) -> Option<usize> {
     let selected = label(about.value?);
     view.run.values.iter().position(|value| *value == selected)
 }
@@ -188,14 +193,14 @@ fn failure_diagram(
 }
 
 /// Returns the overview and the messages in one drawing, for an SVG file.
-pub fn drawing(view: &RunView<'_>, about: &About<'_>) -> Drawing {
+pub fn drawing(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
     match detect_subject(view, about.told) {
         Subject::Requests => without_values(view, |view| draw_run(view, about)),
         Subject::Values | Subject::Members => draw_run(view, about),
     }
 }
 
-fn draw_run(view: &RunView<'_>, about: &About<'_>) -> Drawing {
+fn draw_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
     let mut drawing = Drawing::default();
     drawing.paragraph("large", &summary_sentence(view, about.told), 100);
     drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
@@ -237,7 +242,7 @@ fn lanes_caption(view: &RunView<'_>) -> String {
         let or_syncs = if has_syncs { ", or waits for its disk" } else { "" };
         legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }
-    let mut visible = view.run.messages.iter().filter(|message| view.stretch.shows(message.at));
+    let mut visible = view.run.messages.iter().filter(|message| view.stretch.contains(message.at));
     if visible.nth(MAX_DRAWN_MESSAGES).is_none() {
         legend.push("blue: messages".to_owned());
     }
@@ -245,8 +250,8 @@ fn lanes_caption(view: &RunView<'_>) -> String {
 }
 
 /// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
-fn add_header(body: &mut String, about: &About<'_>, sentence: &str) {
-    let About { mut name, mut subject, told: report, note, .. } = *about;
+fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
+    let RunDescription { mut name, mut subject, told: report, note, .. } = *about;
     // If protocol and workload have the same name, such as "echo", show that name once instead of "echo-echo: echo under echo".
     if let Some((names, nodes_and_seed)) = subject.split_once(", ")
         && let Some((protocol, workload)) = names.split_once(" under ")

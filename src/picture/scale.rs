@@ -13,7 +13,7 @@ const MAX_MARKS: f64 = 7.0;
 
 impl Scale {
     /// Creates a linear scale from 0 to `max`.
-    pub fn even(max: f64) -> Scale {
+    pub fn linear(max: f64) -> Scale {
         Scale { min: 0.0, max: if max > 0.0 { max } else { 1.0 }, is_log: false }
     }
 
@@ -34,7 +34,7 @@ impl Scale {
     }
 
     /// Returns the position of a number on an axis of this length. Numbers outside the scale are moved to its ends.
-    pub fn at(&self, number: f64, length: u32) -> u32 {
+    pub fn position(&self, number: f64, length: u32) -> u32 {
         let share = match self.is_log {
             true => libm::log10(number.max(self.min) / self.min) / libm::log10(self.max / self.min),
             false => (number - self.min) / (self.max - self.min),
@@ -87,16 +87,16 @@ mod tests {
 
     #[test]
     fn marks_are_round_and_few() {
-        assert_eq!(Scale::even(130.0).ticks(), [0.0, 20.0, 40.0, 60.0, 80.0, 100.0, 120.0]);
+        assert_eq!(Scale::linear(130.0).ticks(), [0.0, 20.0, 40.0, 60.0, 80.0, 100.0, 120.0]);
         assert_eq!(Scale::log(3.0, 70.0).ticks(), [2.0, 5.0, 10.0, 20.0, 50.0, 100.0]);
         assert_eq!(Scale::log(0.001, 9_000.0).ticks().len(), 8);
-        assert_eq!(Scale::even(0.0).ticks().len(), 6);
+        assert_eq!(Scale::linear(0.0).ticks().len(), 6);
     }
 
     #[test]
     fn ratios_are_equally_long_on_a_log_scale() {
         let scale = Scale::log(1.0, 100.0);
-        assert_eq!([0.1, 1.0, 10.0, 100.0, 1e9].map(|x| scale.at(x, 200)), [0, 0, 100, 200, 200]);
-        assert_eq!(Scale::even(10.0).at(5.0, 200), 100);
+        assert_eq!([0.1, 1.0, 10.0, 100.0, 1e9].map(|x| scale.position(x, 200)), [0, 0, 100, 200, 200]);
+        assert_eq!(Scale::linear(10.0).position(5.0, 200), 100);
     }
 }

@@ -193,7 +193,7 @@ fn add_faults(events: &mut Vec<Event>, view: &RunView<'_>) {
         events.extend(fault.until.map(|until| Event::new(until, RowKind::Note, format!("ends: {text}"))));
     }
     for (time, deviation) in &run.deviations {
-        if deviation.is_of_message() && !matches!(deviation, Deviation::Lose(_)) {
+        if deviation.affects_message() && !matches!(deviation, Deviation::Lose(_)) {
             let text = truncate_chars(&deviation.to_string(), MAX_EVENT_CHARS - 2).into_owned();
             events.push(Event::new(*time, RowKind::Note, text));
         }
@@ -256,7 +256,7 @@ fn draw_events(events: &[Event], nodes: &[NodeId]) -> Drawing {
             1 => " (twice)".to_owned(),
             repeats => format!(" ({} times)", repeats + 1),
         };
-        let timed_text = format!("{} {text}{suffix}", descriptions::seconds(*time));
+        let timed_text = format!("{} {text}{suffix}", descriptions::format_seconds(*time));
         let text = match kind {
             RowKind::Gap => text.clone(),
             _ => truncate_chars(&timed_text, MAX_EVENT_CHARS + 6).into_owned(),

@@ -68,7 +68,7 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     draw_node_states(&mut drawing, view, &lanes);
-    let is_visible = |message: &&Message| view.stretch.touches(message.passage.sent, message.at);
+    let is_visible = |message: &&Message| view.stretch.overlaps(message.passage.sent, message.at);
     let messages: Vec<&Message> =
         view.run.messages.iter().filter(is_visible).take(MAX_DRAWN_MESSAGES + 1).collect();
     if messages.len() <= MAX_DRAWN_MESSAGES {
@@ -83,7 +83,7 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
 fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String {
     let row_count = if lanes.count() > MAX_VISIBLE_LANES { SHARED_ROWS } else { lanes.count() };
     let mut bars_by_row = vec![Vec::new(); row_count as usize];
-    for period in periods.iter().filter(|period| view.stretch.touches(period.from, period.until)) {
+    for period in periods.iter().filter(|period| view.stretch.overlaps(period.from, period.until)) {
         let row = lanes.lane_of[period.node.index()] * row_count / lanes.count();
         let left = view.stretch.x(period.from);
         bars_by_row[row as usize].push((left, view.stretch.x(period.until).max(left + 10)));
@@ -150,12 +150,12 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
         }
     }
     let (mut arrived, mut repaired) = (String::new(), String::new());
-    for update in arrivals.filter(|update| view.stretch.shows(update.at)) {
+    for update in arrivals.filter(|update| view.stretch.contains(update.at)) {
         let mark = if update.how == UpdateKind::Repair { &mut repaired } else { &mut arrived };
         _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
     }
     let mut events = String::new();
-    let visible_events = view.run.events.iter().filter(|(time, ..)| view.stretch.shows(*time));
+    let visible_events = view.run.events.iter().filter(|(time, ..)| view.stretch.contains(*time));
     for (time, node, _) in visible_events.take(MAX_DRAWN_MESSAGES) {
         _ = write!(events, "M{} {}l4 4l-4 4l-4-4z", x(*time), lanes.node_y(*node).saturating_sub(4));
     }
@@ -178,7 +178,7 @@ fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
     for fault in view.run.faults.values() {
         let until = view.fault_end(fault);
         let groups = partition_groups(fault, view.members);
-        let Some(groups) = groups.filter(|_| view.stretch.touches(fault.from, until)) else { continue };
+        let Some(groups) = groups.filter(|_| view.stretch.overlaps(fault.from, until)) else { continue };
         let (x, end) = (view.stretch.x(fault.from), view.stretch.x(until));
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =

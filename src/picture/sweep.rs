@@ -150,7 +150,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
     if survey.failures() > 0 && findings.points.len() > 1 {
         let rows = findings.points.iter().zip(&survey.points);
         let rows: Vec<_> =
-            rows.take(MAX_CHART_ROWS).map(|(point, row)| (point.short(), row.rate())).collect();
+            rows.take(MAX_CHART_ROWS).map(|(point, row)| (point.short_label(), row.rate())).collect();
         charts.push(Chart {
             title: "Runs that fail".to_owned(),
             caption: match findings.within {
@@ -200,7 +200,13 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
         {
             let meets_requirements = findings.meets_requirements(row);
             let is_cheapest = best.is_some_and(|(best, _)| best == index);
-            choices.push(CostPoint { name: point.short(), cost, latency, meets_requirements, is_cheapest });
+            choices.push(CostPoint {
+                name: point.short_label(),
+                cost,
+                latency,
+                meets_requirements,
+                is_cheapest,
+            });
         }
     }
     let error_bars = match choices.iter().any(|choice| choice.latency.interval.is_some()) {
@@ -238,7 +244,7 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
     let mut settings = Vec::new();
     for (point, row) in findings.points.iter().zip(rows) {
         if settings.len() < MAX_CHART_ROWS {
-            let name = if point.0.is_empty() { format_count(row.runs, "run") } else { point.short() };
+            let name = if point.0.is_empty() { format_count(row.runs, "run") } else { point.short_label() };
             settings.extend(SeedValues::new(name, column, &row.values[index]));
         }
     }
@@ -260,7 +266,8 @@ fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Opt
         .map(|(_, bound)| bound);
     let misses_bound =
         |value: f64| bound.is_some_and(|bound| !bound.is_satisfied_by(to_metric(column, value)));
-    let cell = |(point, row): (&Point, &Row)| SeedValues::new(point.short(), column, &row.values[index]);
+    let cell =
+        |(point, row): (&Point, &Row)| SeedValues::new(point.short_label(), column, &row.values[index]);
     let cells: Vec<_> = findings.points.iter().zip(&findings.survey.points).map(cell).collect();
     let mut caption = "The median run, and below it the worst run. The darker, the worse. The bars have one scale, and go from the lowest \
                        to the highest run."
@@ -301,7 +308,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
     for (fingerprint, kind) in kinds.iter().take(100) {
         let seed = format!("seed {}", kind.seed);
         let replay = findings.replay(kind.point, kind.seed).unwrap_or_else(|| {
-            let settings = findings.points[kind.point].short();
+            let settings = findings.points[kind.point].short_label();
             if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
         _ = writeln!(

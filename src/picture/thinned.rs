@@ -168,7 +168,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::picture::Stretch;
+    use crate::picture::TimeRange;
     use crate::protocol::gossip::Gossip;
     use crate::run::{of, read};
     use crate::watch::recording::spread::Spread;
@@ -204,8 +204,8 @@ mod tests {
         let view = RunView {
             run: &run,
             members: &members,
-            spread: &Spread::of(&run, &members),
-            stretch: Stretch::new(Time::ZERO, run.ended),
+            spread: &Spread::from_recording(&run, &members),
+            stretch: TimeRange::new(Time::ZERO, run.ended),
             why: &[],
         };
         assert!(matches!(thin_run(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));

@@ -5,7 +5,7 @@ use crate::picture::svg::WIDTH;
 
 /// The time range shown in a drawing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stretch {
+pub struct TimeRange {
     /// Time at the left edge.
     pub from: Time,
     /// Time at the right edge.
@@ -15,19 +15,19 @@ pub struct Stretch {
 /// Maximum number of tick marks on the time axis.
 const MAX_TICKS: u64 = 8;
 
-impl Stretch {
+impl TimeRange {
     /// Creates a range between two times. It is at least 1 ns long.
-    pub fn new(from: Time, until: Time) -> Stretch {
-        Stretch { from, until: until.max(from + Span::from_nanos(1)) }
+    pub fn new(from: Time, until: Time) -> TimeRange {
+        TimeRange { from, until: until.max(from + Span::from_nanos(1)) }
     }
 
     /// Returns whether a time is in the range.
-    pub fn shows(&self, time: Time) -> bool {
+    pub fn contains(&self, time: Time) -> bool {
         (self.from..=self.until).contains(&time)
     }
 
     /// Returns whether an interval overlaps the range.
-    pub fn touches(&self, from: Time, until: Time) -> bool {
+    pub fn overlaps(&self, from: Time, until: Time) -> bool {
         from <= self.until && until >= self.from
     }
 
@@ -62,12 +62,12 @@ mod tests {
     fn ticks_are_at_round_times() {
         let time = |ms| Time::ZERO + Span::from_millis(ms);
         let ticks = |from, until| -> Vec<String> {
-            Stretch::new(time(from), time(until)).ticks().into_iter().map(|(_, label)| label).collect()
+            TimeRange::new(time(from), time(until)).ticks().into_iter().map(|(_, label)| label).collect()
         };
         assert_eq!(ticks(0, 30_000), ["0s", "5s", "10s", "15s", "20s", "25s", "30s"]);
         assert_eq!(ticks(1_010, 1_300), ["1.05s", "1.1s", "1.15s", "1.2s", "1.25s", "1.3s"]);
         assert_eq!(ticks(3, 3), ["3ms", "3.000001ms"], "a range is at least 1 ns long");
-        let stretch = Stretch::new(time(10), time(20));
+        let stretch = TimeRange::new(time(10), time(20));
         assert_eq!([0, 10, 15, 20, 99].map(|ms| stretch.x(time(ms))), [0, 0, 5_000, 10_000, 10_000]);
     }
 }

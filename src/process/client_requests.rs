@@ -17,7 +17,7 @@ impl Runner<'_> {
     /// Invokes each operation that is due, if a client is idle.
     pub(super) fn invoke_due_operations(&mut self) {
         let now = self.now();
-        while self.clients.due() <= now {
+        while self.clients.next_due() <= now {
             if let Some(operation) = self.clients.take_due(&self.members, now) {
                 self.invoke(operation);
             }

@@ -113,7 +113,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let mut all_sizes = Vec::new();
         if let Some(sizes) = scenario.value_sizes() {
             for mut operation in scenario.client_schedule::<W>().operations {
-                all_sizes.extend(W::added_value_mut(&mut operation.request).map(|value| sizes.of(value)));
+                all_sizes
+                    .extend(W::added_value_mut(&mut operation.request).map(|value| sizes.size_of(value)));
             }
         }
         all_sizes

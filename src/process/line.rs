@@ -134,7 +134,7 @@ fn parse_address(name: &str, members: &Members) -> Option<Address> {
         return members.contains(node).then_some(Address::Node(node));
     }
     let client = name.strip_prefix('c').and_then(|id| id.parse().ok());
-    client.map(|id| Address::Client(ClientId(id))).or_else(|| Service::named(name).map(Address::Service))
+    client.map(|id| Address::Client(ClientId(id))).or_else(|| Service::from_name(name).map(Address::Service))
 }
 
 /// Returns the JSON text if it is an integer of any size. `1.0` is not an integer.

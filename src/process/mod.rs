@@ -63,7 +63,7 @@ pub use erased_workload::{ErasedWorkload, erase_workload, with_stories};
 pub use external_node::{Body, ExternalNode};
 #[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
-pub use open_file_limit::{lower, max_parallel_runs};
+pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) use virtual_time::trap_socket_calls;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
@@ -339,7 +339,7 @@ impl Runner<'_> {
             let next_event = self.queue.peek().map_or(Time::MAX, |Reverse((time, _, _))| *time);
             let now = self.now();
             let until_event = next_event - (now + self.startup_duration());
-            let until_fault_or_request = next_fault.min(self.clients.due()) - now;
+            let until_fault_or_request = next_fault.min(self.clients.next_due()) - now;
             let timeout = until_event.min(until_fault_or_request).min(MAX_SLEEP);
             self.poll_outputs(Duration::from_nanos(timeout.as_nanos()))?;
         }

@@ -36,7 +36,7 @@ pub(super) fn original_limit() -> Option<u64> {
 }
 
 /// Sets the limit on open files of this process. A supervisor calls this function, so that its node gets the original limit.
-pub fn lower(max_files: u64) {
+pub fn set_open_file_limit(max_files: u64) {
     let limit = getrlimit(Resource::Nofile);
     // Errors are ignored: a node also works with a higher limit.
     _ = setrlimit(Resource::Nofile, Rlimit { current: Some(max_files), ..limit });

@@ -121,7 +121,7 @@ impl Runner<'_> {
     fn drop_if_cut(&mut self, slot: u32) -> bool {
         if let InFlight::Input(NodeInput::Message(message)) = &self.in_flight[&slot]
             && let Address::Node(src) = message.sender
-            && let Some(fault) = self.network.cut(src, message.envelope.dst)
+            && let Some(fault) = self.network.cutting_fault(src, message.envelope.dst)
             && let Some(InFlight::Input(input)) = self.in_flight.swap_remove(&slot)
         {
             self.drops_by_fault[fault] += 1;

@@ -35,16 +35,16 @@ const MAX_LABEL_CHARS: usize = 40;
 pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     let label: String = value.text().trim_matches('"').chars().take(MAX_LABEL_CHARS).collect();
     let mut text = format!("{label}{SEPARATOR}");
-    let length = (sizes.of(value).as_bytes() as usize).clamp(text.len() + MIN_LETTERS, MAX_TEXT_BYTES);
+    let length = (sizes.size_of(value).as_bytes() as usize).clamp(text.len() + MIN_LETTERS, MAX_TEXT_BYTES);
     let mut stream = Key::new(stable_hash(value), "letters").stream();
     while text.len() < length {
         text.push(char::from(LETTERS[stream.below(LETTERS.len() as u64) as usize]));
     }
-    Value::of(&text).expect("the text is shorter than the limit of values")
+    Value::from_serialize(&text).expect("the text is shorter than the limit of values")
 }
 
 /// Returns an error message if at least half of these sizes are too large for a text, or if their total exceeds `max_read_bytes`.
-pub(crate) fn size_problem(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
+pub(crate) fn size_error(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
     let megabytes = |bytes: u64| format!("{:.1} MB", bytes as f64 / 1e6);
     let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
     // If fewer than half of the values are too long, they are truncated without an error.
@@ -89,7 +89,7 @@ impl CopyCounter {
         if first_copies == 0 || self.has_packets {
             return;
         }
-        let rmr = Quotient::of(redundant_copies, first_copies).as_f64();
+        let rmr = Quotient::from_fraction(redundant_copies, first_copies).as_f64();
         for (name, value) in FIGURES.into_iter().zip([Metric::Count(redundant_copies), Metric::Number(rmr)]) {
             if let Some((_, metric)) = summary.metrics.iter_mut().find(|(figure, _)| figure.name == name) {
                 *metric = value;

@@ -224,7 +224,7 @@ pub(super) fn topology_fields(members: &Members, topology: Topology, links: Opti
     let mut entries = Vec::new();
     for (index, node) in nodes.iter().enumerate() {
         let peers = match links {
-            Some(links) => json_list(&mut links.of(*node).unwrap_or_default().iter().copied()),
+            Some(links) => json_list(&mut links.neighbours_of(*node).unwrap_or_default().iter().copied()),
             None => json_list(&mut peers_by_index[index].iter().map(|peer| nodes[peer.index()])),
         };
         entries.push(format!("\"{node}\":{peers}"));

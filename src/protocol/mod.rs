@@ -4,8 +4,10 @@
 mod registry;
 
 #[cfg(feature = "cli")]
+pub use crate::former_names::protocol::*;
+#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use registry::{Named, glossary, schema};
+pub use registry::{ProtocolEntry, glossary, schema};
 #[cfg(feature = "cli")]
 pub use registry::{Protocols, all};
 #[doc(inline)]

@@ -3,7 +3,7 @@
 //! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of [`cli::main`](crate::cli::main) can then
 //! run it.
 
-use rumormill_core::protocol::{Compiled, SettingsSchemas, built_in, compile};
+use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, built_in, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use super::{
@@ -27,7 +27,7 @@ pub mod glossary;
 /// A registered protocol: its name, its descriptions and the functions that run it.
 #[derive(Clone, Copy)]
 #[doc(hidden)]
-pub struct Named {
+pub struct ProtocolEntry {
     /// The name of the protocol.
     pub name: &'static str,
     /// How the protocol works, in one sentence.
@@ -53,7 +53,7 @@ pub struct Named {
 
 /// Protocols by name, in the order of registration.
 #[derive(Clone, Default)]
-pub struct Protocols(Vec<Named>);
+pub struct Protocols(Vec<ProtocolEntry>);
 
 impl Protocols {
     /// Adds a protocol.
@@ -72,12 +72,16 @@ impl Protocols {
         self.register::<N>(name, built_in(name))
     }
 
-    fn register<N: Node<Workload: Workload>>(mut self, name: &'static str, compiled: Compiled) -> Protocols {
+    fn register<N: Node<Workload: Workload>>(
+        mut self,
+        name: &'static str,
+        compiled: CompiledProtocol,
+    ) -> Protocols {
         assert!(
             self.find(name).is_none(),
             "the protocol name {name:?} is already registered; choose another one"
         );
-        self.0.push(Named {
+        self.0.push(ProtocolEntry {
             name,
             about: N::ABOUT,
             workload: N::Workload::NAME,
@@ -104,18 +108,18 @@ impl Protocols {
     }
 
     /// Returns the protocol with this name.
-    pub fn find(&self, name: &str) -> Option<&Named> {
+    pub fn find(&self, name: &str) -> Option<&ProtocolEntry> {
         self.0.iter().find(|entry| entry.name == name)
     }
 
     /// Returns all protocols in the order of registration.
-    pub fn iter(&self) -> impl Iterator<Item = &Named> {
+    pub fn iter(&self) -> impl Iterator<Item = &ProtocolEntry> {
         self.0.iter()
     }
 
     /// Returns the first protocol of each workload.
-    pub fn one_for_each_workload(&self) -> impl Iterator<Item = &Named> {
-        let is_first = |(index, entry): &(usize, &Named)| {
+    pub fn one_for_each_workload(&self) -> impl Iterator<Item = &ProtocolEntry> {
+        let is_first = |(index, entry): &(usize, &ProtocolEntry)| {
             self.0[..*index].iter().all(|other| other.workload != entry.workload)
         };
         self.0.iter().enumerate().filter(is_first).map(|(_, entry)| entry)

@@ -23,7 +23,7 @@ pub(crate) struct Cancellation {
 
 impl Cancellation {
     /// Creates the token for a run that begins now.
-    pub(crate) fn watch() -> Cancellation {
+    pub(crate) fn new() -> Cancellation {
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }
 

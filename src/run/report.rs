@@ -289,7 +289,7 @@ impl<'a> Report<'a> {
         if let Some(load) = load::AchievedLoad::new(self.scenario, self.summary) {
             write_row(text, "load", &load.describe());
         }
-        let per_op = Quotient::of(counters.sent, counters.invocations).as_f64();
+        let per_op = Quotient::from_fraction(counters.sent, counters.invocations).as_f64();
         let per_value = match self.summary.metric("msgs_per_value") {
             Some(Metric::Number(number)) => format!("{number:.2} per value, "),
             Some(_) | None => String::new(),

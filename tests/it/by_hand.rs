@@ -111,7 +111,7 @@ fn reconnecting_one_node_leaves_another_isolated() {
 fn invariants_are_the_verdict_of_a_run_without_requests() {
     let cluster = tickers(3, false).start();
     assert_eq!(cluster.judge().verdict, Verdict::Pass);
-    explore(of::<Ticker>(), &cluster.scenario(), &Bounds::of(1, [Kind::Crash])).assert_survived();
+    explore(of::<Ticker>(), &cluster.scenario(), &Bounds::new(1, [Kind::Crash])).assert_survived();
     assert_ne!(tickers(3, false).load(5.0, secs(1)).start().judge().verdict, Verdict::Pass);
 }
 

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
-use rumormill::protocol::{Named, all};
+use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::Summary;
 use rumormill::workload::{Metric, Verdict};
 
@@ -92,7 +92,8 @@ impl Storm {
             ));
         }
         let mut faults: Vec<String> = Vec::new();
-        let bears_wipes = |named: &Named| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
+        let bears_wipes =
+            |named: &ProtocolEntry| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
         let mut wiped = !all().iter().any(|named| named.workload == workload && bears_wipes(named));
         for Trouble { at, lasts, kind, nodes: (a, b) } in &self.faults {
             let (a, b) = (node(*a), node(*b));

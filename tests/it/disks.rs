@@ -93,7 +93,7 @@ fn store(order: Order, seed: u64) -> Cluster<Store> {
 }
 
 fn n0() -> NodeSet {
-    NodeSet::of([NodeId(0)])
+    NodeSet::from_nodes([NodeId(0)])
 }
 
 /// Sends a request, and returns the milliseconds until its response.
@@ -197,7 +197,7 @@ fn a_sync_from_before_a_crash_does_not_finish_a_later_one() {
 
 #[test]
 fn explore_finds_an_early_reply_with_one_crash_and_the_story_says_why() {
-    let explored = |order| explore(of::<Store>(), &scenario(order, ""), &Bounds::of(1, [Kind::Crash]));
+    let explored = |order| explore(of::<Store>(), &scenario(order, ""), &Bounds::new(1, [Kind::Crash]));
     explored(Order::SyncFirst).assert_survived();
     let found = explored(Order::ReplyFirst);
     let (crashes, failure) = found.fewest(Class::Broken).unwrap();

@@ -9,7 +9,7 @@ use rumormill::node::Node;
 use rumormill::protocol::flood::Flood;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::rng::{Key, Reseed};
-use rumormill::run::{Drawn, Judgement, Protocol, RepeatedRuns, Summary, of, read};
+use rumormill::run::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, Summary, of, read};
 use rumormill::scenario::Scenario;
 use rumormill::scenario::document::{Document, ScenarioError};
 use rumormill::sim::deviations::{Deviation, Sent};
@@ -44,7 +44,7 @@ impl Protocol for Recorder {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         self.inner.in_full(scenario, document)
     }
-    fn drawn(&self, scenario: &Scenario) -> Drawn {
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         self.inner.drawn(scenario)
     }
     fn run(
@@ -98,7 +98,7 @@ fn describe_sets(sets: Vec<Vec<Deviation>>) -> BTreeSet<String> {
 #[test]
 fn runs_between_two_nodes_match_a_list_made_by_hand() {
     let scenario = base(of::<Flood>(), &small_scenario::<Flood>(2, r#"{ "flood": { "retry": null } }"#, ""));
-    let bounds = Bounds::of(2, [Kind::Lose, Kind::Delay, Kind::Duplicate, Kind::Crash, Kind::Pause]);
+    let bounds = Bounds::new(2, [Kind::Lose, Kind::Delay, Kind::Duplicate, Kind::Crash, Kind::Pause]);
     let once = [
         "crash n0 at 0.000s, before request, for 1s",
         "crash n0 at 0.000s, after request, for 1s",
@@ -218,7 +218,7 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
         let mut scenario = base(protocol, &scenario);
         scenario.network.latency = rumormill::sim::network::Latency::Constant(Span::from_millis(latency));
         let until = Time::ZERO + Span::from_millis(120);
-        let bounds = Bounds { until: Some(until), ..Bounds::of(2, [Kind::Lose]) };
+        let bounds = Bounds { until: Some(until), ..Bounds::new(2, [Kind::Lose]) };
         for deviations in 0..=2 {
             let explored = match is_flood {
                 true => explored_runs::<Flood>(&scenario, &bounds, deviations),
@@ -243,7 +243,7 @@ fn the_number_of_runs_is_known_in_advance() {
     let scenario = base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": {} }"#, ""));
     let bounds = Bounds {
         until: Some(Time::ZERO + Span::from_millis(few_or_many(600, 1_000))),
-        ..Bounds::of(4, Kind::ALL)
+        ..Bounds::new(4, Kind::ALL)
     };
     let explorer = Explorer::new(of::<Gossip>(), &scenario, bounds.clone());
     let runs = |deviations| explored_runs::<Gossip>(&scenario, &bounds, deviations).len() as u64;
@@ -262,7 +262,7 @@ fn the_number_of_runs_is_known_in_advance() {
 fn each_run_gets_the_verdict_of_the_command_run() {
     let scenario =
         base(of::<Gossip>(), &small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, ""));
-    let bounds = Bounds::of(2, Kind::ALL);
+    let bounds = Bounds::new(2, Kind::ALL);
     let (mut trials, mut failing) = (of::<Gossip>().trials(&scenario), 0);
     for set in
         [0, 1, 2].into_iter().flat_map(|deviations| explored_runs::<Gossip>(&scenario, &bounds, deviations))
@@ -285,7 +285,7 @@ fn each_run_gets_the_verdict_of_the_command_run() {
 #[test]
 fn every_search_order_makes_the_same_runs() {
     let scenario = base(of::<Flood>(), &small_scenario::<Flood>(3, r#"{ "flood": {} }"#, ""));
-    let bounds = Bounds::of(2, [Kind::Lose, Kind::Wipe]);
+    let bounds = Bounds::new(2, [Kind::Lose, Kind::Wipe]);
     let earliest = Bounds { first: SearchOrder::Earliest, ..bounds.clone() };
     for deviations in 0..=2 {
         let lineage = describe_sets(explored_runs::<Flood>(&scenario, &bounds, deviations));
@@ -297,7 +297,7 @@ fn every_search_order_makes_the_same_runs() {
 #[test]
 fn without_repair_the_fewest_losses_equal_the_minimum_cut() {
     let fewest = |protocol: &'static dyn Protocol, scenario: &Scenario| {
-        let found = explore(protocol, scenario, &Bounds::of(5, [Kind::Lose]));
+        let found = explore(protocol, scenario, &Bounds::new(5, [Kind::Lose]));
         let (fewest, sort) = found.fewest(Class::Broken).unwrap();
         assert_eq!(
             (found.closed(), sort.fingerprint.as_str()),

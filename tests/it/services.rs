@@ -68,7 +68,7 @@ impl Node for ServiceClient {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, ServiceClient>) {
         match request {
             Request::Ask { service, ask } => {
-                ctx.ask(Service::named(&service).unwrap(), self.requests, ask);
+                ctx.ask(Service::from_name(&service).unwrap(), self.requests, ask);
                 self.calls.insert(self.requests, call);
                 self.requests += 1;
             }

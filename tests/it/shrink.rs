@@ -157,7 +157,7 @@ fn the_fingerprint_keeps_the_reason_of_the_failure() {
     let seeds = few_or_many(10, 50);
     for seed in 0..seeds {
         let failing = gossip_storm(WITHOUT_REPAIR, 5, seed);
-        let (reason, _) = Reason::of(gossip, &failing).unwrap();
+        let (reason, _) = Reason::from_run(gossip, &failing).unwrap();
         let end = |fails: &(dyn Fn(&Scenario) -> bool + Sync)| {
             let mut shrinker = Shrinker::new(failing.clone());
             shrink(&mut shrinker, 2, fails, |_| true);
@@ -176,7 +176,7 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     let flood = of::<Flood>();
     let failing = (0..200).find_map(|seed| {
         let failing = storm(flood, r#""flood": { "retry": null }"#, 9, seed);
-        Reason::of(flood, &failing).map(|(reason, _)| (reason, failing))
+        Reason::from_run(flood, &failing).map(|(reason, _)| (reason, failing))
     });
     let (reason, failing) = failing.unwrap();
     let mut shrinker = Shrinker::new(failing);

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use rumormill::NodeId;
-use rumormill::protocol::{Named, all};
+use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::sim::fault::{Fault, FaultKind};
@@ -19,7 +19,7 @@ use crate::support::{fault_tolerant_settings, few_or_many};
 /// A class of faults for one protocol.
 #[derive(Clone, Copy)]
 struct Case<'a> {
-    named: &'a Named,
+    named: &'a ProtocolEntry,
     class: FaultClass,
     nodes: u32,
     latency: Span,

@@ -55,7 +55,7 @@ pub(crate) fn allow_string(schema: &mut Schema, description: &str) {
 
 impl<T: Quantity> Distribution<T> {
     /// Validates the parameters. Returns an error message if they are out of range.
-    pub fn problem(self) -> Option<String> {
+    pub fn validation_error(self) -> Option<String> {
         match self {
             Distribution::Uniform { min, max } if min > max => {
                 Some(format!("min {min} is longer than max {max}"))

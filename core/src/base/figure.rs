@@ -239,7 +239,7 @@ impl Times {
     }
 
     /// Returns the value of a figure whose name ends with a limit, such as `time_to_all_within_400ms`.
-    pub fn named(&self, name: &str) -> Option<Metric> {
+    pub fn metric_by_name(&self, name: &str) -> Option<Metric> {
         self.limit(name).map(|limit| self.within(limit))
     }
 
@@ -278,8 +278,8 @@ mod tests {
         assert_eq!([999, 1_000].map(|q| times.quantile(q)), [Metric::Never; 2]);
         assert_eq!(times.within(Span::from_millis(400)), Metric::Number(0.4));
         assert_eq!(times.within(Span::from_secs(1_000)), Metric::Number(0.998));
-        assert_eq!(times.named("x_within_400ms"), Some(Metric::Number(0.4)));
-        assert_eq!((times.named("x_within_"), times.named("y_within_1s")), (None, None));
+        assert_eq!(times.metric_by_name("x_within_400ms"), Some(Metric::Number(0.4)));
+        assert_eq!((times.metric_by_name("x_within_"), times.metric_by_name("y_within_1s")), (None, None));
         let empty = Times::new("x", []);
         assert_eq!((empty.quantile(500), empty.within(Span::ZERO)), (Metric::None, Metric::None));
         let single = Times::new("x", [Some(Span::from_millis(7))]);

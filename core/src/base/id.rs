@@ -127,7 +127,7 @@ pub struct NodeSet {
 
 impl NodeSet {
     /// Collects nodes into a set. Consecutive ids become ranges.
-    pub fn of(nodes: impl IntoIterator<Item = NodeId>) -> NodeSet {
+    pub fn from_nodes(nodes: impl IntoIterator<Item = NodeId>) -> NodeSet {
         let mut set = NodeSet::default();
         for node in nodes {
             set.push(node);
@@ -418,7 +418,7 @@ mod tests {
         let set: NodeSet = serde_json::from_str(r#"["n3", "n5..n7"]"#).unwrap();
         assert_eq!(set.iter().collect::<Vec<_>>(), [NodeId(3), NodeId(5), NodeId(6), NodeId(7)]);
         assert_eq!(serde_json::to_string(&set).unwrap(), r#"["n3","n5..n7"]"#);
-        assert_eq!(NodeSet::of([1, 2, 3, 9].map(NodeId)).to_string(), "n1..n3, n9");
+        assert_eq!(NodeSet::from_nodes([1, 2, 3, 9].map(NodeId)).to_string(), "n1..n3, n9");
         for bad in ["3", "n", "n-1", "n03", "n7..n5", "n1..", "n+1", "n4294967295", "n1...n2"] {
             assert!(bad.parse::<NodeSet>().is_err(), "{bad}");
         }
@@ -426,7 +426,7 @@ mod tests {
 
     #[test]
     fn absent_nodes_keep_their_numbers() {
-        let members = Members::all(70).without(&NodeSet::of([0, 64, 64].map(NodeId)));
+        let members = Members::all(70).without(&NodeSet::from_nodes([0, 64, 64].map(NodeId)));
         assert_eq!((members.id_count(), members.present_count()), (70, 68));
         assert!(
             !members.contains(NodeId(64)) && members.contains(NodeId(65)) && !members.contains(NodeId(70))

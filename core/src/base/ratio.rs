@@ -152,7 +152,7 @@ pub struct Quotient(f64);
 
 impl Quotient {
     /// Returns `numerator / denominator`, or 0 if the denominator is 0.
-    pub fn of(numerator: u64, denominator: u64) -> Quotient {
+    pub fn from_fraction(numerator: u64, denominator: u64) -> Quotient {
         Quotient(if denominator == 0 { 0.0 } else { numerator as f64 / denominator as f64 })
     }
 
@@ -218,8 +218,8 @@ mod tests {
 
     #[test]
     fn a_zero_denominator_gives_zero() {
-        assert_eq!(Quotient::of(7, 0).as_f64(), 0.0);
-        assert_eq!(Quotient::of(7, 2).as_f64(), 3.5);
+        assert_eq!(Quotient::from_fraction(7, 0).as_f64(), 0.0);
+        assert_eq!(Quotient::from_fraction(7, 2).as_f64(), 3.5);
     }
 
     #[test]

@@ -80,7 +80,7 @@ impl DomainKeys {
 
     /// Returns the key that applies at `now`.
     #[inline]
-    pub fn at(self, now: Time) -> Key {
+    pub fn key_at(self, now: Time) -> Key {
         if now < self.from { self.before } else { self.after }
     }
 }
@@ -224,7 +224,7 @@ impl OccurrenceCounter {
     /// Returns how often this pair occurred earlier at the instant `now`, and counts this occurrence. Takes constant time, and does not
     /// allocate once the buffers have grown.
     #[inline(always)]
-    pub fn next(&mut self, now: Time, pair: (u64, u64)) -> u64 {
+    pub fn count_and_record(&mut self, now: Time, pair: (u64, u64)) -> u64 {
         self.advance_to(now);
         self.record(pair);
         self.count_earlier()

@@ -48,6 +48,6 @@ fn run_tasks<'a>(tasks: &mut dyn Iterator<Item = Task<'a>>) {
 
 /// Returns the number of available cores, or 1 if it is unknown.
 #[cfg(feature = "epidemic")]
-pub fn cores() -> usize {
+pub fn core_count() -> usize {
     std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
 }

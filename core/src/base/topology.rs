@@ -102,7 +102,7 @@ impl Topology {
     }
 
     /// Returns an error message if the topology is impossible with this number of nodes.
-    pub fn problem(self, nodes: u32) -> Option<String> {
+    pub fn validation_error(self, nodes: u32) -> Option<String> {
         let too_few = || Some(format!("{nodes} nodes are too few for random links"));
         match self {
             Topology::RandomRegular(_) if nodes < 2 => too_few(),
@@ -207,7 +207,7 @@ impl Adjacency {
         let mut adjacency = Adjacency::default();
         for name in (0..id_count).map(NodeId) {
             let index = names.iter().position(|other| *other == name);
-            let peers = index.and_then(|index| self.of(NodeId(index as u32))).unwrap_or_default();
+            let peers = index.and_then(|index| self.neighbours_of(NodeId(index as u32))).unwrap_or_default();
             adjacency.push_node(peers.iter().map(|peer| names[peer.index()]));
         }
         adjacency
@@ -227,7 +227,7 @@ impl Adjacency {
     }
 
     /// Returns the neighbours of a node, or `None` if all other nodes are its neighbours.
-    pub fn of(&self, node: NodeId) -> Option<&[NodeId]> {
+    pub fn neighbours_of(&self, node: NodeId) -> Option<&[NodeId]> {
         let end = *self.ends.get(node.index())? as usize;
         let start = node.index().checked_sub(1).map_or(0, |previous| self.ends[previous] as usize);
         Some(&self.nodes[start..end])
@@ -271,7 +271,7 @@ mod tests {
     fn adjacency_omits_absent_nodes_and_stores_nothing_for_total() {
         let members = Members::all(9).without(&"n4".parse().unwrap());
         let adjacency = Adjacency::new(Topology::Grid, &members);
-        assert_eq!(adjacency.of(NodeId(1)), Some(&[NodeId(0), NodeId(2)][..]));
-        assert_eq!(Adjacency::new(Topology::Total, &members).of(NodeId(1)), None);
+        assert_eq!(adjacency.neighbours_of(NodeId(1)), Some(&[NodeId(0), NodeId(2)][..]));
+        assert_eq!(Adjacency::new(Topology::Total, &members).neighbours_of(NodeId(1)), None);
     }
 }

@@ -87,7 +87,7 @@ impl Value {
     ///
     /// # Errors
     /// If `data` cannot be written as JSON, or if the JSON text is nested deeper than [`MAX_DEPTH`] levels or longer than [`MAX_TEXT_BYTES`] bytes.
-    pub fn of(data: &impl Serialize) -> Result<Value, ValueError> {
+    pub fn from_serialize(data: &impl Serialize) -> Result<Value, ValueError> {
         let json = serde_json::to_string(data).map_err(|error| ValueError::NotJson(error.to_string()))?;
         Value::from_valid_json(&json)
     }

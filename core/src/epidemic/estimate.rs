@@ -23,7 +23,7 @@ impl Estimate {
     }
 
     /// Returns the estimate of `(x + shift) / divisor`, where `self` is the estimate of x.
-    pub fn part(self, shift: f64, divisor: f64) -> Estimate {
+    pub fn shift_and_divide(self, shift: f64, divisor: f64) -> Estimate {
         Estimate {
             // A single division, so that `divisor / divisor` is exactly 1.
             mean: (self.mean + shift) / divisor,
@@ -42,11 +42,11 @@ pub struct Moments {
 
 impl Moments {
     pub fn add(&mut self, value: u64) {
-        self.add_times(value, 1);
+        self.add_repeated(value, 1);
     }
 
     /// Adds several occurrences of `value` to the sample.
-    pub fn add_times(&mut self, value: u64, occurrences: u64) {
+    pub fn add_repeated(&mut self, value: u64, occurrences: u64) {
         let (value, weight) = (u128::from(value), u128::from(occurrences));
         self.count += occurrences;
         self.sum += value * weight;
@@ -99,8 +99,8 @@ mod tests {
     fn large_numbers_lose_no_digits() {
         let mut moments = Moments::default();
         let large = 1_u64 << 53;
-        moments.add_times(large, 1 << 20);
-        moments.add_times(large + 2, 1 << 20);
+        moments.add_repeated(large, 1 << 20);
+        moments.add_repeated(large + 2, 1 << 20);
         let error = moments.estimate().unwrap().standard_error.unwrap();
         assert!((error - (1.0 / ((1 << 21) - 1) as f64).sqrt()).abs() < 1e-18, "{error}");
     }
@@ -114,7 +114,7 @@ mod tests {
         moments.add(7);
         assert_eq!(moments.estimate(), Some(Estimate::certain(7.0)));
         assert_eq!(Estimate::certain(7.0).z(6.0), None);
-        let share = Estimate::certain(1e6).part(-1.0, 999_999.0);
+        let share = Estimate::certain(1e6).shift_and_divide(-1.0, 999_999.0);
         assert_eq!(share, Estimate::certain(1.0), "a complete share is exactly 1");
     }
 }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use self::results::TrialSums;
 use self::trial::TrialRunner;
 use crate::base::rng::Key;
-use crate::base::thread_pool::{cores, run_scoped};
+use crate::base::thread_pool::{core_count, run_scoped};
 use crate::base::topology::Topology;
 use crate::epidemic::{Mode, Setting};
 pub use crate::former_names::monte_carlo::*;
@@ -74,7 +74,7 @@ const MESSAGES_PER_BATCH: u64 = 1 << 24;
 /// # Ok::<(), monte_carlo::TrialsError>(())
 /// ```
 pub fn trials(setting: &Setting, count: u64, seed: u64) -> Result<Trials, TrialsError> {
-    trials_with_progress(setting, count, seed, cores(), &AtomicBool::new(false), |_| ())
+    trials_with_progress(setting, count, seed, core_count(), &AtomicBool::new(false), |_| ())
 }
 
 /// Runs trials like [`trials`], on `jobs` threads, and reports the number of finished trials from time to time.
@@ -250,7 +250,7 @@ mod tests {
     fn push_once_agrees_with_the_public_check_values() {
         let once = |sender| setting(Mode::PushOnce(sender), 25, 2, None, 0.0);
         let drawn = trials(&once(Sender::Drawn), 30_000, 3).unwrap();
-        assert_near(drawn.informed.part(0.0, 25.0), 0.8254, 5e-5);
+        assert_near(drawn.informed.shift_and_divide(0.0, 25.0), 0.8254, 5e-5);
         assert_near(drawn.atomic_rate, 0.0200, 5e-5);
         let left_out = trials(&once(Sender::LeftOut), 30_000, 3).unwrap();
         // Nodes that do not push back to the sender waste fewer messages.

@@ -9,7 +9,7 @@ use std::num::NonZeroU16;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::base::rng::{Key, Stream};
-use crate::base::thread_pool::{cores, run_scoped};
+use crate::base::thread_pool::{core_count, run_scoped};
 use crate::epidemic::estimate::{Estimate, Moments};
 pub use crate::former_names::rumor::*;
 
@@ -72,7 +72,7 @@ impl Mongering {
     ///
     /// Uses all cores. The result depends only on the seed, not on the number of cores.
     pub fn trials(&self, count: u64, seed: u64) -> Option<MongeringResults> {
-        self.trials_on_threads(count, seed, cores())
+        self.trials_on_threads(count, seed, core_count())
     }
 
     /// Runs `count` trials on `jobs` threads.
@@ -91,8 +91,8 @@ impl Mongering {
         });
         let sums = thread_sums.into_iter().fold(MongeringSums::default(), MongeringSums::merge);
         let sites = f64::from(self.sites.max(1));
-        let residue = sums.unreached_sites.estimate()?.part(0.0, sites);
-        let traffic = sums.messages.estimate()?.part(0.0, sites);
+        let residue = sums.unreached_sites.estimate()?.shift_and_divide(0.0, sites);
+        let traffic = sums.messages.estimate()?.shift_and_divide(0.0, sites);
         Some(MongeringResults { residue, traffic, last: sums.last_cycle.estimate()? })
     }
 }

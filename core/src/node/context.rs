@@ -71,12 +71,12 @@ impl<'a, N: Node> Context<'a, N> {
     /// Returns this node's neighbours in the scenario's topology, which is a grid by default. For all other nodes, see [`peers`](Context::peers).
     pub fn neighbours(&self) -> Neighbours<'a> {
         let HandlerEnv { me, members, adjacency, .. } = &self.env;
-        Neighbours::new(*me, members, adjacency.of(*me))
+        Neighbours::new(*me, members, adjacency.neighbours_of(*me))
     }
 
     /// Returns how much a value adds to a message: the length of its JSON text, plus the `size` that the workload simulates for it.
     pub fn size_of(&self, value: &Value) -> ByteSize {
-        ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.of(value).as_bytes())
+        ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.size_of(value).as_bytes())
     }
 
     /// Returns the random number generator for the current input. Its seed depends on the time and the source of the input.

@@ -105,7 +105,7 @@ impl HandlerEnv<'_> {
     #[inline]
     pub(super) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, host_time, rng, .. } = self;
-        let key = rng.run.at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
+        let key = rng.run.key_at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
         key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
     }
 }

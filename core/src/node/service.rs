@@ -55,7 +55,7 @@ impl Service {
     }
 
     /// Returns the service with this name.
-    pub fn named(name: &str) -> Option<Service> {
+    pub fn from_name(name: &str) -> Option<Service> {
         Service::ALL.into_iter().find(|service| service.name() == name)
     }
 

@@ -182,7 +182,7 @@ impl<N: Node> Solo<N> {
 
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source) -> Vec<EffectOf<N>> {
         let SoloHost { me, now, .. } = self.host;
-        let earlier = self.inputs.next(now, (u64::from(me.0), source.to_seed_word()));
+        let earlier = self.inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
         let mut outbox = Outbox::new();
         let env = self.host.env(source, earlier);
         node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);

@@ -71,7 +71,7 @@ pub(super) fn repair_event(value: Value, is_new: bool) -> Event {
 /// Returns a digest of the set: the sum of the fingerprints in each hash bucket, with about eight values per bucket.
 pub(super) fn bucket_sums(seen: &mut ValueSet) -> Vec<u64> {
     let bucket_count = (seen.len() as u64 / 8).next_power_of_two().clamp(1, MAX_DIGEST_BUCKETS);
-    seen.sums(bucket_count)
+    seen.bucket_sums(bucket_count)
 }
 
 /// Compares the sums of a peer with those of this node. Returns the fingerprints in the buckets that differ, if there are any.

@@ -71,7 +71,7 @@ pub(super) fn stats_response(broadcasts_received: u64, messages_sent: u64, value
     Response::GossipStatsOk {
         broadcasts_received,
         gossip_messages_sent: messages_sent,
-        messages_per_op: Quotient::of(messages_sent, broadcasts_received),
+        messages_per_op: Quotient::from_fraction(messages_sent, broadcasts_received),
         unique_messages: values.len() as u64,
     }
 }

@@ -153,8 +153,8 @@ impl<D: Deltas> KvCounter<D> {
 
     /// Sends the compare-and-swap that adds the batch in flight to this node's stored sum.
     fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
-        let [from, to] =
-            [self.own_sum, self.updated_sum()].map(|stored| Value::of(&stored).expect("numbers are JSON"));
+        let [from, to] = [self.own_sum, self.updated_sum()]
+            .map(|stored| Value::from_serialize(&stored).expect("numbers are JSON"));
         ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: sum_key(ctx.me()), from, to, create: true });
     }
 

@@ -142,7 +142,7 @@ impl Node for Log {
 
 /// Returns the key of a log in `lin-kv`.
 fn kv_key(key: &str) -> Result<Value, ValueError> {
-    Value::of(&key)
+    Value::from_serialize(&key)
 }
 
 impl Log {
@@ -287,7 +287,7 @@ impl StoredLog {
 
     /// Serializes the log. Returns `None` if it is too long for a value, or if a message in it is nested too deeply.
     fn to_value(&self) -> Option<Value> {
-        Value::of(self).ok()
+        Value::from_serialize(self).ok()
     }
 }
 

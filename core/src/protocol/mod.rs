@@ -50,7 +50,7 @@ pub mod unique_ids;
 /// The functions of a protocol that are compiled for its type of node.
 #[derive(Clone, Copy)]
 #[doc(hidden)]
-pub struct Compiled {
+pub struct CompiledProtocol {
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
     /// Returns the schemas of the settings of the protocol and of its workload.
@@ -61,8 +61,8 @@ pub struct Compiled {
 
 /// Compiles a protocol in the calling package.
 #[doc(hidden)]
-pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> Compiled {
-    Compiled { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
+pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledProtocol {
+    CompiledProtocol { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
 }
 
 /// Returns a built-in protocol as compiled in this package, which is optimised even in test builds.
@@ -71,7 +71,7 @@ pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> Compiled {
 /// If there is no built-in protocol with this name.
 #[doc(hidden)]
 #[inline(never)]
-pub fn built_in(name: &str) -> Compiled {
+pub fn built_in(name: &str) -> CompiledProtocol {
     match name {
         "gossip" => compile::<gossip::Gossip>(),
         "flood" => compile::<flood::Flood>(),

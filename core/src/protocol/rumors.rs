@@ -194,7 +194,7 @@ mod tests {
         }
         assert_eq!(repaired, 40, "each node lacked 20 values");
         assert!(nodes.iter().all(|node| node.node().durable().len() == 200));
-        let digest = Message::Digest { sums: nodes[0].node().durable().clone().sums(16).into() };
+        let digest = Message::Digest { sums: nodes[0].node().durable().clone().bucket_sums(16).into() };
         let effects = nodes[1].message(NodeId(0), digest);
         assert_eq!(effects, [], "a node does not reply to a digest of an equal set");
     }

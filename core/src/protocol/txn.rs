@@ -284,7 +284,8 @@ impl<S: Store> Logger<S> {
         let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
         let entry =
             TxnLogEntry { leader, jobs: self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
-        let to = Value::of(&entry).expect("an entry does not exceed the maximum length of a value");
+        let to =
+            Value::from_serialize(&entry).expect("an entry does not exceed the maximum length of a value");
         let index = self.next_index + gap;
         let (key, from) = (Value::from(index as i64), Value::parse("null").expect("null is a value"));
         ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });

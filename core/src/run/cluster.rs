@@ -263,7 +263,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     pub fn send(&mut self, node: u32, request: RequestOf<N>) -> Sent {
         self.assert_member(node);
         let effect = if N::Workload::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
-        let client = ClientId(node % self.scenario.clients());
+        let client = ClientId(node % self.scenario.client_count());
         let time = self.next_idle_instant();
         let operation =
             Operation { at: time, client, node: NodeId(node), request, effect, phase: Phase::Storm };
@@ -324,7 +324,7 @@ pub(super) fn or_panic<T>(result: Result<T, impl fmt::Display>) -> T {
 }
 
 fn single_node(node: u32) -> NodeSet {
-    NodeSet::of([NodeId(node)])
+    NodeSet::from_nodes([NodeId(node)])
 }
 
 /// Returns the name of a type, without its path and its parameters.
@@ -500,7 +500,7 @@ mod tests {
     #[should_panic(expected = "n1 stays down")]
     fn a_restart_that_has_no_effect_is_an_error() {
         let mut cluster = Cluster::<Gossip>::new(3).start();
-        cluster.begin(FaultKind::Crash(NodeSet::of([NodeId(1), NodeId(2)])));
+        cluster.begin(FaultKind::Crash(NodeSet::from_nodes([NodeId(1), NodeId(2)])));
         cluster.restart(1);
     }
 

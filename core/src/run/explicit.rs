@@ -1,6 +1,6 @@
 //! Makes the randomly generated operations and faults of a scenario explicit, so that the shrinker and users can edit them.
 
-use super::{Drawn, Protocol};
+use super::{DrawnSchedule, Protocol};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
 use crate::scenario::document::Raw;
@@ -9,7 +9,7 @@ use crate::sim::{Observer, TraceEvent, WhenBusy};
 
 /// Returns the scenario with its randomly generated operations, faults and groups listed explicitly. It produces the same run, event by event.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let Drawn { mut operations, faults, when_busy, turns: worker_count } = protocol.drawn(scenario);
+    let DrawnSchedule { mut operations, faults, when_busy, turns: worker_count } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
         // Only a run shows which client sends each request, and when.
         let mut recorder = RequestRecorder {

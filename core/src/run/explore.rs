@@ -46,7 +46,7 @@ mod size;
 
 pub use baseline::base;
 pub(crate) use results::FailureKind;
-pub use results::{Class, Failure, Found, Level, OfShard, Part, VacuousReason};
+pub use results::{Class, ExploreResults, Failure, Level, OfShard, Part, VacuousReason};
 pub use size::Size;
 
 use candidates::possible_deviations;
@@ -128,7 +128,7 @@ pub enum SearchOrder {
 
 impl Bounds {
     /// Creates bounds for up to `most` deviations of these kinds during the whole storm. Nodes stay down or paused for 1 s.
-    pub fn of(most: u32, kinds: impl IntoIterator<Item = Kind>) -> Bounds {
+    pub fn new(most: u32, kinds: impl IntoIterator<Item = Kind>) -> Bounds {
         Bounds {
             most,
             kinds: kinds.into_iter().collect(),
@@ -148,7 +148,7 @@ impl Bounds {
 ///
 /// # Panics
 /// Panics as [`Protocol::run`] does.
-pub fn explore(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> Found {
+pub fn explore(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> ExploreResults {
     explore_while(protocol, scenario, bounds, &|| true)
 }
 
@@ -161,10 +161,10 @@ pub fn explore_while(
     scenario: &Scenario,
     bounds: &Bounds,
     keep_going: &(dyn Fn() -> bool + Sync),
-) -> Found {
+) -> ExploreResults {
     let scenario = base(protocol, scenario);
     let explorer = Explorer::new(protocol, &scenario, bounds.clone());
-    let mut results = Found::default();
+    let mut results = ExploreResults::default();
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for deviations in 0..=bounds.most {
         let next_index = AtomicU64::new(0);

@@ -27,7 +27,7 @@ const FIGURES: [(Figure, MetricFn); 24] = [
         .headline(),
         |counts, stats| match stats.changes {
             0 => Metric::None,
-            changes => Metric::Number(Quotient::of(counts.sent, changes).as_f64()),
+            changes => Metric::Number(Quotient::from_fraction(counts.sent, changes).as_f64()),
         },
     ),
     (
@@ -35,7 +35,7 @@ const FIGURES: [(Figure, MetricFn); 24] = [
             "msgs_per_op",
             "messages between nodes for each operation, reads included (Maelstrom's msgs-per-op of servers)",
         ),
-        |counts, _| Metric::Number(Quotient::of(counts.sent, counts.invocations).as_f64()),
+        |counts, _| Metric::Number(Quotient::from_fraction(counts.sent, counts.invocations).as_f64()),
     ),
     (Figure::count("server_messages", "messages between nodes, and between nodes and services"), |counts, _| {
         Metric::Count(counts.sent)

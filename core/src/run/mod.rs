@@ -37,9 +37,9 @@ pub use figures::METRICS;
 #[doc(hidden)]
 pub use panics::{QuietPanics, catch_node_panic};
 #[doc(hidden)]
-pub use protocol::{Drawn, Protocol};
+pub use protocol::{DrawnSchedule, Protocol};
 #[doc(hidden)]
-pub use repeated_runs::{Judgement, NotCopied, RepeatedRuns, no_disk_left};
+pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
 #[doc(hidden)]
 pub use stats::{Stats, Tallies};
 pub use summary::{Summary, summarize};

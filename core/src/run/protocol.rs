@@ -22,7 +22,7 @@ pub trait Protocol: Sync {
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.
-    fn drawn(&self, scenario: &Scenario) -> Drawn;
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
 
     /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed. All events of the run are reported to the
     /// observer.
@@ -74,7 +74,7 @@ pub trait Protocol: Sync {
 
 /// The operations and faults of a run, with all random choices resolved.
 #[derive(Clone, Debug)]
-pub struct Drawn {
+pub struct DrawnSchedule {
     /// Requests of clients during the load.
     pub operations: Vec<ExplicitOperation>,
     /// All faults: first those of the file, then those of the nemesis.

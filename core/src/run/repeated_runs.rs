@@ -28,14 +28,14 @@ pub trait RepeatedRuns {
     ///
     /// # Errors
     /// If snapshots are not supported, which is the default. Fall back to [`Protocol::run`], which gives the same result.
-    fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, NotCopied> {
-        Err(NotCopied)
+    fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
+        Err(SnapshotUnsupported)
     }
 }
 
 /// The error for a cluster that does not support snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NotCopied;
+pub struct SnapshotUnsupported;
 
 /// The result of a run with deviations.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ impl Judgement {
         Judgement { verdict: Verdict::Pass, fails: None, values: Vec::new(), wipes: 0, missed: 0 };
 
     /// Extracts the judgement from the summary of a run.
-    pub fn of(summary: &Summary, scenario: &Scenario) -> Judgement {
+    pub fn from_summary(summary: &Summary, scenario: &Scenario) -> Judgement {
         Judgement {
             verdict: summary.verdict,
             fails: summary.fingerprint(scenario),

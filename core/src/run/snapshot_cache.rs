@@ -4,7 +4,7 @@
 //! pattern.
 
 use super::panics::catch_node_panic;
-use super::repeated_runs::NotCopied;
+use super::repeated_runs::SnapshotUnsupported;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::sim::{RunOutcome, Sim};
@@ -33,13 +33,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
         &mut self,
         time: Time,
         new_sim: impl FnOnce() -> Sim<'static, N, W>,
-    ) -> Result<Sim<'static, N, W>, NotCopied> {
+    ) -> Result<Sim<'static, N, W>, SnapshotUnsupported> {
         if time >= self.failed_at {
-            return Err(NotCopied);
+            return Err(SnapshotUnsupported);
         }
         match (&self.latest, &self.earlier) {
             (Some((taken_at, sim)), _) | (_, Some((taken_at, sim))) if *taken_at == time => {
-                return sim.snapshot().ok_or(NotCopied);
+                return sim.snapshot().ok_or(SnapshotUnsupported);
             }
             _ => {}
         }
@@ -61,7 +61,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
             return Ok(copy);
         }
         self.failed_at = time;
-        Err(NotCopied)
+        Err(SnapshotUnsupported)
     }
 }
 

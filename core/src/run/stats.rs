@@ -120,7 +120,7 @@ impl Stats {
 
     /// Returns the share of operations that were ok.
     pub fn availability(&self) -> Quotient {
-        Quotient::of(self.all.ok_count, self.all.count)
+        Quotient::from_fraction(self.all.ok_count, self.all.count)
     }
 
     /// Returns the statistics as one line for the report.

@@ -153,7 +153,7 @@ impl StormTree {
             or_panic(check_scenario(protocol, scenario));
         }
         let mut shrinker = Shrinker::new(scenario.clone());
-        match Reason::of(protocol, scenario) {
+        match Reason::from_run(protocol, scenario) {
             None => StormSearch::ByProperty(Box::new(shrinker)),
             Some((reason, _)) => {
                 let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);

@@ -15,7 +15,7 @@ use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
-use crate::watch::descriptions::kind_of;
+use crate::watch::descriptions::payload_type;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
     EntryOf, EventCollector as _, Judged, Outcome, Problem, Reason, RunContext, Times, Verdict, Workload,
@@ -158,7 +158,7 @@ impl Summary {
     }
 
     fn metric_with_limit(&self, name: &str) -> Option<Metric> {
-        self.times.iter().find_map(|times| times.named(name))
+        self.times.iter().find_map(|times| times.metric_by_name(name))
     }
 }
 
@@ -175,7 +175,7 @@ pub fn summarize<W: Workload>(
     let (mut masked_history, mut wrong_answers) = (Cow::Borrowed(history), Vec::new());
     for (index, entry) in history.iter().enumerate() {
         if let Some(response) = response_of_wrong_type::<W>(entry) {
-            wrong_answers.push((entry.node, W::function(&entry.request), kind_of(response)));
+            wrong_answers.push((entry.node, W::function(&entry.request), payload_type(response)));
             // As in Maelstrom, the outcome of such an operation is unknown.
             masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
         }

@@ -5,7 +5,9 @@ use std::ops::Range;
 use super::panics::{PANIC, RunEnd, catch_node_panic};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::passes;
-use super::{Drawn, Judgement, METRICS, NotCopied, Protocol, RepeatedRuns, Summary, summarize};
+use super::{
+    DrawnSchedule, Judgement, METRICS, Protocol, RepeatedRuns, SnapshotUnsupported, Summary, summarize,
+};
 use crate::base::id::Members;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
@@ -32,10 +34,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         scenario.validate_and_fill_defaults::<N>(document)
     }
 
-    fn drawn(&self, scenario: &Scenario) -> Drawn {
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
         let turns = if memory().is_some() { None } else { Some(workers) };
-        Drawn { operations: explicit_operations(&operations), faults, when_busy, turns }
+        DrawnSchedule { operations: explicit_operations(&operations), faults, when_busy, turns }
     }
 
     fn run(
@@ -260,7 +262,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
             let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
             let summary = run_and_judge(self.scenario, setup, Detail::NoDigest, None);
-            return Judgement::of(&summary, self.scenario);
+            return Judgement::from_summary(&summary, self.scenario);
         }
         let FinishedRun { sim, problem, .. } =
             run_to_end(self.sim(deviations), self.scenario.max_events, None);
@@ -276,7 +278,10 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         }
         let plan = RunPlan::from_setup(&self.setup);
         let summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
-        Judgement { missed, ..Judgement::of(&summary.with_run_warnings(self.scenario), self.scenario) }
+        Judgement {
+            missed,
+            ..Judgement::from_summary(&summary.with_run_warnings(self.scenario), self.scenario)
+        }
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
@@ -286,13 +291,13 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         sim.injection_points().to_vec()
     }
 
-    fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, NotCopied> {
+    fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
         const MAX_SNAPSHOT_NODES: u32 = 100_000;
         // Invariants and traffic are observed from the start of a run.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
         if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
-            return Err(NotCopied);
+            return Err(SnapshotUnsupported);
         }
         let TypedRuns { scenario, setup, load, snapshots, .. } = self;
         let mut sim = snapshots.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
@@ -460,8 +465,9 @@ mod tests {
         assert_eq!(summary.problems[0].kind, "invariant: no node has more than 5 values");
         assert!(summary.ended < summary.storm_end && summary.reached == [("a node has 2 values", true)]);
         // The invariant breaks with six values. The shrinker removes all further requests.
-        let reason =
-            shrink::Reason::of(of::<Shout>(), &crate::run::explicit(of::<Shout>(), &scenario)).unwrap().0;
+        let reason = shrink::Reason::from_run(of::<Shout>(), &crate::run::explicit(of::<Shout>(), &scenario))
+            .unwrap()
+            .0;
         let mut shrinker = shrink::Shrinker::new(crate::run::explicit(of::<Shout>(), &scenario));
         shrink::shrink(
             &mut shrinker,

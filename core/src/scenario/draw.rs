@@ -86,7 +86,7 @@ impl Scenario {
             }
         } else {
             operations =
-                W::draw(&load, &Members::all(self.nodes), self.clients(), Key::new(self.seed, "ops"));
+                W::draw(&load, &Members::all(self.nodes), self.client_count(), Key::new(self.seed, "ops"));
             let weights = groups::ClientWeights::for_scenario(self);
             for (index, operation) in operations.iter_mut().enumerate() {
                 operation.at = operation.at + self.warmup;
@@ -129,7 +129,7 @@ impl Scenario {
             reseed: None,
             config,
             topology: self.topology,
-            neighbours: self.own_neighbours().map(Arc::new),
+            neighbours: self.explicit_adjacency().map(Arc::new),
             network: self.resolved_network(),
             value_sizes: self.value_sizes().unwrap_or(ValueSizes::NONE),
             disk: self.disk,
@@ -137,7 +137,7 @@ impl Scenario {
             faults: self.drawn_faults(storm_end.since(load_start)),
             deviations: self.deviations.clone(),
             operations,
-            workers: self.clients(),
+            workers: self.client_count(),
             when_busy,
             memory: || None,
             load_start,
@@ -166,7 +166,11 @@ impl Scenario {
         let (down, mut reads) = (self.permanently_down(), Vec::new());
         for (index, &node) in order.iter().enumerate() {
             if members.contains(node) && !down.contains(node) {
-                reads.push((start + Span::from_nanos(index as u64), ClientId(node.0 % self.clients()), node));
+                reads.push((
+                    start + Span::from_nanos(index as u64),
+                    ClientId(node.0 % self.client_count()),
+                    node,
+                ));
             }
         }
         reads

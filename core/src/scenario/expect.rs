@@ -109,7 +109,7 @@ impl Bound {
     }
 
     /// Returns a description of the error if the bound does not suit the unit of its figure.
-    pub fn problem(&self, name: &str, unit: Unit) -> Option<String> {
+    pub fn validation_error(&self, name: &str, unit: Unit) -> Option<String> {
         match (unit, self.limit) {
             (Unit::Span, Operand::Number(limit)) => Some(format!(
                 "{name} is a duration, and {limit} has no unit; write \"{}{limit}ms\", for example",
@@ -313,8 +313,9 @@ mod tests {
 
     #[test]
     fn a_bound_has_the_unit_of_its_figure() {
-        let problem =
-            |bound: &str, unit| bound.parse::<Bound>().unwrap().problem("it", unit).unwrap_or_default();
+        let problem = |bound: &str, unit| {
+            bound.parse::<Bound>().unwrap().validation_error("it", unit).unwrap_or_default()
+        };
         for (bound, unit) in
             [("<4ms", Unit::Span), ("<4", Unit::Count), ("4", Unit::Number), (">=0.9", Unit::Share)]
         {

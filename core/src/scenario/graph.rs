@@ -35,7 +35,7 @@ impl Scenario {
     }
 
     /// Returns the neighbours of all nodes, or `None` if they follow from the topology alone.
-    pub(crate) fn own_neighbours(&self) -> Option<Adjacency> {
+    pub(crate) fn explicit_adjacency(&self) -> Option<Adjacency> {
         match &self.edges {
             Some(edges) => Some(edges.adjacency(&self.members())),
             None => Some(Adjacency::with_seed(self.topology, &self.members(), Some(self.graph_seed()?))),

@@ -116,7 +116,7 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     let assignment = assign_groups(&scenario.groups, scenario.seed, scenario.nodes);
     let with_names = |(index, group): (usize, &NodeGroup)| {
         let nodes = (0..scenario.nodes).map(NodeId).filter(|node| assignment[node.index()] == Some(index));
-        let nodes = Some(NodeSet::of(nodes)).filter(|nodes| !nodes.is_empty())?;
+        let nodes = Some(NodeSet::from_nodes(nodes)).filter(|nodes| !nodes.is_empty())?;
         Some(NodeGroup { nodes: Some(Group::Nodes(nodes)), share: None, ..group.clone() })
     };
     scenario.groups.iter().enumerate().filter_map(with_names).collect()
@@ -156,7 +156,7 @@ impl ClientWeights {
             running_totals.push(total);
         }
         let key = Key::new(scenario.seed, "weights");
-        (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.clients(), key })
+        (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.client_count(), key })
     }
 
     /// Draws the node of the operation with this index, and one of the clients of that node. If the node has no client, the `scheduled`

@@ -346,11 +346,11 @@ impl Scenario {
 
     /// Returns the nodes that go down or hang, and never return.
     pub fn permanently_down(&self) -> NodeSet {
-        NodeSet::of(self.faults.iter().filter_map(Fault::permanently_down).flat_map(NodeSet::iter))
+        NodeSet::from_nodes(self.faults.iter().filter_map(Fault::permanently_down).flat_map(NodeSet::iter))
     }
 
     /// Returns the number of clients that take turns.
-    pub fn clients(&self) -> u32 {
+    pub fn client_count(&self) -> u32 {
         self.concurrency.unwrap_or(self.nodes)
     }
 

@@ -145,7 +145,7 @@ impl Regions {
 
     /// Returns the name of each region with its nodes, filtered by `keep`.
     pub fn with_nodes(&self, keep: &dyn Fn(NodeId) -> bool) -> Vec<(String, NodeSet)> {
-        let filter = |nodes: &NodeSet| NodeSet::of(nodes.iter().filter(|node| keep(*node)));
+        let filter = |nodes: &NodeSet| NodeSet::from_nodes(nodes.iter().filter(|node| keep(*node)));
         self.nodes.iter().map(|(name, nodes)| (name.clone(), filter(nodes))).collect()
     }
 

@@ -46,6 +46,6 @@ fn complement(document: &Document, path: &str) -> Option<NodeSet> {
             *flag = true;
         }
     }
-    let rest = NodeSet::of((0..count).map(NodeId).filter(|node| !is_named[node.index()]));
+    let rest = NodeSet::from_nodes((0..count).map(NodeId).filter(|node| !is_named[node.index()]));
     (!rest.is_empty()).then_some(rest)
 }

@@ -75,7 +75,9 @@ impl Scenario {
                 let error = match (Figure::find(figures, name), bound) {
                     (None, _) => ScenarioError::unknown_name("key", name, &known),
                     (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
-                    (Some(figure), Ok(bound)) => ScenarioError::at("", bound.problem(name, figure.unit)?),
+                    (Some(figure), Ok(bound)) => {
+                        ScenarioError::at("", bound.validation_error(name, figure.unit)?)
+                    }
                 };
                 Some(error.under_key(name))
             };

@@ -30,7 +30,7 @@ impl Scenario {
         if let Some((key, text)) = groups::find_problem(&self.groups, self.seed, &members) {
             return error(&format!("groups{key}"), text);
         }
-        if let Some(text) = self.topology.problem(self.nodes) {
+        if let Some(text) = self.topology.validation_error(self.nodes) {
             return error("topology", text);
         }
         if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.find_problem(&members)) {
@@ -42,7 +42,7 @@ impl Scenario {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
             return error("network.bandwidth.between_regions", text);
         }
-        if !(1..=MAX_CLIENTS).contains(&self.clients()) && self.concurrency.is_some() {
+        if !(1..=MAX_CLIENTS).contains(&self.client_count()) && self.concurrency.is_some() {
             return error("concurrency", format!("write a number from 1 to {MAX_CLIENTS}"));
         }
         if self.timeout == Span::ZERO {
@@ -55,7 +55,7 @@ impl Scenario {
             ("disk.sync", self.disk.sync),
         ];
         for (path, latency) in latencies {
-            if let Some(text) = latency.problem() {
+            if let Some(text) = latency.validation_error() {
                 return error(path, text);
             }
         }
@@ -65,15 +65,15 @@ impl Scenario {
             }
         }
         for (index, fault) in self.faults.iter().enumerate() {
-            if let Some((key, text)) = fault.problem(&members) {
+            if let Some((key, text)) = fault.validation_error(&members) {
                 return error(&format!("faults.{index}.{key}"), text);
             }
         }
-        if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::problem) {
+        if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::validation_error) {
             return error(&format!("nemesis.{key}"), text);
         }
         for (index, deviation) in self.deviations.iter().enumerate() {
-            if let Some((key, text)) = deviation.problem(&members) {
+            if let Some((key, text)) = deviation.validation_error(&members) {
                 return error(&format!("deviations.{index}.{key}"), text);
             }
         }
@@ -96,5 +96,5 @@ impl Scenario {
 /// Validates a link override by wrapping it in a link fault. Returns an error as (relative key path, message).
 fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
     let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
-    fault.problem(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
+    fault.validation_error(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
 }

@@ -399,9 +399,9 @@ mod tests {
     fn deliveries(texts: &[(u32, u64, usize, usize)], queue: u64) -> Vec<(u32, u64, bool)> {
         let rate = serde_json::from_str("\"8kbit/s\"").unwrap();
         let queue = Span::from_millis(queue);
-        let local_nodes = NodeSet::of((0..3).map(NodeId));
+        let local_nodes = NodeSet::from_nodes((0..3).map(NodeId));
         let link = RegionLink { latency: Latency::ZERO, loss: None };
-        let regions = RegionLinks::new(4, &[&local_nodes, &NodeSet::of([NodeId(3)])], |_, _| link);
+        let regions = RegionLinks::new(4, &[&local_nodes, &NodeSet::from_nodes([NodeId(3)])], |_, _| link);
         let mut setup = Setup::<TextSender>::new(1, 4, ());
         setup.network.bandwidth =
             Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue, share: false });

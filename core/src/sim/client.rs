@@ -148,8 +148,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Returns the time of the next operation in a closed loop, or [`Time::MAX`] if there is no next operation or if it
     /// waits for a client.
     #[inline]
-    pub fn due(&self) -> Time {
-        self.pacing.due()
+    pub fn next_due(&self) -> Time {
+        self.pacing.next_due()
     }
 
     /// Returns how much of the load was sent, or `None` in an open loop.

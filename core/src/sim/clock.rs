@@ -28,7 +28,7 @@ struct ActiveSkew {
 impl Clocks {
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
-        let nodes = NodeBits::of(skew.nodes.iter(), node_count);
+        let nodes = NodeBits::from_nodes(skew.nodes.iter(), node_count);
         self.skews.insert_sorted(fault, ActiveSkew { nodes, since, offset, rate });
     }
 

@@ -301,7 +301,7 @@ impl Deviation {
     }
 
     /// Returns whether the fault affects a message, not a node.
-    pub fn is_of_message(&self) -> bool {
+    pub fn affects_message(&self) -> bool {
         matches!(self.injection_point().what, InjectionTarget::Message { .. })
     }
 
@@ -316,7 +316,7 @@ impl Deviation {
     }
 
     /// Checks the deviation for a cluster. Returns the path of the invalid key, relative to the deviation, and a description.
-    pub fn problem(&self, members: &Members) -> Option<(String, String)> {
+    pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
         if self.injection_point().nth == 0 {
             return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
@@ -352,7 +352,7 @@ impl Deviation {
             Deviation::Wipe(outage) => (outage, FaultKind::Wipe),
             Deviation::Pause(outage) => (outage, FaultKind::Pause),
         };
-        let fault = kind(NodeSet::of([outage.node]));
+        let fault = kind(NodeSet::from_nodes([outage.node]));
         Some((outage.when.side, Fault { at: outage.at, lasts: Some(outage.lasts), fault }))
     }
 

@@ -104,7 +104,7 @@ impl Disks {
 
     /// Returns the key of a random draw. It depends only on node and time, so removing an unrelated fault does not change the draw.
     fn key(&self, node: NodeId, time: Time) -> Key {
-        self.keys.at(time).with(u64::from(node.0)).with(time.as_nanos())
+        self.keys.key_at(time).with(u64::from(node.0)).with(time.as_nanos())
     }
 
     /// Returns the active disk faults of a node, newest first.

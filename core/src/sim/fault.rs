@@ -131,7 +131,7 @@ impl Fault {
     /// Returns the fault with its nodes renumbered. Its random choices must already be resolved.
     #[cfg(all(unix, feature = "cli"))]
     pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
-        let map_set = |nodes: NodeSet| NodeSet::of(nodes.iter().map(&map));
+        let map_set = |nodes: NodeSet| NodeSet::from_nodes(nodes.iter().map(&map));
         let fault = match self.fault {
             FaultKind::Partition(Partition::Groups(groups)) => {
                 let map_group = |group| match group {

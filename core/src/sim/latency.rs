@@ -44,11 +44,13 @@ impl Latency {
     pub const ZERO: Latency = Latency::Constant(Span::ZERO);
 
     /// Validates the parameters of the distribution. Returns an error message if they are out of range.
-    pub fn problem(self) -> Option<String> {
+    pub fn validation_error(self) -> Option<String> {
         match self {
             Latency::Constant(_) | Latency::Exponential { .. } => None,
-            Latency::Uniform { min, max } => Distribution::Uniform { min, max }.problem(),
-            Latency::Lognormal { median, sigma } => Distribution::Lognormal { median, sigma }.problem(),
+            Latency::Uniform { min, max } => Distribution::Uniform { min, max }.validation_error(),
+            Latency::Lognormal { median, sigma } => {
+                Distribution::Lognormal { median, sigma }.validation_error()
+            }
         }
     }
 

@@ -186,7 +186,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         while let Some((deadline, item)) = self.deliverers().next(node) {
             if let DeliveryItem::Message(slot) = item {
                 let src = self.in_flight.get(slot).0.src;
-                if let Some(fault) = self.network.cut(src, node) {
+                if let Some(fault) = self.network.cutting_fault(src, node) {
                     self.hold_or_drop(slot, fault);
                     continue;
                 }
@@ -236,7 +236,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.deliverers.is_some() {
             return self.leave_stdout_pipe(slot, dst);
         }
-        if let Some(fault) = self.network.cut(self.in_flight.get(slot).0.src, dst) {
+        if let Some(fault) = self.network.cutting_fault(self.in_flight.get(slot).0.src, dst) {
             return self.hold_or_drop(slot, fault);
         }
         let (envelope, message) = self.in_flight.remove(slot);

@@ -304,7 +304,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         let end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
         self.bounds.next_check =
-            self.next_transition().min(self.clients.due()).min(end).min(self.bounds.pauses_at);
+            self.next_transition().min(self.clients.next_due()).min(end).min(self.bounds.pauses_at);
     }
 
     /// Processes the next event, fault transition or operation of a closed loop. Returns `false` if the run is over.
@@ -321,7 +321,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             }
             return true;
         }
-        let (transition, next_invoke) = (self.next_transition(), self.clients.due());
+        let (transition, next_invoke) = (self.next_transition(), self.clients.next_due());
         let next = transition.min(next_invoke);
         if next >= self.bounds.pauses_at || (!self.clients.has_unfinished() && next > self.bounds.end) {
             return false;

@@ -173,7 +173,7 @@ impl Network {
 
     /// Returns the fault that cuts the link now. If there are several, returns the first in the schedule.
     #[inline]
-    pub fn cut(&self, src: NodeId, dst: NodeId) -> Option<FaultIndex> {
+    pub fn cutting_fault(&self, src: NodeId, dst: NodeId) -> Option<FaultIndex> {
         if self.cuts.is_empty() { None } else { self.first_cut(src, dst) }
     }
 
@@ -261,7 +261,7 @@ impl Network {
                     MayRepeat::No => 0,
                     MayRepeat::Possibly => self.sends.count_earlier(),
                 };
-                let key = self.keys.at(now).with(pair).with(now.as_nanos()).with(occurrence);
+                let key = self.keys.key_at(now).with(pair).with(now.as_nanos()).with(occurrence);
                 link.draw(self.profile, start, key.stream())
             }
         };
@@ -301,10 +301,10 @@ impl Network {
             return now + span;
         }
         let pair = u64::from(client) << 32 | u64::from(node.0);
-        let occurrence = self.requests.next(now, (pair, direction as u64));
+        let occurrence = self.requests.count_and_record(now, (pair, direction as u64));
         let mut stream = self
             .client_keys
-            .at(now)
+            .key_at(now)
             .with(pair)
             .with(direction as u64)
             .with(now.as_nanos())
@@ -332,9 +332,15 @@ impl Network {
             Latency::Constant(span) => span,
             latency => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
-                let occurrence = self.requests.next(now, (pair, 0));
+                let occurrence = self.requests.count_and_record(now, (pair, 0));
                 latency.draw(
-                    &mut self.client_keys.at(now).with(pair).with(now.as_nanos()).with(occurrence).stream(),
+                    &mut self
+                        .client_keys
+                        .key_at(now)
+                        .with(pair)
+                        .with(now.as_nanos())
+                        .with(occurrence)
+                        .stream(),
                 )
             }
         };

@@ -123,7 +123,7 @@ impl Pacing {
 
     /// Returns the time of the next operation of a closed loop, or [`Time::MAX`] if there is no next operation or if it waits for a client.
     #[inline]
-    pub(super) fn due(&self) -> Time {
+    pub(super) fn next_due(&self) -> Time {
         self.due
     }
 
@@ -256,7 +256,7 @@ mod tests {
     /// Begins the next operation, and returns it with its time.
     fn begin_next(pacing: &mut Pacing) -> (usize, Time) {
         let (due, Some(DueOperation::Ready(operation) | DueOperation::IfIdle(operation))) =
-            (pacing.due(), pacing.next())
+            (pacing.next_due(), pacing.next())
         else {
             panic!("no operation is due")
         };
@@ -269,7 +269,7 @@ mod tests {
         let mut pacing = closed_loop(&[10, 20, 30, 70], 1);
         assert_eq!(begin_next(&mut pacing), (0, millis(10)));
         pacing.wait_for_any();
-        assert_eq!(pacing.due(), Time::MAX, "no client is idle");
+        assert_eq!(pacing.next_due(), Time::MAX, "no client is idle");
         pacing.mark_idle(0, millis(45));
         assert_eq!(begin_next(&mut pacing), (1, millis(45)), "the request is 25 ms late");
         assert_eq!(begin_next(&mut pacing), (2, millis(55)));
@@ -286,7 +286,7 @@ mod tests {
         pacing.mark_idle(0, millis(60));
         pacing.end_operation(Phase::Storm, millis(60));
         assert_eq!(begin_next(&mut pacing), (1, millis(60)));
-        assert_eq!(pacing.due(), Time::MAX, "the third request would be sent after 130 ms");
+        assert_eq!(pacing.next_due(), Time::MAX, "the third request would be sent after 130 ms");
         assert_eq!(
             pacing.pace().unwrap().late,
             Span::from_millis(10),

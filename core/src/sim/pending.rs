@@ -170,6 +170,13 @@ impl<T> Slab<T> {
     }
 }
 
+/// Returns the first of the new `slots`, and adds the others to `free`, so that the lowest is used next.
+fn free_all_but_first(free: &mut Vec<u32>, slots: std::ops::Range<usize>) -> u32 {
+    let end = u32::try_from(slots.end).expect("fewer than 2^32 slots are in use");
+    free.extend((slots.start as u32 + 1..end).rev());
+    slots.start as u32
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -192,11 +199,4 @@ mod tests {
         assert_eq!(PackedEvent::message(9, NodeId(u32::MAX)).unpack(), Ok((9, NodeId(u32::MAX))));
         assert_eq!(std::mem::size_of::<PackedEvent>(), 8);
     }
-}
-
-/// Returns the first of the new `slots`, and adds the others to `free`, so that the lowest is used next.
-fn free_all_but_first(free: &mut Vec<u32>, slots: std::ops::Range<usize>) -> u32 {
-    let end = u32::try_from(slots.end).expect("fewer than 2^32 slots are in use");
-    free.extend((slots.start as u32 + 1..end).rev());
-    slots.start as u32
 }

@@ -72,8 +72,9 @@ impl ServiceQueue {
         now: Time,
     ) -> Option<Result<Answer, Rejection>> {
         let node_and_service = u64::from(origin.node.0) << 32 | origin.service as u64;
-        let occurrence = self.occurrences.next(now, (node_and_service, 0));
-        let mut rng = self.keys.at(now).with(node_and_service).with(now.as_nanos()).with(occurrence).stream();
+        let occurrence = self.occurrences.count_and_record(now, (node_and_service, 0));
+        let mut rng =
+            self.keys.key_at(now).with(node_and_service).with(now.as_nanos()).with(occurrence).stream();
         self.services.ask(origin.service, origin.node.0, request, &mut rng)
     }
 }

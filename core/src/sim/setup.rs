@@ -137,5 +137,5 @@ impl<N: Node> Setup<N> {
 #[cfg(all(unix, feature = "cli"))]
 pub fn size_and_absent(nodes: &[NodeId]) -> (u32, NodeSet) {
     let count = nodes.iter().map(|node| node.0 + 1).max().unwrap_or_default();
-    (count, NodeSet::of((0..count).map(NodeId).filter(|node| !nodes.contains(node))))
+    (count, NodeSet::from_nodes((0..count).map(NodeId).filter(|node| !nodes.contains(node))))
 }

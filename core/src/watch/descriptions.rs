@@ -53,7 +53,7 @@ pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
 }
 
 /// Returns a payload's type, or "message" if it has none.
-pub fn kind_of(payload: &dyn Payload) -> String {
+pub fn payload_type(payload: &dyn Payload) -> String {
     match tag_and_fields(&payload.body()) {
         (tag, _) if tag.is_empty() => "message".to_owned(),
         (tag, _) => printable(&tag),
@@ -156,7 +156,7 @@ pub(super) fn describe_drop(cause: Cause) -> String {
 }
 
 /// Returns a timestamp in seconds with three decimals.
-pub fn seconds(time: Time) -> String {
+pub fn format_seconds(time: Time) -> String {
     format!("{:.3}s", time.as_nanos() as f64 / 1e9)
 }
 
@@ -183,6 +183,6 @@ mod tests {
         assert_eq!(describe_payload(&delivered, 80), "delivered value 3, hops 1");
         assert_eq!(describe_payload(&vec![1, 2, 3], 80), "[1, 2, 3]");
         assert_eq!(describe_payload(&(0..100).collect::<Vec<_>>(), 12), "[0, 1, 2, ..");
-        assert_eq!(kind_of(&tell(vec![entry(None)], None)), "tell");
+        assert_eq!(payload_type(&tell(vec![entry(None)], None)), "tell");
     }
 }

@@ -12,7 +12,7 @@ use crate::base::value::Value;
 pub use crate::former_names::durable_copies::*;
 use crate::node::wire::{Payload, decode};
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::recording::tag;
+use crate::watch::recording::body_type;
 use crate::workload::counter::{self, Slot};
 
 /// An observer that tracks the disks of a run.
@@ -74,7 +74,7 @@ impl<'a> DurableCopies<'a> {
     /// Records the extent of a counter slot that `node` reports in `event`. Other events are ignored.
     fn record_increments(&mut self, node: NodeId, event: &dyn Payload) {
         let body = event.body();
-        let Ok(event) = decode::<counter::Event>(&tag(&body), &body) else { return };
+        let Ok(event) = decode::<counter::Event>(&body_type(&body), &body) else { return };
         let (counter::Event::Added { slot, extent, .. } | counter::Event::Learned { slot, extent }) = event;
         let max_extent = self.slots.entry(slot).or_default().entry(node).or_default();
         *max_extent = extent.max(*max_extent);

@@ -12,7 +12,7 @@ use crate::base::value::Value;
 use crate::node::wire::SendFailure;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::seconds;
+use crate::watch::descriptions::format_seconds;
 use crate::watch::recording::Evidence;
 use crate::workload::ReadOrWrite;
 
@@ -164,13 +164,13 @@ impl ValueHistory<'_> {
             ),
         };
         let origin = self.origin.map_or("no client sent it".to_owned(), |(client, node, time)| {
-            format!("{client} sent it to {node} at {}", seconds(time))
+            format!("{client} sent it to {node} at {}", format_seconds(time))
         });
         let mut lines = vec![format!("value {}: {origin}; {reach}", self.value.to_short_text())];
         let drops = self.last_drops();
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
             let Envelope { src, dst, sent } = dropped.envelope;
-            let (sent, reason) = (seconds(sent), dropped.explain(faults));
+            let (sent, reason) = (format_seconds(sent), dropped.explain(faults));
             lines.push(format!("  last message dropped: {src} to {dst}, sent at {sent}: {reason}"));
         }
         if drops.len() > MAX_LISTED_LOSSES {
@@ -199,21 +199,21 @@ impl ValueAtNode {
         let verb = if self.evidence == Some(Evidence::Shown) { "had it" } else { "received it" };
         match (self.last_crash, self.evidence, self.reached_at) {
             (_, _, Some(time)) if self.failed_read_at.is_some_and(|read| read < time) => {
-                format!("received it only at {}, after its final read was sent", seconds(time))
+                format!("received it only at {}, after its final read was sent", format_seconds(time))
             }
             (Some((time, DiskAfterCrash::Kept)), ..) => {
-                let time = seconds(time);
+                let time = format_seconds(time);
                 format!("{verb}, crashed at {time}, and has not shown it since: was it written to disk?")
             }
             (Some((time, DiskAfterCrash::UnsyncedLost)), ..) => {
-                let time = seconds(time);
+                let time = format_seconds(time);
                 format!("{verb}, lost unsynced writes in a crash at {time}, and has not shown it since")
             }
             (Some((time, DiskAfterCrash::Lost)), ..) => {
-                format!("{verb}, lost its disk at {}, and has not shown it since", seconds(time))
+                format!("{verb}, lost its disk at {}, and has not shown it since", format_seconds(time))
             }
             (None, Some(Evidence::Sent), Some(time)) => {
-                format!("received it at {}, but never returned it in a read", seconds(time))
+                format!("received it at {}, but never returned it in a read", format_seconds(time))
             }
             (None, ..) => "had it, but its final read lacks it".to_owned(),
         }

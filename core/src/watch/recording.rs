@@ -32,7 +32,7 @@ mod values;
 pub use observations::Observations;
 pub use recorder::Recorder;
 pub use sightings::Evidence;
-pub use texts::{Names, Texts, tag};
+pub use texts::{Names, Texts, body_type};
 pub(super) use values::is_about_values;
 pub use values::value_label as label;
 

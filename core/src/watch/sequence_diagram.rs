@@ -276,7 +276,7 @@ impl Observer for SequenceDiagram<'_> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         match event {
             // Only deviations of messages get a line. A deviation of a node is shown by the event that it causes, such as a crash.
-            TraceEvent::Deviates(index, deviation) if deviation.is_of_message() => {
+            TraceEvent::Deviates(index, deviation) if deviation.affects_message() => {
                 self.add_fault(time, format!("deviation {index}, {deviation}"));
             }
             TraceEvent::Deviates(..) => {}

@@ -12,7 +12,7 @@ use crate::base::value::ValueSizes;
 use crate::node::wire::{Payload, line_length, value_bytes};
 use crate::sim::regions::RegionLinks;
 use crate::sim::{Envelope, Observer, TraceEvent};
-use crate::watch::recording::tag;
+use crate::watch::recording::body_type;
 
 /// Counts the bytes of messages between nodes, and passes all events on.
 pub struct Traffic<'a> {
@@ -72,7 +72,7 @@ impl<'a> Traffic<'a> {
         self.nodes[src.index()].0 += bytes;
         self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
-        let kind = tag(body);
+        let kind = body_type(body);
         let (kind_count, kind_bytes) = match self.kinds.get_mut(&*kind) {
             Some(totals) => totals,
             None => self.kinds.entry(kind.into_owned()).or_default(),

@@ -191,7 +191,7 @@ impl PropagationLog {
                 second_arrival: None,
                 holders: 0,
                 more_holders: vec![0; (self.members.id_count().div_ceil(64) as usize).saturating_sub(1)],
-                arrivals: Arrivals::from(time),
+                arrivals: Arrivals::new(time),
                 reached_at: [None; SHARES.len()],
                 shares_reached: 0,
             };
@@ -221,7 +221,7 @@ impl PropagationLog {
         if self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node)) {
             return true;
         }
-        track.arrivals.record_arrival(time, self.uptimes.of(node));
+        track.arrivals.record_arrival(time, self.uptimes.live_since(node));
         if let Some(regions) = &mut self.regions {
             regions.record_arrival(index, node, time.since(track.first_arrival));
         }
@@ -244,7 +244,7 @@ impl PropagationLog {
     }
 
     /// Returns how a value spread, or `None` if no node had it.
-    pub fn of(&self, value: &Value) -> Option<&Track> {
+    pub fn track(&self, value: &Value) -> Option<&Track> {
         match self.cached_index(value) {
             Some(index) => Some(&self.values[index]),
             None => self.values.get(value),
@@ -274,7 +274,7 @@ impl PropagationLog {
     /// Returns the time from `from` until the last live node had the value, or `None` if it did not reach all nodes. Time in which
     /// a node was down or paused does not count. If the time is not known, it is [`UNKNOWN`].
     pub fn time_to_all(&self, value: &Value, from: Time) -> Option<Span> {
-        let span = self.of(value)?.arrivals.time_to_all(from, self.node_count)?;
+        let span = self.track(value)?.arrivals.time_to_all(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
@@ -291,14 +291,14 @@ impl PropagationLog {
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were down or paused.
     /// `None` if the value did not reach all nodes. If the time is not known, it is [`UNKNOWN`].
     pub fn elapsed_to_all(&self, value: &Value, from: Time) -> Option<Span> {
-        let span = self.of(value)?.arrivals.elapsed(from, self.node_count)?;
+        let span = self.track(value)?.arrivals.elapsed(from, self.node_count)?;
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
     /// Returns which node had the value first, and when a second node got it. `None` if nodes emit no events: values seen in
     /// messages are not enough evidence for a verdict.
     pub fn first_two(&self, value: &Value) -> Option<FirstTwo> {
-        (self.basis == Basis::Announced).then(|| self.of(value))?.map(Track::first_two)
+        (self.basis == Basis::Announced).then(|| self.track(value))?.map(Track::first_two)
     }
 
     /// Returns whether this log comes from events of nodes, or from messages and reads.
@@ -422,7 +422,7 @@ mod tests {
         assert_eq!(log.times_to(3), [Some(Span::from_millis(60))]);
         assert_eq!((log.hops.as_slice(), log.repaired, log.deliveries()), (&[1, 1, 1][..], 1, 3));
         assert_eq!((log.last_hop(), log.reached_all()), (Some(2), 1));
-        let first_two = log.of(&value).unwrap().first_two();
+        let first_two = log.track(&value).unwrap().first_two();
         assert_eq!(first_two.second, Some(Time::ZERO + Span::from_millis(20)));
     }
 }

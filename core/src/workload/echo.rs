@@ -303,7 +303,7 @@ mod tests {
     #[test]
     fn config_methods_delegate_to_the_load() {
         let load = Load { rate: -1.0, time_limit: Span::from_secs(7), ..Load::default() };
-        assert_eq!(Echo::problem(&load), load.problem());
+        assert_eq!(Echo::problem(&load), load.validation_error());
         assert_eq!(Echo::problem(&Load::default()), None);
         assert_eq!((Echo::time_limit(&load), Echo::expected(&load)), (Span::from_secs(7), -7.0));
     }

@@ -123,7 +123,7 @@ impl Workload for Kafka {
     type Figures = Figures;
 
     fn problem(config: &KafkaConfig) -> Option<(&'static str, String)> {
-        config.problem()
+        config.validation_error()
     }
 
     fn draw(config: &KafkaConfig, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {

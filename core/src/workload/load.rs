@@ -78,12 +78,12 @@ impl AsRef<Load> for Load {
 
 impl Load {
     /// Returns the approximate number of operations that [`draw`](Load::draw) would create.
-    pub fn expected(&self) -> f64 {
+    pub fn expected_operation_count(&self) -> f64 {
         self.rate * self.time_limit.as_secs_f64()
     }
 
     /// Returns the first invalid setting, as its key and a description.
-    pub fn problem(&self) -> Option<(&'static str, String)> {
+    pub fn validation_error(&self) -> Option<(&'static str, String)> {
         let rate = self.rate;
         if !(0.0..=1e6).contains(&rate) {
             return Some((
@@ -91,7 +91,7 @@ impl Load {
                 format!("{rate} is not a valid rate; write operations per second, from 0 to 1000000"),
             ));
         }
-        Some(("size", self.size?.problem()?))
+        Some(("size", self.size?.validation_error()?))
     }
 
     /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Worker i sends its requests

@@ -111,12 +111,12 @@ pub trait Workload: Interface {
     /// Returns the approximate number of operations that [`draw`](Workload::draw) would create. Check this number before a call of
     /// `draw`: all operations must fit into memory.
     fn expected(config: &Self::Config) -> f64 {
-        config.as_ref().expected()
+        config.as_ref().expected_operation_count()
     }
 
     /// Returns the first invalid setting, as its key and a description. Deserialization has already rejected wrong types.
     fn problem(config: &Self::Config) -> Option<(&'static str, String)> {
-        config.as_ref().problem()
+        config.as_ref().validation_error()
     }
 
     #[doc(hidden)]

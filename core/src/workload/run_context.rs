@@ -54,24 +54,24 @@ impl<'a> RunContext<'a> {
     }
 
     /// Returns when nodes lost their disks. Going down permanently counts as losing the disk.
-    pub(super) fn lost_disks(&self) -> DowntimeIndex {
-        DowntimeIndex::of(&[self.wipes, &self.permanently_down()].concat())
+    pub(super) fn disk_losses(&self) -> DowntimeIndex {
+        DowntimeIndex::new(&[self.wipes, &self.permanently_down()].concat())
     }
 
     /// Returns the members except the nodes that went down permanently. Only survivors must answer a final read.
     pub fn survivors(&self) -> Members {
-        let dead_nodes = NodeSet::of(self.permanently_down().into_iter().map(|(node, _)| node));
+        let dead_nodes = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
         self.members.clone().without(&dead_nodes)
     }
 
     /// Returns whether `node` lost its disk within the grace period after it acknowledged an operation.
     pub fn in_grace(&self, node: NodeId, acknowledged_at: Time) -> bool {
-        self.is_in_grace(&DowntimeIndex::of(self.wipes), node, acknowledged_at)
+        self.is_in_grace(&DowntimeIndex::new(self.wipes), node, acknowledged_at)
     }
 
     /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`.
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
-        let wiped_at = wipes.next(node, acknowledged_at);
+        let wiped_at = wipes.next_outage(node, acknowledged_at);
         self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged_at) <= grace)
     }
 
@@ -92,14 +92,14 @@ pub struct DowntimeIndex(Vec<(NodeId, Time)>);
 
 impl DowntimeIndex {
     /// Creates the index from the nodes and times, in any order.
-    pub fn of(outages: &[(NodeId, Time)]) -> DowntimeIndex {
+    pub fn new(outages: &[(NodeId, Time)]) -> DowntimeIndex {
         let mut outages = outages.to_vec();
         outages.sort_unstable();
         DowntimeIndex(outages)
     }
 
     /// Returns the first time at or after `from` at which the node went down.
-    pub fn next(&self, node: NodeId, from: Time) -> Option<Time> {
+    pub fn next_outage(&self, node: NodeId, from: Time) -> Option<Time> {
         let index = self.0.partition_point(|outage| *outage < (node, from));
         self.0.get(index).filter(|(down_node, _)| *down_node == node).map(|(_, time)| *time)
     }

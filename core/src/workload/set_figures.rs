@@ -209,7 +209,7 @@ impl HoldingEvidence<'_> {
         let reads = match self {
             HoldingEvidence::Events(log) => {
                 for (index, (value, lacking)) in lost.iter().enumerate() {
-                    let Some(track) = log.of(value) else { continue };
+                    let Some(track) = log.track(value) else { continue };
                     counts[index] -= lacking.iter().filter(|node| track.has_reached(**node)).count();
                 }
                 return counts;
@@ -395,7 +395,7 @@ impl Findings<'_> {
 
 /// Returns the relative message redundancy (RMR): the number of redundant deliveries per first delivery.
 fn redundancy(log: &PropagationLog) -> Quotient {
-    Quotient::of(log.redundant, log.deliveries())
+    Quotient::from_fraction(log.redundant, log.deliveries())
 }
 
 /// Describes the median time that values took to reach each share of the nodes.

@@ -102,7 +102,7 @@ impl Uptimes {
 
     /// Returns when `node` last restarted or resumed, or time 0 if it never stopped.
     #[inline]
-    pub fn of(&self, node: NodeId) -> Time {
+    pub fn live_since(&self, node: NodeId) -> Time {
         self.0.get(node.index()).copied().unwrap_or(Time::ZERO)
     }
 }
@@ -121,7 +121,7 @@ pub struct Arrivals {
 
 impl Arrivals {
     /// Creates an empty record. `first` is when the value reached its first node.
-    pub fn from(first: Time) -> Arrivals {
+    pub fn new(first: Time) -> Arrivals {
         Arrivals { first, last: first, after_resume: Vec::new(), nodes: 0 }
     }
 
@@ -316,19 +316,19 @@ mod tests {
     #[test]
     fn a_node_that_was_down_counts_from_when_it_was_back() {
         let mut uptimes = Uptimes::default();
-        let mut value = Arrivals::from(at(10));
+        let mut value = Arrivals::new(at(10));
         for (node, ms) in [(0, 10), (1, 30)] {
-            value.record_arrival(at(ms), uptimes.of(NodeId(node)));
+            value.record_arrival(at(ms), uptimes.live_since(NodeId(node)));
         }
         assert_eq!(value.time_to_all(at(12), 3), None);
         uptimes.record_up(at(5_000), NodeId(2));
-        value.record_arrival(at(5_040), uptimes.of(NodeId(2)));
+        value.record_arrival(at(5_040), uptimes.live_since(NodeId(2)));
         assert_eq!(value.time_to_all(at(12), 3), Some(Span::from_millis(40)));
         assert_eq!(value.elapsed(at(12), 3), Some(Span::from_millis(5_028)));
         let after_late_ack = value.time_to_all(at(5_030), 3);
         assert_eq!(after_late_ack, Some(Span::from_millis(10)));
         uptimes.record_up(at(5), NodeId(3));
-        value.record_arrival(at(7_000), uptimes.of(NodeId(3)));
+        value.record_arrival(at(7_000), uptimes.live_since(NodeId(3)));
         let to_all = value.time_to_all(at(12), 4);
         assert_eq!(
             to_all,

@@ -95,7 +95,7 @@ impl<S: Store> Workload for Txn<S> {
     type Figures = Figures<S>;
 
     fn problem(config: &Config) -> Option<(&'static str, String)> {
-        config.problem()
+        config.validation_error()
     }
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<S>>> {

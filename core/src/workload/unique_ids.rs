@@ -392,7 +392,7 @@ mod tests {
     #[test]
     fn config_methods_delegate_to_the_load() {
         let load = Load { rate: -1.0, time_limit: Span::from_secs(7), ..Load::default() };
-        assert_eq!(UniqueIds::problem(&load), load.problem());
+        assert_eq!(UniqueIds::problem(&load), load.validation_error());
         assert_eq!(UniqueIds::problem(&Load::default()), None);
         assert_eq!((UniqueIds::time_limit(&load), UniqueIds::expected(&load)), (Span::from_secs(7), -7.0));
     }

@@ -14,7 +14,7 @@ use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
 use crate::cli::{CliResult, Failure, print, sweep};
-use crate::protocol::{Named, Protocols};
+use crate::protocol::{ProtocolEntry, Protocols};
 use crate::run::METRICS;
 use crate::run::sweep::short_form::ShortForm;
 use crate::run::sweep::vary::{Vary, label};
@@ -78,7 +78,7 @@ const FIGURES: [&str; 7] = [
 
 /// A protocol with settings, such as `gossip:fanout=4,anti_entropy=1s`.
 pub(super) struct Contender<'a> {
-    registry_entry: &'a Named,
+    registry_entry: &'a ProtocolEntry,
     /// The value of the key `protocol` in a scenario.
     value: Raw,
 }

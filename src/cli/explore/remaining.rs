@@ -8,7 +8,7 @@ use super::ExploreScope;
 use super::report::LevelDurations;
 use crate::base::text::format_thousands;
 use crate::cli::progress::now;
-use crate::run::explore::{Explorer, Found, Part, Size};
+use crate::run::explore::{ExploreResults, Explorer, Part, Size};
 
 /// Maximum time for counting the missing runs after the budget is used up.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,8 +28,8 @@ impl RemainingRuns {
     ///
     /// Returns `None` if no more runs are needed, for example because a run has broken the protocol. Also returns `None` if the level turns
     /// out to be empty, after recording that in `results`.
-    pub(super) fn count(scope: &ExploreScope<'_>, results: &mut Found) -> Option<RemainingRuns> {
-        let is_needed = scope.shard.is_none() && !results.is_finished() && results.empty().is_none();
+    pub(super) fn count(scope: &ExploreScope<'_>, results: &mut ExploreResults) -> Option<RemainingRuns> {
+        let is_needed = scope.shard.is_none() && !results.is_finished() && results.vacuous_reason().is_none();
         let (last_deviations, level) = results.0.last_key_value().filter(|_| is_needed)?;
         let (deviations, is_started) =
             if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
@@ -52,7 +52,7 @@ impl RemainingRuns {
     }
 
     /// Describes the missing runs, and the option that would include them.
-    pub(super) fn describe(self, results: &Found, durations: &LevelDurations) -> String {
+    pub(super) fn describe(self, results: &ExploreResults, durations: &LevelDurations) -> String {
         let RemainingRuns { deviations, runs, is_started } = self;
         let subject = match deviations {
             0 => return "even the run without deviations was not made; give a longer --budget".to_owned(),

@@ -15,7 +15,7 @@ use crate::cli::shrink::draw_sequence_diagram;
 use crate::cli::{CliResult, Failure, format_row, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::run::QuietPanics;
-use crate::run::explore::{Class, Found, Kind, OfShard, VacuousReason};
+use crate::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
 use crate::run::report::Overridden;
 use crate::scenario::Scenario;
 
@@ -37,7 +37,7 @@ struct BreakingRun {
 /// Prints the result, and saves the first run that breaks the protocol.
 pub(super) fn print_report(
     scope: &ExploreScope<'_>,
-    mut results: Found,
+    mut results: ExploreResults,
     durations: &LevelDurations,
     as_json: bool,
     html: &Html,
@@ -70,9 +70,9 @@ pub(super) fn print_report(
 }
 
 /// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
-fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
+fn exit_code(scope: &ExploreScope<'_>, results: &ExploreResults) -> u8 {
     let is_conclusive = results.is_complete() && inconclusive_reason(scope, results).is_none();
-    let is_broken = results.is_answered();
+    let is_broken = results.has_answer();
     match (is_broken, is_conclusive) {
         (true, _) => 1,
         (false, true) => 0,
@@ -81,8 +81,10 @@ fn exit_code(scope: &ExploreScope<'_>, results: &Found) -> u8 {
 }
 
 /// Returns why the exploration proves nothing. A shard that has no deviations to try is normal, and gives `None`.
-fn inconclusive_reason(scope: &ExploreScope<'_>, results: &Found) -> Option<VacuousReason> {
-    results.empty().filter(|reason| scope.shard.is_none() || *reason == VacuousReason::NothingToJudge)
+fn inconclusive_reason(scope: &ExploreScope<'_>, results: &ExploreResults) -> Option<VacuousReason> {
+    results
+        .vacuous_reason()
+        .filter(|reason| scope.shard.is_none() || *reason == VacuousReason::NothingToJudge)
 }
 
 /// Returns the error for a merged exploration of an external program: `merge` cannot repeat its runs.
@@ -118,7 +120,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
 
 fn format_text(
     scope: &ExploreScope<'_>,
-    results: &Found,
+    results: &ExploreResults,
     remaining_runs: Option<String>,
     breaking_run: Option<&BreakingRun>,
 ) -> String {
@@ -154,16 +156,16 @@ fn format_text(
 }
 
 /// Returns the result in one sentence.
-fn format_conclusion(scope: &ExploreScope<'_>, results: &Found) -> String {
+fn format_conclusion(scope: &ExploreScope<'_>, results: &ExploreResults) -> String {
     let describe_survival = |count: u32| match count {
         0 => "without deviations the protocol does not break".to_owned(),
         1 => "no single deviation breaks the protocol".to_owned(),
         _ => format!("no combination of up to {count} deviations breaks the protocol"),
     };
-    if let (false, Some(reason)) = (results.is_answered(), inconclusive_reason(scope, results)) {
+    if let (false, Some(reason)) = (results.has_answer(), inconclusive_reason(scope, results)) {
         return reason.to_string();
     }
-    if scope.shard.is_some() && !results.is_answered() {
+    if scope.shard.is_some() && !results.has_answer() {
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
     match results.minimal_failure(Class::Broken) {
@@ -206,7 +208,7 @@ fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
 
 fn format_json(
     scope: &ExploreScope<'_>,
-    results: &Found,
+    results: &ExploreResults,
     remaining_runs: Option<RemainingRuns>,
     breaking_run: Option<&BreakingRun>,
 ) -> String {

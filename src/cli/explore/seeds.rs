@@ -12,7 +12,7 @@ use crate::base::text::printable;
 use crate::cli::Failure;
 use crate::cli::load::LoadedScenario;
 use crate::cli::progress::ProgressBar;
-use crate::run::explore::{Bounds, Class, Explorer, Found, PARTS, VacuousReason};
+use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
 use crate::run::sweep::manifest::format_seeds;
 use crate::run::sweep::sweep;
 use crate::scenario::Scenario;
@@ -61,7 +61,7 @@ pub(super) fn explore_seeds(
     let explore_seed = |seed: u64| {
         let scenario = args.base_scenario(loaded, &Scenario { seed, ..loaded.scenario.clone() });
         let explorer = Explorer::new(protocol, &scenario, bounds.clone());
-        let mut results = Found::default();
+        let mut results = ExploreResults::default();
         for deviations in 0..=bounds.most {
             for part in 0..PARTS {
                 results.add(deviations, explorer.part(deviations, part, &|| budget.has_time_left()));
@@ -70,7 +70,7 @@ pub(super) fn explore_seeds(
                 }
             }
         }
-        let result = match results.empty() {
+        let result = match results.vacuous_reason() {
             Some(reason) => SeedResult::Inconclusive(reason),
             None if results.is_complete() => SeedResult::FewestDeviations(None),
             None => SeedResult::Unfinished,

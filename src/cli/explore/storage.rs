@@ -16,7 +16,7 @@ use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};
 use crate::cli::{CliResult, Failure, tested_program};
-use crate::run::explore::{Bounds, Found, PARTS, Part};
+use crate::run::explore::{Bounds, ExploreResults, PARTS, Part};
 use crate::run::sweep::checksum::{verify_checksum, with_checksum};
 use crate::run::sweep::folder::Line;
 use crate::run::sweep::manifest::{self, Manifest};
@@ -97,7 +97,7 @@ impl StoredPart {
         self.runs.as_ref().is_none_or(Part::is_complete)
     }
 
-    pub(super) fn add_to(&self, results: &mut Found, deviations: u32) {
+    pub(super) fn add_to(&self, results: &mut ExploreResults, deviations: u32) {
         self.runs.iter().for_each(|runs| results.add(deviations, runs.clone()));
     }
 }
@@ -141,7 +141,7 @@ pub(in crate::cli) fn merge_shards(
     };
     let points = stored_points(target, manifest)?;
     let interrupt = Interrupt::install()?;
-    let mut results = Found::default();
+    let mut results = ExploreResults::default();
     let on_line = |point: usize, line: &StoredPart| line.add_to(&mut results, point as u32);
     let merged = merge::merge(manifest, parts, &points, target, interrupt.flag(), on_line)?;
     if let Merged::Stopped(_) = merged {

@@ -71,7 +71,7 @@ fn search_fanouts(
     interrupt: &Interrupt,
 ) -> Result<SampledFanouts, Failure> {
     let mut fanouts = SampledFanouts::default();
-    let jobs = crate::base::thread_pool::cores();
+    let jobs = crate::base::thread_pool::core_count();
     let mut previous_means = None;
     for fanout in 1..=MAX_TRIED_FANOUT {
         let setting = Setting { nodes: args.nodes, fanout, rounds, loss: args.loss, mode };

@@ -17,7 +17,7 @@ use crate::cli::program::resource_failure;
 use crate::cli::progress::now;
 use crate::picture::RunView;
 use crate::picture::live::{self, Controls};
-use crate::picture::run::About;
+use crate::picture::run::RunDescription;
 use crate::run::report::{Overridden, Report};
 use crate::run::run_with_stories;
 use crate::scenario::Scenario;
@@ -33,7 +33,7 @@ const TIMEOUT_FACTOR: u32 = 10;
 const EVENTS_PER_CHECK: u64 = 64;
 
 /// A function that turns a run into a page or an update.
-type Render = fn(&RunView<'_>, &About<'_>, &Controls<'_>) -> String;
+type Render = fn(&RunView<'_>, &RunDescription<'_>, &Controls<'_>) -> String;
 
 /// A handle to the thread that runs scenarios.
 pub(super) struct Runner {

@@ -22,7 +22,7 @@ pub(super) struct Bin {
     in_virtual_time: bool,
     #[command(flatten)]
     sockets: SocketArgs,
-    /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; with --node-count , from n0).
+    /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
     /// Print what the nodes write to stderr, with the node's name in each line.

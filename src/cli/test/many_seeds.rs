@@ -81,7 +81,7 @@ pub(super) fn run_seeds(
     run_seed: &(dyn Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync),
 ) -> Result<SeedStats, Failure> {
     let (mut counts, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
-    let jobs = jobs.unwrap_or_else(crate::base::thread_pool::cores);
+    let jobs = jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     sweep(seeds, jobs, interrupt.flag(), run_seed, |outcome| {
         outcome.iter().for_each(|outcome| counts.add(outcome));
         bar.show(counts.runs, Some(counts.failures));

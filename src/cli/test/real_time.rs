@@ -12,7 +12,7 @@ use crate::cli::page::RunPage;
 use crate::cli::program::spawn_failure;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
-use crate::process::sized_values::{CopyCounter, size_problem};
+use crate::process::sized_values::{CopyCounter, size_error};
 use crate::process::{
     Program, RealTimeResult, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts,
     with_stories,
@@ -118,7 +118,7 @@ impl RealTimeTest<'_> {
         let judge = self.loaded.registry_entry.judge;
         let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
         let value_sizes = judge.value_sizes(&scenario);
-        if let Some(text) = size_problem(&value_sizes, MAX_READ_BYTES) {
+        if let Some(text) = size_error(&value_sizes, MAX_READ_BYTES) {
             return Err(Failure::usage(format!("workload.{}.size: {text}", scenario.workload.name)));
         }
         let setup = judge.setup(&scenario).with_node_ids(&self.nodes);
@@ -139,7 +139,7 @@ impl RealTimeTest<'_> {
             return Ok(None);
         }
         let recording = recorder.map(Recorder::finish).unwrap_or_default();
-        seen.observations = Observations::of(&recording);
+        seen.observations = Observations::from_recording(&recording);
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
         let is_caused_by_slowness = |problem: &Problem| ["does not read", "late"].contains(&&*problem.kind);
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
@@ -218,7 +218,7 @@ impl RealTimeTest<'_> {
             Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
         };
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
-        let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::cores);
+        let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
         let counts = many_seeds::run_seeds(seeds, Some(jobs), &self.interrupt, &run_seed)?;
         many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;

@@ -53,7 +53,7 @@ pub(super) fn test(
 /// Returns a line for each figure in `--figures`.
 fn format_figures(columns: &[Column], summary: &Summary) -> String {
     let line = |column: &Column| {
-        let value = column.of(summary).map_or("none".to_owned(), |value| column.format_value(value));
+        let value = column.value_in(summary).map_or("none".to_owned(), |value| column.format_value(value));
         format!("{}: {value}\n", column.heading())
     };
     columns.iter().map(line).collect()

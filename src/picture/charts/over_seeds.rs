@@ -113,7 +113,9 @@ fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
 /// Draws a row for each setting.
 pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) -> Drawing {
     let (scale, marks) = choose_axis(column, settings);
-    let x = |value: f64| if value.is_finite() { LEFT / 2 + scale.at(value, RIGHT - 2 * LEFT) } else { RIGHT };
+    let x = |value: f64| {
+        if value.is_finite() { LEFT / 2 + scale.position(value, RIGHT - 2 * LEFT) } else { RIGHT }
+    };
     let mut drawing = Drawing::default();
     draw_x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, label_ticks(column, &marks, &x));
     for (index, setting) in settings.iter().enumerate() {
@@ -153,11 +155,11 @@ pub(in crate::picture) fn line_chart(
     settings: &[SeedValues],
 ) -> Drawing {
     let (scale, marks) = choose_axis(column, settings);
-    let y = |value: f64| if value.is_finite() { HEIGHT - 6 - scale.at(value, HEIGHT - 40) } else { 14 };
+    let y = |value: f64| if value.is_finite() { HEIGHT - 6 - scale.position(value, HEIGHT - 40) } else { 14 };
     let mut drawing = Drawing::default();
     let (Some(min), Some(max)) = (numbers.first(), numbers.last()) else { return drawing };
-    let x_scale = Scale::even(max - min);
-    let x = |number: &f64| LEFT + 200 + x_scale.at(number - min, RIGHT - 2 * LEFT);
+    let x_scale = Scale::linear(max - min);
+    let x = |number: &f64| LEFT + 200 + x_scale.position(number - min, RIGHT - 2 * LEFT);
     let points = || numbers.iter().map(x).zip(settings);
     draw_y_grid(&mut drawing, HEIGHT, label_ticks(column, &marks, &y));
     draw_x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())).collect());

@@ -10,11 +10,11 @@ use crate::base::rng::Reseed;
 use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
-use crate::process::sized_values::{self, CopyCounter, size_problem};
+use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::{Observed, open_file_limit};
 use crate::run::cancellation::Cancellation;
 use crate::run::{
-    Drawn, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic, run_or_abort,
+    DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic, run_or_abort,
 };
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
@@ -54,7 +54,7 @@ impl Protocol for ExternalProtocol {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
         scenario.reject_disks(document)?;
-        if let Some(text) = size_problem(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
+        if let Some(text) = size_error(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
             let path = format!("workload.{}.size", scenario.workload.name);
             return Err(document.locate_error(ScenarioError::at(path, text)));
         }
@@ -68,7 +68,7 @@ impl Protocol for ExternalProtocol {
         Ok(Scenario { name, program: Some(program.clone()), ..scenario })
     }
 
-    fn drawn(&self, scenario: &Scenario) -> Drawn {
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         self.protocol.drawn(scenario)
     }
 
@@ -185,7 +185,7 @@ impl ExternalProtocol {
             observers.0.push(observer);
         }
         let (mut storm_limit, cancellation) =
-            (MessageStormLimit::new(members.present_count()), Cancellation::watch());
+            (MessageStormLimit::new(members.present_count()), Cancellation::new());
         let mut check_abort =
             |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
         let FinishedRun { mut sim, problem: abort_reason, .. } =
@@ -216,7 +216,7 @@ impl ExternalProtocol {
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
         let recording = recorder.finish();
-        observed.observations = Observations::of(&recording);
+        observed.observations = Observations::from_recording(&recording);
         // An aborted run reports only the reason and the violations. The judge's problems would be mere consequences of the abort.
         let is_aborted = abort_reason.is_some();
         if let Some(reason) = abort_reason {
@@ -248,7 +248,7 @@ struct ExternalTrials<'a> {
 impl RepeatedRuns for ExternalTrials<'_> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
         self.scenario.deviations = deviations.to_vec();
-        Judgement::of(&self.protocol.run(&self.scenario, None, None), &self.scenario)
+        Judgement::from_summary(&self.protocol.run(&self.scenario, None, None), &self.scenario)
     }
 
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint> {

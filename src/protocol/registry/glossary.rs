@@ -6,8 +6,9 @@ use std::fmt::Write as _;
 
 use serde_json::Value;
 
-use super::{Named, Protocols, schema};
+use super::{ProtocolEntry, Protocols, schema};
 use crate::base::figure::{Figure, Unit};
+pub use crate::former_names::glossary::*;
 use crate::run::METRICS;
 use crate::workload::broadcast::Broadcast;
 use crate::workload::g_set::GSet;
@@ -16,7 +17,7 @@ use crate::workload::{Workload as _, set_figures, time_to_all};
 
 /// A setting of a protocol or a workload, with its default.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Knob {
+pub struct DocumentedSetting {
     /// Key in the scenario file.
     pub name: String,
     /// Default value as JSON.
@@ -28,11 +29,11 @@ pub struct Knob {
 }
 
 /// Returns one setting for each property in the JSON Schema of an object.
-fn settings_from_schema(schema: &Value) -> Vec<Knob> {
+fn settings_from_schema(schema: &Value) -> Vec<DocumentedSetting> {
     let properties = schema["properties"].as_object();
     let is_required =
         |name: &str| schema["required"].as_array().is_some_and(|keys| keys.iter().any(|key| key == name));
-    let setting = |(name, property): (&String, &Value)| Knob {
+    let setting = |(name, property): (&String, &Value)| DocumentedSetting {
         name: name.clone(),
         default: property.get("default").map(Value::to_string),
         is_required: is_required(name),
@@ -46,9 +47,9 @@ fn collapse_whitespace(text: &str) -> String {
 }
 
 /// Returns the settings of each protocol, in the order of registration.
-pub fn of_protocols(protocols: &Protocols) -> Vec<(&Named, Vec<Knob>)> {
+pub fn of_protocols(protocols: &Protocols) -> Vec<(&ProtocolEntry, Vec<DocumentedSetting>)> {
     let schema = schema(protocols);
-    let settings = |protocol: &Named| {
+    let settings = |protocol: &ProtocolEntry| {
         settings_from_schema(&schema["properties"]["protocol"]["properties"][protocol.name])
     };
     protocols.iter().map(|protocol| (protocol, settings(protocol))).collect()
@@ -145,13 +146,13 @@ fn write_figure_table(page: &mut String, title: &str, definitions: &str, figures
     }
 }
 
-fn write_settings(page: &mut String, settings: &[Knob]) {
+fn write_settings(page: &mut String, settings: &[DocumentedSetting]) {
     if settings.is_empty() {
         page.push_str("\nIt has no settings.\n");
         return;
     }
     page.push_str("\n| key | default | meaning |\n|---|---|---|\n");
-    for Knob { name, default, about, .. } in settings {
+    for DocumentedSetting { name, default, about, .. } in settings {
         let default =
             default.as_ref().map_or(String::new(), |json| format!("`{}`", json.replace('|', "\\|")));
         _ = writeln!(page, "| `{name}` | {default} | {} |", about.replace('|', "\\|"));

@@ -83,7 +83,8 @@ impl Net {
         let client_sent = setup_messages + counters.invocations + counters.answers;
         let client_received = client_sent - counters.requests_dropped;
         let with_per_op = |sent, received| NetCounts {
-            msgs_per_op: (counters.invocations > 0).then(|| Quotient::of(sent, counters.invocations)),
+            msgs_per_op: (counters.invocations > 0)
+                .then(|| Quotient::from_fraction(sent, counters.invocations)),
             ..NetCounts::new(sent, received)
         };
         Net {

@@ -7,7 +7,7 @@ use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
-use crate::watch::descriptions::{self, seconds};
+use crate::watch::descriptions::{self, format_seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;
@@ -59,13 +59,13 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
     let Summary { faults, cut_by: drops_per_fault, storm_end, .. } = summary;
     let describe = |(index, (fault, drop_count)): (usize, (&Fault, &u64))| {
         let (begin, end) = fault.period(*storm_end);
-        let end = if end == Time::MAX { "the end".to_owned() } else { seconds(end) };
+        let end = if end == Time::MAX { "the end".to_owned() } else { format_seconds(end) };
         let dropped = match fault.is_cut() {
             false => String::new(),
             true if *drop_count == 1 => ": 1 message dropped".to_owned(),
             true => format!(": {drop_count} messages dropped"),
         };
-        format!("{} to {}, {}{dropped}", seconds(begin), end, descriptions::fault(index, fault))
+        format!("{} to {}, {}{dropped}", format_seconds(begin), end, descriptions::fault(index, fault))
     };
     let mut lines: Vec<String> =
         faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();

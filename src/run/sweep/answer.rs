@@ -39,7 +39,7 @@ fn list_alternatives(names: &[String]) -> String {
 
 /// Returns a sentence that says that no run failed. For several runs it includes the upper confidence bound on the failure rate.
 pub(crate) fn describe_no_failure(runs: u64) -> String {
-    let percent = 100.0 * Rate::of(0, runs).high;
+    let percent = 100.0 * Rate::from_counts(0, runs).high;
     // Use enough decimal places for two significant digits, so that a small bound is not printed as 0.
     let decimals = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
     match runs {
@@ -111,7 +111,7 @@ impl Findings<'_> {
         let (mut passing, mut failing) = (Vec::new(), Vec::new());
         for (point, row) in points.iter().zip(&survey.points) {
             let names = if self.meets_requirements(row) { &mut passing } else { &mut failing };
-            names.push(point.short());
+            names.push(point.short_label());
         }
         if passing.is_empty() {
             return format!("There is no setting {condition} among the {} that were tried.", points.len());
@@ -132,14 +132,14 @@ impl Findings<'_> {
         let environments = self.environments();
         for (environment, indices) in &environments {
             let Some((best, _)) = self.best_by(COST, indices) else {
-                without_winner.push(environment.short());
+                without_winner.push(environment.short_label());
                 continue;
             };
             let chosen = self.points[best].0.iter().filter(|setting| !environment.0.contains(setting));
-            let chosen = Point(chosen.cloned().collect()).short();
+            let chosen = Point(chosen.cloned().collect()).short_label();
             match winners.iter_mut().find(|(setting, _)| *setting == chosen) {
-                Some((_, names)) => names.push(environment.short()),
-                None => winners.push((chosen, vec![environment.short()])),
+                Some((_, names)) => names.push(environment.short_label()),
+                None => winners.push((chosen, vec![environment.short_label()])),
             }
         }
         let list = |names: &[String]| match names.len() {
@@ -163,7 +163,7 @@ impl Findings<'_> {
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
-            median.is_finite().then(|| format!("{} with {}", format_duration(median), point.short()))
+            median.is_finite().then(|| format!("{} with {}", format_duration(median), point.short_label()))
         });
         let (first, last) = (medians.next()?, medians.next_back()?);
         Some(format!(
@@ -176,7 +176,7 @@ impl Findings<'_> {
         let Findings { manifest, survey, within, .. } = self;
         let (runs, failures) = (survey.runs(), survey.failures());
         if !self.is_complete() {
-            let total = self.all();
+            let total = self.total_runs();
             return format!(
                 "The sweep is not complete: {runs} of {total} runs were made, and {failures} of them failed."
             );
@@ -210,7 +210,7 @@ impl Findings<'_> {
         self.scenario.value_sizes().filter(|_| self.within.is_none())?;
         let (mut passing, mut failing) = (Vec::new(), Vec::new());
         for &index in indices {
-            let (name, row) = (self.points[index].short(), &self.survey.points[index]);
+            let (name, row) = (self.points[index].short_label(), &self.survey.points[index]);
             let median = |figure| self.quantiles(row, figure).map(|quantiles| quantiles.p50);
             match self.meets_requirements(row) {
                 true => passing.push((name, median(BYTES_COST)?, median(TYPICAL_LATENCY)?)),
@@ -274,12 +274,12 @@ impl Findings<'_> {
         let mut answer = format!(
             "The cheapest setting {condition} is {}: {cost:.0} messages per value. All {} runs with it passed, which proves a failure rate below {:.1} % \
              (with 95 % confidence).",
-            points[best].short(),
+            points[best].short_label(),
             best_row.runs,
             100.0 * best_row.rate().high
         );
         if let Some((index, bytes)) = self.best_by(BYTES_COST, indices).filter(|(index, _)| *index != best) {
-            let (name, kilobytes) = (points[index].short(), bytes / 1e3);
+            let (name, kilobytes) = (points[index].short_label(), bytes / 1e3);
             answer += &format!(" {name} needs the fewest bytes: {kilobytes:.0} kB per value.");
         }
         // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the failure rates overlap.
@@ -298,7 +298,7 @@ impl Findings<'_> {
         {
             answer += &format!(
                 " But {} is cheaper and failed in only {failures} of {runs} runs: more seeds would tell them apart.",
-                point.short()
+                point.short_label()
             );
         }
         answer

@@ -51,7 +51,7 @@ impl Column {
     }
 
     /// Returns the value of this figure in one run, if the run has one.
-    pub fn of(&self, summary: &Summary) -> Option<f64> {
+    pub fn value_in(&self, summary: &Summary) -> Option<f64> {
         summary.metric(&self.name).and_then(Metric::as_f64)
     }
 }
@@ -178,13 +178,13 @@ impl Quantiles {
     }
 
     /// Returns the quantiles with their names.
-    pub fn named(&self) -> [(&'static str, f64); 4] {
+    pub fn with_names(&self) -> [(&'static str, f64); 4] {
         [("p50", self.p50), ("p95", self.p95), ("p99", self.p99), ("worst", self.worst)]
     }
 
     /// Returns the quantiles, the mean and the standard deviation with their names, for JSON and CSV.
     pub fn for_programs(&self) -> [(&'static str, f64); 6] {
-        let [p50, p95, p99, worst] = self.named();
+        let [p50, p95, p99, worst] = self.with_names();
         [p50, p95, p99, worst, ("mean", self.mean), ("sd", self.sd)]
     }
 }
@@ -206,7 +206,7 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> St
     for (column, values) in columns.iter().zip(values) {
         let Some(quantiles) = Quantiles::of(column, values) else { continue };
         let mut row = vec![Cell::left_aligned(column.heading())];
-        row.extend(quantiles.named().iter().map(|(_, value)| Cell::number(column.format_value(*value))));
+        row.extend(quantiles.with_names().iter().map(|(_, value)| Cell::number(column.format_value(*value))));
         rows.push(row);
     }
     if rows.is_empty() {

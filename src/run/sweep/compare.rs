@@ -71,7 +71,7 @@ const SIGNIFICANCE_LEVEL: f64 = 0.05;
 
 impl Comparison {
     /// Compares the second sweep with the first.
-    pub fn of(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison {
+    pub fn new(before: &ComparedRuns, after: &ComparedRuns, columns: &[Column]) -> Comparison {
         let mut comparison = Comparison::default();
         for (point, later_runs) in &after.runs {
             let Some(earlier_runs) = before.runs.get(point) else { continue };
@@ -229,7 +229,7 @@ mod tests {
     #[test]
     fn a_small_change_in_all_pairs_is_significant_despite_noise() {
         let columns = columns();
-        let compare = |shift: fn(u64) -> f64| Comparison::of(&runs(|_| 0.0, 7), &runs(shift, 9), &columns);
+        let compare = |shift: fn(u64) -> f64| Comparison::new(&runs(|_| 0.0, 7), &runs(shift, 9), &columns);
         let shifted = compare(|_| 2.0);
         assert_eq!(
             (shifted.pairs, shifted.mended, &shifted.broken[..]),

@@ -231,18 +231,18 @@ impl Findings<'_> {
     }
 
     pub(super) fn is_complete(&self) -> bool {
-        self.survey.runs() >= self.all()
+        self.survey.runs() >= self.total_runs()
     }
 
     /// Returns the number of runs of a complete sweep.
-    pub fn all(&self) -> u64 {
-        let shard_seeds = self.manifest.share();
+    pub fn total_runs(&self) -> u64 {
+        let shard_seeds = self.manifest.shard_seeds();
         (shard_seeds.end - shard_seeds.start).saturating_mul(self.points.len() as u64)
     }
 
     /// Returns a text such as "0..50, shard 1/2 of 0..100 at 3 points", plus the number of missing runs, if any.
     fn describe_seeds(&self) -> String {
-        let mut text = format_seeds(&self.manifest.share());
+        let mut text = format_seeds(&self.manifest.shard_seeds());
         if let Some(shard) = self.manifest.shard {
             _ = write!(text, ", shard {shard} of {}", format_seeds(&self.manifest.seeds));
         }
@@ -250,7 +250,7 @@ impl Findings<'_> {
             _ = write!(text, " at {} points", self.points.len());
         }
         if !self.is_complete() {
-            let total = self.all();
+            let total = self.total_runs();
             _ = write!(text, "; interrupted, {} of {total} runs missing", total - self.survey.runs());
         }
         text
@@ -393,7 +393,7 @@ impl Findings<'_> {
             "workload": scenario.workload.name,
             "seeds": format_seeds(&manifest.seeds),
             "shard": manifest.shard,
-            "complete": survey.runs() == self.all(),
+            "complete": survey.runs() == self.total_runs(),
             "runs": survey.runs(),
             "failures": survey.failures(),
             "failure_rate": rate_json(survey.rate()),

@@ -341,7 +341,7 @@ fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
 
 /// Returns the index of the point and the seed of each run, in the order of the file.
 pub fn order(manifest: &Manifest, points: &[Point]) -> impl Iterator<Item = (usize, u64)> {
-    let seeds = manifest.share();
+    let seeds = manifest.shard_seeds();
     (0..points.len()).flat_map(move |point| seeds.clone().map(move |seed| (point, seed)))
 }
 
@@ -389,14 +389,14 @@ fn visit_valid_runs<L: Line>(
 ) -> Result<(), FolderError> {
     for (index, (point, seed)) in order(manifest, points).enumerate() {
         let Some(run) = reader.next_run(seed, &points[point])? else { break };
-        debug_assert_eq!(reader.line_count, index as u64 + 1);
+        assert_eq!(reader.line_count, index as u64 + 1);
         visit(point, &run);
     }
     Ok(())
 }
 
 /// Returns the keys of the figures stored for each run. Returns `None` if the folder is not complete or does not hold single runs.
-pub fn kept_figures(folder: &Path) -> Option<BTreeSet<String>> {
+pub fn stored_figure_keys(folder: &Path) -> Option<BTreeSet<String>> {
     let format = manifest(folder).ok()??.format;
     RunReader::open(&folder.join(RUNS), format).ok()?.figure_keys()
 }

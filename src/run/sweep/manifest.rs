@@ -141,8 +141,8 @@ impl Manifest {
     }
 
     /// Returns the seeds of this shard, or all seeds if the sweep is not split.
-    pub fn share(&self) -> Range<u64> {
-        self.shard.map_or_else(|| self.seeds.clone(), |shard| shard.of(&self.seeds))
+    pub fn shard_seeds(&self) -> Range<u64> {
+        self.shard.map_or_else(|| self.seeds.clone(), |shard| shard.seeds_in(&self.seeds))
     }
 
     /// Returns the points of the grid.
@@ -258,7 +258,7 @@ mod tests {
         let original = manifest(r#"{ "nodes": 5 }"#);
         let text = original.text();
         assert_eq!(Manifest::parse("manifest.json", &text).unwrap(), original, "{text}");
-        assert_eq!(original.share(), 25..50);
+        assert_eq!(original.shard_seeds(), 25..50);
         let changed = text.replace("0..100", "0..101");
         let error = Manifest::parse("manifest.json", &changed).unwrap_err().to_string();
         assert!(changed != text && error.contains("changed or damaged"), "{error}");

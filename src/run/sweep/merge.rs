@@ -84,7 +84,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
     for path in folders {
         parts.push(read_part(path)?);
     }
-    sort::by_key(&mut parts, |part| (part.manifest.share().start, part.manifest.share().end));
+    sort::by_key(&mut parts, |part| (part.manifest.shard_seeds().start, part.manifest.shard_seeds().end));
     let first = parts.first().expect("at least one folder is given");
     for part in &parts[1..] {
         let differences = first.manifest.differences_ignoring_shards(&part.manifest);
@@ -93,7 +93,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
         }
     }
     for pair in parts.windows(2) {
-        let (earlier, later) = (pair[0].manifest.share(), pair[1].manifest.share());
+        let (earlier, later) = (pair[0].manifest.shard_seeds(), pair[1].manifest.shard_seeds());
         if later.start < earlier.end {
             let seeds = format_seeds(&(later.start..earlier.end.min(later.end)));
             return Err(MergeError::Overlap { one: pair[0].name(), other: pair[1].name(), seeds });
@@ -124,7 +124,7 @@ fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
         if !part.is_complete {
             lines.push(format!("{} is not complete", part.name()));
         }
-        let part_seeds = part.manifest.share();
+        let part_seeds = part.manifest.shard_seeds();
         gaps.push(covered_until..part_seeds.start);
         covered_until = part_seeds.end;
     }
@@ -181,7 +181,7 @@ pub fn merge<L: Line>(
     let already_merged = folder.runs;
     let mut sources = Vec::new();
     for Part { path, manifest, .. } in parts {
-        sources.push((manifest.share(), RunReader::open(&path.join(folder::RUNS), manifest.format)?));
+        sources.push((manifest.shard_seeds(), RunReader::open(&path.join(folder::RUNS), manifest.format)?));
     }
     let mut runs_read = 0;
     for (point_index, point) in points.iter().enumerate() {

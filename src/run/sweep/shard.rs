@@ -35,7 +35,7 @@ pub enum ShardError {
 
 impl Shard {
     /// Returns the seeds of this shard. The lengths of the shards of a sweep differ by at most one seed.
-    pub fn of(self, seeds: &Range<u64>) -> Range<u64> {
+    pub fn seeds_in(self, seeds: &Range<u64>) -> Range<u64> {
         let length = u128::from(seeds.end - seeds.start);
         let boundary = |number: u64| {
             let offset = length * u128::from(number) / u128::from(self.count);
@@ -101,7 +101,7 @@ mod tests {
     #[test]
     fn shards_are_contiguous_and_cover_all_seeds() {
         for (seeds, count) in [(0..10, 4), (5..1_000_003, 64), (0..u64::MAX, 7), (3..6, 3)] {
-            let parts: Vec<Range<u64>> = Shard::all(count).map(|shard| shard.of(&seeds)).collect();
+            let parts: Vec<Range<u64>> = Shard::all(count).map(|shard| shard.seeds_in(&seeds)).collect();
             assert_eq!((parts[0].start, parts.last().unwrap().end), (seeds.start, seeds.end));
             assert!(parts.windows(2).all(|pair| pair[0].end == pair[1].start));
             let lengths: Vec<u64> = parts.iter().map(|part| part.end - part.start).collect();

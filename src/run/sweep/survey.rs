@@ -83,7 +83,7 @@ impl SweepSummary {
 
     /// Adds figures that are shown in charts only.
     #[must_use]
-    pub fn with(mut self, extra: Vec<Column>) -> SweepSummary {
+    pub fn with_chart_columns(mut self, extra: Vec<Column>) -> SweepSummary {
         self.more = extra.into_iter().filter(|column| !self.columns.contains(column)).collect();
         let column_count = self.all_columns().count();
         for row in &mut self.points {
@@ -136,7 +136,7 @@ impl SweepSummary {
 
     /// Returns the share of failing runs.
     pub fn rate(&self) -> Rate {
-        Rate::of(self.failures(), self.runs())
+        Rate::from_counts(self.failures(), self.runs())
     }
 
     /// Returns the kinds of failures, the most frequent first.
@@ -151,7 +151,7 @@ impl SweepSummary {
 impl Row {
     /// Returns the share of failing runs.
     pub fn rate(&self) -> Rate {
-        Rate::of(self.failures, self.runs)
+        Rate::from_counts(self.failures, self.runs)
     }
 
     /// Returns the distribution of each of these columns, or `None` where no run has a value.
@@ -206,7 +206,7 @@ mod tests {
         };
         let spread = spread.unwrap();
         assert_eq!((spread.runs, spread.mean, (10.0 * spread.sd).round()), (200, 99.5, 579.0));
-        assert_eq!(spread.named().map(|(_, value)| value), [99.0, 189.0, 197.0, 199.0]);
+        assert_eq!(spread.with_names().map(|(_, value)| value), [99.0, 189.0, 197.0, 199.0]);
         assert_eq!((none, ones.map(|ones| ones.p50)), (None, Some(1.0)));
         assert_eq!(survey.lacking, None);
         assert_eq!(

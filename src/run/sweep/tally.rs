@@ -56,7 +56,7 @@ impl SeedOutcome {
             reason,
             is_unknown: summary.verdict == Verdict::Unknown,
             acted: FAULT_EVENTS.map(|(_, name)| has_occurred(name)),
-            figures: columns.iter().map(|column| column.of(summary)).collect(),
+            figures: columns.iter().map(|column| column.value_in(summary)).collect(),
         }
     }
 }
@@ -118,7 +118,7 @@ impl SeedStats {
 
     /// Returns the share of failures among the seeds with a known verdict.
     pub fn failure_rate(&self) -> Rate {
-        Rate::of(self.failures, self.runs - self.unknown)
+        Rate::from_counts(self.failures, self.runs - self.unknown)
     }
 
     /// Returns the exit code of the command: 0 if all seeds pass, 1 if one fails, 2 if none fails but a verdict is unknown.
@@ -144,7 +144,7 @@ pub struct Rate {
 
 impl Rate {
     /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which stays accurate near zero.
-    pub fn of(failures: u64, runs: u64) -> Rate {
+    pub fn from_counts(failures: u64, runs: u64) -> Rate {
         /// The 97.5th percentile of the standard normal distribution, for a two-sided 95 % interval.
         const Z: f64 = 1.959_963_984_540_054;
         let n = runs.max(1) as f64;
@@ -170,13 +170,13 @@ mod tests {
 
     #[test]
     fn intervals_are_wilsons() {
-        let Rate { estimate, low, high } = Rate::of(10, 100);
+        let Rate { estimate, low, high } = Rate::from_counts(10, 100);
         assert!(
             (estimate - 0.1).abs() < 1e-12 && (low - 0.0552).abs() < 1e-4 && (high - 0.1744).abs() < 1e-4,
             "{low} {high}"
         );
-        let Rate { low, high, .. } = Rate::of(0, 1_000);
+        let Rate { low, high, .. } = Rate::from_counts(0, 1_000);
         assert!(low == 0.0 && (high - 0.003_827).abs() < 1e-5, "{high}");
-        assert_eq!(Rate::of(5, 5).high, 1.0);
+        assert_eq!(Rate::from_counts(5, 5).high, 1.0);
     }
 }

@@ -172,7 +172,7 @@ impl Point {
     }
 
     /// Returns the values with the last parts of their keys, such as "fanout 3, loss 0.1".
-    pub fn short(&self) -> String {
+    pub fn short_label(&self) -> String {
         let values = self.0.iter().map(|(key, value)| match key.as_str() {
             "protocol" => label(value),
             key => format!("{} {}", last_segment(key), label(value)),

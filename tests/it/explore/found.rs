@@ -23,7 +23,7 @@ fn min_deviations<N: Node<Workload: Workload>>(lie: u8, request: &str, most: u32
     );
     let scenario = read(of::<N>(), "liar", &text).unwrap();
     let kinds = [Kind::Lose, Kind::Crash];
-    let found = explore(of::<N>(), &scenario, &Bounds::of(most, kinds));
+    let found = explore(of::<N>(), &scenario, &Bounds::new(most, kinds));
     found.fewest(Class::Broken).map(|(fewest, sort)| (fewest, sort.fingerprint.clone()))
 }
 
@@ -34,7 +34,7 @@ fn a_value_lost_with_its_only_disk_is_no_failure() {
         "network": { "latency": { "constant": "10ms" } }, "workload": { "g-counter": { "time_limit": "1s" } },
         "operations": [{ "at": "100ms", "node": "n0", "request": { "type": "add", "delta": 1 } }], "settle": "10s" }"#;
     let scenario = read(of::<GCounter>(), "counter", text).unwrap();
-    let found = explore(of::<GCounter>(), &scenario, &Bounds::of(3, [Kind::Lose, Kind::Wipe]));
+    let found = explore(of::<GCounter>(), &scenario, &Bounds::new(3, [Kind::Lose, Kind::Wipe]));
     found.assert_survived();
     assert_eq!(found.fewest(Class::NoDiskLeft).map(|(fewest, _)| fewest), Some(3));
 }
@@ -49,7 +49,7 @@ fn flood_without_refill_breaks_with_one_lost_disk() {
                 "operations": [{{ "at": "0s", "node": "n0", "request": {{ "type": "broadcast", "message": 1 }} }}] }}"#
         );
         let scenario = read(of::<Flood>(), "flood", &text).unwrap();
-        let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::of(1, [Kind::Wipe]) };
+        let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::new(1, [Kind::Wipe]) };
         explore(of::<Flood>(), &scenario, &bounds).fewest(Class::Broken).map(|(fewest, _)| fewest)
     };
     assert_eq!([fewest("{}"), fewest(r#"{ "without": "refill" }"#)], [None, Some(1)]);
@@ -62,7 +62,7 @@ fn an_exploration_without_requests_does_not_pass() {
     let text = r#"{ "name": "idle", "nodes": 2, "protocol": { "g-counter": {} }, "operations": [], "settle": "1s",
         "workload": { "g-counter": { "time_limit": "1s" } } }"#;
     let scenario = read(of::<GCounter>(), "idle", text).unwrap();
-    explore(of::<GCounter>(), &scenario, &Bounds::of(1, [Kind::Lose])).assert_survived();
+    explore(of::<GCounter>(), &scenario, &Bounds::new(1, [Kind::Lose])).assert_survived();
 }
 
 #[test]

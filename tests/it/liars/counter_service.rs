@@ -56,7 +56,7 @@ impl FaultyServiceClient {
                 Ask::Cas { key, from, to, create: true }
             }
             Step::WriteNew(_) => {
-                let new = Value::of(&(self.nonce, question)).unwrap();
+                let new = Value::from_serialize(&(self.nonce, question)).unwrap();
                 Ask::Write { key: Value::from(1 + i64::from(ctx.me().0)), value: new }
             }
             Step::Reread(..) | Step::Read(_) => Ask::Read { key },

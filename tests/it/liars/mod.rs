@@ -147,7 +147,7 @@ fn check_shrinking<N: Liar>() {
     for Mistake { lie, name, .. } in N::MISTAKES {
         let failing = |seed| {
             let failing = explicit(protocol, &read(&scenario::<N>(*lie, seed, "20s", &storm)));
-            Reason::of(protocol, &failing).map(|(reason, _)| (reason, failing))
+            Reason::from_run(protocol, &failing).map(|(reason, _)| (reason, failing))
         };
         let (reason, failing) = (0..100).find_map(failing).unwrap_or_else(|| panic!("{name}: no seed fails"));
         let mut shrinker = Shrinker::new(failing);

@@ -111,7 +111,7 @@ fn responses() -> impl Strategy<Value = Response> {
     let stats = |(broadcasts_received, gossip_messages_sent, unique_messages)| Response::GossipStatsOk {
         broadcasts_received,
         gossip_messages_sent,
-        messages_per_op: Quotient::of(gossip_messages_sent, broadcasts_received),
+        messages_per_op: Quotient::from_fraction(gossip_messages_sent, broadcasts_received),
         unique_messages,
     };
     prop_oneof![

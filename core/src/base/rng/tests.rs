@@ -77,12 +77,12 @@ fn occurrence_counts_reset_at_each_instant() {
     let mut counter = OccurrenceCounter::default();
     let (now, later) = (Time::from_nanos(5), Time::from_nanos(6));
     for count in 0..1_000 {
-        assert_eq!(counter.next(now, (1, 2)), count);
-        assert_eq!(counter.next(now, (count, 7)), 0);
+        assert_eq!(counter.count_and_record(now, (1, 2)), count);
+        assert_eq!(counter.count_and_record(now, (count, 7)), 0);
     }
-    assert_eq!(counter.next(later, (1, 2)), 0);
+    assert_eq!(counter.count_and_record(later, (1, 2)), 0);
     counter.begin_batch(later, MayRepeat::No);
-    assert_eq!((counter.next(later, (3, 4)), counter.next(later, (3, 4))), (0, 1));
+    assert_eq!((counter.count_and_record(later, (3, 4)), counter.count_and_record(later, (3, 4))), (0, 1));
     counter.begin_batch(later, MayRepeat::Possibly);
-    assert_eq!((counter.next(later, (1, 2)), counter.next(later, (3, 4))), (1, 2));
+    assert_eq!((counter.count_and_record(later, (1, 2)), counter.count_and_record(later, (3, 4))), (1, 2));
 }

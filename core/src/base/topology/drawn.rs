@@ -124,7 +124,11 @@ mod tests {
         for (count, degree) in sizes.chain([(1_000, 7), (1_000, 8)]) {
             let topology = Topology::RandomRegular(degree);
             let is_even = (count * degree).is_multiple_of(2);
-            assert_eq!(topology.problem(count).is_none(), is_even, "{count} nodes, {degree} neighbours");
+            assert_eq!(
+                topology.validation_error(count).is_none(),
+                is_even,
+                "{count} nodes, {degree} neighbours"
+            );
             if !is_even {
                 continue;
             }

@@ -66,7 +66,7 @@ impl Index {
     }
 
     /// Returns the sum of the fingerprints in each of `modulus` buckets.
-    pub(super) fn sums(&mut self, modulus: u64) -> &[u64] {
+    pub(super) fn bucket_sums(&mut self, modulus: u64) -> &[u64] {
         let Index { hashes, sums: group_sums, bucket_sums, .. } = self;
         if !modulus.is_power_of_two() || modulus > group_sums.len() as u64 {
             *bucket_sums = sum_by_bucket(hashes, modulus);
@@ -274,7 +274,7 @@ mod tests {
                 index.catch_up([&values[len as usize..]].into_iter());
             }
             let hashes: Vec<u64> = values.iter().map(fingerprint).collect();
-            prop_assert_eq!(index.sums(modulus), &*sum_by_bucket(&hashes, modulus));
+            prop_assert_eq!(index.bucket_sums(modulus), &*sum_by_bucket(&hashes, modulus));
             buckets.extend([u64::MAX]);
             let entries = || (0_u32..).zip(&hashes);
             let in_buckets: Vec<u32> =

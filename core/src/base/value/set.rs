@@ -174,7 +174,7 @@ impl ValueSet {
     ///
     /// # Panics
     /// If `modulus` is 0.
-    pub fn sums(&mut self, modulus: u64) -> Vec<u64> {
+    pub fn bucket_sums(&mut self, modulus: u64) -> Vec<u64> {
         self.with_sums(modulus, <[u64]>::to_vec)
     }
 
@@ -183,7 +183,7 @@ impl ValueSet {
         match &mut self.0 {
             SetRepr::Empty => f(&vec![0; modulus as usize]),
             SetRepr::One(only) => f(&index::sum_by_bucket(&[fingerprint(only)], modulus)),
-            SetRepr::Many(set) => f(set.update_index().0.sums(modulus)),
+            SetRepr::Many(set) => f(set.update_index().0.bucket_sums(modulus)),
         }
     }
 
@@ -191,7 +191,7 @@ impl ValueSet {
     ///
     /// # Panics
     /// If `modulus` is 0.
-    pub fn within(&mut self, modulus: u64, buckets: &[u64]) -> Vec<(u64, &Value)> {
+    pub fn values_in_buckets(&mut self, modulus: u64, buckets: &[u64]) -> Vec<(u64, &Value)> {
         match &mut self.0 {
             SetRepr::Empty => Vec::new(),
             SetRepr::One(only) => {
@@ -213,7 +213,7 @@ impl ValueSet {
     pub fn fingerprints_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u64> {
         match &mut self.0 {
             SetRepr::Many(set) => set.update_index().0.fingerprints_in(modulus, buckets),
-            _ => self.within(modulus, buckets).into_iter().map(|(hash, _)| hash).collect(),
+            _ => self.values_in_buckets(modulus, buckets).into_iter().map(|(hash, _)| hash).collect(),
         }
     }
 
@@ -224,7 +224,7 @@ impl ValueSet {
     /// If `modulus` is 0.
     pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
         let SetRepr::Many(set) = &mut self.0 else {
-            let local = self.within(modulus, buckets);
+            let local = self.values_in_buckets(modulus, buckets);
             let missing =
                 remote.iter().copied().filter(|hash| local.iter().all(|(local_hash, _)| local_hash != hash));
             let missing = missing.collect();

@@ -27,7 +27,7 @@ impl ValueSizes {
     }
 
     /// Returns the size of a value.
-    pub fn of(&self, value: &Value) -> ByteSize {
+    pub fn size_of(&self, value: &Value) -> ByteSize {
         self.draw_size(value.identity())
     }
 
@@ -82,7 +82,7 @@ mod tests {
 
     fn sizes(json: &str, seed: u64) -> Vec<u64> {
         let sizes = ValueSizes::new(serde_json::from_str(json).unwrap(), seed);
-        (0..10_000).map(|value| sizes.of(&Value::from(value)).as_bytes()).collect()
+        (0..10_000).map(|value| sizes.size_of(&Value::from(value)).as_bytes()).collect()
     }
 
     #[test]

@@ -98,12 +98,12 @@ impl TrialSums {
         let trials = self.informed.values().sum();
         let trials_reached_all = self.informed.get(&nodes).copied().unwrap_or(0);
         let mut reached_all = Moments::default();
-        reached_all.add_times(1, trials_reached_all);
-        reached_all.add_times(0, trials - trials_reached_all);
+        reached_all.add_repeated(1, trials_reached_all);
+        reached_all.add_repeated(0, trials - trials_reached_all);
         let informed = moments(&self.informed).estimate()?;
         let delivery_rate = match nodes {
             0 | 1 => Estimate::certain(1.0),
-            _ => informed.part(-1.0, (nodes - 1) as f64),
+            _ => informed.shift_and_divide(-1.0, (nodes - 1) as f64),
         };
         let (mut shares, mut cumulative) = (BTreeMap::new(), 0);
         for (round, count) in &self.newly_informed {
@@ -127,7 +127,7 @@ impl TrialSums {
 /// Returns the sums of a histogram that maps each value to its number of occurrences.
 fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
     let mut moments = Moments::default();
-    counts.iter().for_each(|(value, count)| moments.add_times(*value, *count));
+    counts.iter().for_each(|(value, count)| moments.add_repeated(*value, *count));
     moments
 }
 

@@ -129,7 +129,8 @@ impl<N: Node> HostedNode<N> {
 
     /// Calls the node's handler for an input, and returns its effects.
     fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
-        let earlier_inputs = self.inputs.next(now, (u64::from(self.env.me.0), source.to_seed_word()));
+        let earlier_inputs =
+            self.inputs.count_and_record(now, (u64::from(self.env.me.0), source.to_seed_word()));
         let env = self.env.for_handler(source, earlier_inputs, now);
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
         let mut outbox = Outbox::new();

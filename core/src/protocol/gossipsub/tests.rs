@@ -68,7 +68,7 @@ fn a_pruned_peer_is_refused_until_its_backoff_ends() {
 #[test]
 fn a_checked_value_goes_to_the_mesh_except_to_peers_that_have_it() {
     let mut node = node(Config { validation: ms(50), ..Config::default() }, 1..=6);
-    let value = Value::of(&"x".repeat(1_000)).unwrap();
+    let value = Value::from_serialize(&"x".repeat(1_000)).unwrap();
     let effects = node.message(NodeId(1), publish(&value));
     assert_eq!(receivers(&effects, |message| matches!(message, Message::IDontWant { .. })), [2, 3, 4, 5, 6]);
     assert!(receivers(&effects, is_copy).is_empty());

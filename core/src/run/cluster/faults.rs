@@ -70,14 +70,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Cuts all links between different groups of nodes. A node in no group keeps its links.
     #[track_caller]
     pub fn partition<'a>(&mut self, groups: impl IntoIterator<Item = &'a [u32]>) {
-        let group = |nodes: &[u32]| Group::Nodes(NodeSet::of(nodes.iter().copied().map(NodeId)));
+        let group = |nodes: &[u32]| Group::Nodes(NodeSet::from_nodes(nodes.iter().copied().map(NodeId)));
         self.begin(FaultKind::Partition(Partition::Groups(groups.into_iter().map(group).collect())));
     }
 
     /// Cuts the links from some nodes to others, in one direction.
     #[track_caller]
     pub fn cut(&mut self, from: &[u32], to: &[u32]) {
-        let set = |nodes: &[u32]| NodeSet::of(nodes.iter().copied().map(NodeId));
+        let set = |nodes: &[u32]| NodeSet::from_nodes(nodes.iter().copied().map(NodeId));
         self.begin(FaultKind::Cut { from: set(from), to: set(to) });
     }
 
@@ -131,8 +131,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// If the fault does not fit the cluster.
     #[track_caller]
     pub fn begin(&mut self, fault: FaultKind) {
-        let problem =
-            Fault { at: Time::ZERO, lasts: None, fault: fault.clone() }.problem(&self.scenario.members());
+        let problem = Fault { at: Time::ZERO, lasts: None, fault: fault.clone() }
+            .validation_error(&self.scenario.members());
         if let Some((_, text)) = problem {
             panic!("{}: {text}", fault.name());
         }

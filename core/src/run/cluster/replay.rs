@@ -85,7 +85,7 @@ fn failure_report(
 ) -> String {
     let _quiet = QuietPanics::begin();
     let original = explicit(protocol, scenario);
-    let Some((reason, _)) = run_failed.then(|| Reason::of(protocol, &original)).flatten() else {
+    let Some((reason, _)) = run_failed.then(|| Reason::from_run(protocol, &original)).flatten() else {
         return format!("This scenario repeats the run:\n{}", scenario.to_concise_json());
     };
     let mut shrinker = Shrinker::new(original);

@@ -145,9 +145,9 @@ impl fmt::Display for VacuousReason {
 
 /// Results of an exploration, by number of deviations.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Found(pub BTreeMap<u32, Level>);
+pub struct ExploreResults(pub BTreeMap<u32, Level>);
 
-impl Found {
+impl ExploreResults {
     /// Adds the next part of the runs with this number of deviations.
     pub fn add(&mut self, deviations: u32, part: Part) {
         self.0.entry(deviations).or_default().join(part);
@@ -166,11 +166,11 @@ impl Found {
         passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
-    /// Removes the levels after the one that [finishes](Found::is_finished) the exploration. A shard may have explored further levels, because
+    /// Removes the levels after the one that [finishes](ExploreResults::is_finished) the exploration. A shard may have explored further levels, because
     /// it does not see the failures of other shards.
     #[must_use]
-    pub fn without_excess_levels(self) -> Found {
-        let mut results = Found::default();
+    pub fn without_excess_levels(self) -> ExploreResults {
+        let mut results = ExploreResults::default();
         for (deviations, level) in self.0 {
             if results.is_finished() {
                 break;
@@ -181,7 +181,7 @@ impl Found {
     }
 
     /// Returns whether the minimum number of deviations that break the protocol is known.
-    pub fn is_answered(&self) -> bool {
+    pub fn has_answer(&self) -> bool {
         self.minimal_failure(Class::Broken).is_some()
     }
 
@@ -192,12 +192,12 @@ impl Found {
 
     /// Returns whether the exploration is finished: some run broke the protocol, or no run can have more deviations.
     pub fn is_finished(&self) -> bool {
-        self.is_answered()
+        self.has_answer()
             || self.0.values().next_back().is_some_and(|level| level.runs == 0 && level.is_complete())
     }
 
     /// Returns why the exploration proves nothing, or `None` if its result is meaningful.
-    pub fn empty(&self) -> Option<VacuousReason> {
+    pub fn vacuous_reason(&self) -> Option<VacuousReason> {
         let level = |deviations: u32| self.0.get(&deviations);
         if level(0).is_some_and(|level| level.failing(Class::Unknown) > 0) {
             Some(VacuousReason::NothingToJudge)
@@ -213,18 +213,18 @@ impl Found {
         self.0.values().all(Part::is_complete)
     }
 
-    /// Returns whether the protocol survived: all runs were made, none broke the protocol, and the result is not [empty](Found::empty).
+    /// Returns whether the protocol survived: all runs were made, none broke the protocol, and the result is not [empty](ExploreResults::empty).
     pub fn survived(&self) -> bool {
-        !self.is_answered() && self.is_complete() && self.empty().is_none()
+        !self.has_answer() && self.is_complete() && self.vacuous_reason().is_none()
     }
 
-    /// Asserts in a test that the protocol [survived](Found::survived).
+    /// Asserts in a test that the protocol [survived](ExploreResults::survived).
     ///
     /// # Panics
     /// Panics if the protocol did not survive. The message lists the failing runs, with a scenario that replays the first.
     #[track_caller]
     pub fn assert_survived(&self) {
-        let vacuous = self.empty().map_or(String::new(), |reason| format!("{reason}\n"));
+        let vacuous = self.vacuous_reason().map_or(String::new(), |reason| format!("{reason}\n"));
         let scenario = self.minimal_failure(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
         let hint = replay_hint("YourNode", "explored.json");
         let replay = scenario.map_or(String::new(), |file| format!("The first failing run:\n{file}\n{hint}"));
@@ -232,7 +232,7 @@ impl Found {
     }
 }
 
-impl fmt::Display for Found {
+impl fmt::Display for ExploreResults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write(f, "closed at", "no run has this many deviations")
     }
@@ -240,7 +240,7 @@ impl fmt::Display for Found {
 
 /// Display of the results of one shard, which does not claim anything about the runs of other shards.
 #[derive(Debug)]
-pub struct OfShard<'a>(pub &'a Found);
+pub struct OfShard<'a>(pub &'a ExploreResults);
 
 impl fmt::Display for OfShard<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -248,7 +248,7 @@ impl fmt::Display for OfShard<'_> {
     }
 }
 
-impl Found {
+impl ExploreResults {
     /// Writes one line for each number of deviations, and then the smallest failures.
     fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {

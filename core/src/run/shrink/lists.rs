@@ -63,7 +63,7 @@ impl List {
             }
             List::Nodes => {
                 let present: Vec<NodeId> = scenario.members().iter().collect();
-                let removed = NodeSet::of(present[range].iter().copied());
+                let removed = NodeSet::from_nodes(present[range].iter().copied());
                 (removed.iter().count() < present.len()).then(|| without_nodes(scenario, &removed))
             }
         }
@@ -78,7 +78,7 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     }
     let mut absent: Vec<NodeId> = scenario.absent.iter().chain(removed.iter()).collect();
     absent.sort_unstable();
-    smaller.absent = NodeSet::of(absent);
+    smaller.absent = NodeSet::from_nodes(absent);
     smaller
 }
 
@@ -101,7 +101,7 @@ pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scen
 
 /// Returns `nodes` without `removed`, or `None` if no node is left.
 fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
-    let remaining = NodeSet::of(nodes.iter().filter(|node| !removed.contains(*node)));
+    let remaining = NodeSet::from_nodes(nodes.iter().filter(|node| !removed.contains(*node)));
     (!remaining.is_empty()).then_some(remaining)
 }
 

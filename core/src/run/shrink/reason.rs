@@ -31,7 +31,7 @@ const ACKNOWLEDGED: &str = "acknowledged";
 impl Reason {
     /// Runs a scenario and returns the reason for its failure, with the summary of the run. Returns `None` if it passes. The scenario must
     /// list its operations and faults explicitly.
-    pub fn of(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
+    pub fn from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
         let fingerprint = summary.fingerprint(scenario)?;
         let max_events = summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000);

@@ -178,9 +178,9 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
     let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
     if last_id + 1 < scenario.nodes {
-        let absent = NodeSet::of(scenario.absent.iter().filter(|node| node.0 <= last_id));
+        let absent = NodeSet::from_nodes(scenario.absent.iter().filter(|node| node.0 <= last_id));
         // Faults and links can name nodes that were absent from the start.
-        let removed = NodeSet::of((last_id + 1..scenario.nodes).map(NodeId));
+        let removed = NodeSet::from_nodes((last_id + 1..scenario.nodes).map(NodeId));
         candidates.push(Scenario { nodes: last_id + 1, absent, ..without_references(scenario, &removed) });
     }
     if scenario.edges.is_some() {
@@ -293,7 +293,8 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
         }
         for index in 0..nodes.len() {
             let mut smaller = kind.clone();
-            *targets_mut(&mut smaller)[set_index] = NodeSet::of(without_range(&nodes, index..index + 1));
+            *targets_mut(&mut smaller)[set_index] =
+                NodeSet::from_nodes(without_range(&nodes, index..index + 1));
             candidates.push(smaller);
         }
     }

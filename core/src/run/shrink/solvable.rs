@@ -43,7 +43,8 @@ impl<'a> Reference<'a> {
 /// Returns whether the topology is a connected graph, not counting links with permanent 100% loss.
 pub(super) fn is_connected(scenario: &Scenario) -> bool {
     let members = scenario.members();
-    let neighbours = scenario.own_neighbours().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
+    let neighbours =
+        scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
     let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
     let mut reached = vec![false; members.id_count() as usize];
@@ -60,7 +61,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
             }
         };
         // `None` means that all other nodes are neighbours.
-        match neighbours.of(node) {
+        match neighbours.neighbours_of(node) {
             None if dead.is_empty() => return true,
             None => members.iter().for_each(visit),
             Some(peers) => peers.iter().for_each(|peer| visit(*peer)),

@@ -58,7 +58,7 @@ mod tests {
     #[test]
     fn a_judge_sees_when_and_where_each_fault_was() {
         let second = |count| Time::ZERO + Span::from_secs(count);
-        let set = |nodes: &[u32]| NodeSet::of(nodes.iter().copied().map(NodeId));
+        let set = |nodes: &[u32]| NodeSet::from_nodes(nodes.iter().copied().map(NodeId));
         let faults = [
             Fault { at: second(1), lasts: Some(Span::from_secs(2)), fault: FaultKind::Crash(set(&[2])) },
             Fault { at: second(4), lasts: None, fault: FaultKind::Cut { from: set(&[0]), to: set(&[1]) } },

@@ -55,7 +55,11 @@ impl Churn {
         let mut at = Time::ZERO + stream.weibull(self.session, self.shape);
         while at < end {
             let lasts = stream.weibull(self.absence, self.shape) + Span::from_nanos(1);
-            faults.push(Fault { at, lasts: Some(lasts), fault: FaultKind::Crash(NodeSet::of([node])) });
+            faults.push(Fault {
+                at,
+                lasts: Some(lasts),
+                fault: FaultKind::Crash(NodeSet::from_nodes([node])),
+            });
             at = at + lasts + stream.weibull(self.session, self.shape) + Span::from_nanos(1);
         }
         faults
@@ -110,16 +114,16 @@ impl Nemesis {
         let has_churn = self.kinds.contains(&NemesisKind::Churn);
         let Churn { session, absence, .. } = self.churn.unwrap_or_default();
         let per_node = time_limit.as_secs_f64() / (session + absence).as_secs_f64().max(1e-9);
-        self.expected(time_limit) + if has_churn { f64::from(nodes) * per_node } else { 0.0 }
+        self.expected_fault_count(time_limit) + if has_churn { f64::from(nodes) * per_node } else { 0.0 }
     }
 
     /// Returns the approximate number of faults in a run, without those of the kind "churn".
-    pub fn expected(&self, time_limit: Span) -> f64 {
+    pub fn expected_fault_count(&self, time_limit: Span) -> f64 {
         self.kinds.len() as f64 * time_limit.as_secs_f64() / (2.0 * self.interval.as_secs_f64())
     }
 
     /// Returns the path of the first invalid key, relative to the nemesis, and a description.
-    pub fn problem(&self) -> Option<(String, String)> {
+    pub fn validation_error(&self) -> Option<(String, String)> {
         if self.interval == Span::ZERO {
             return Some((
                 "interval".into(),
@@ -245,7 +249,7 @@ fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut St
     stream.shuffle(&mut nodes);
     nodes.truncate(draw_size(stream) as usize);
     nodes.sort_unstable();
-    NodeSet::of(nodes)
+    NodeSet::from_nodes(nodes)
 }
 
 /// Draws one fault of this kind: the nodes that it affects, and its parameters.

@@ -144,7 +144,7 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
     let group = |nodes: &[NodeId]| {
         let mut nodes = nodes.to_vec();
         nodes.sort_unstable();
-        Group::Nodes(NodeSet::of(nodes))
+        Group::Nodes(NodeSet::from_nodes(nodes))
     };
     let split_off = |size: usize| match size {
         0 => Partition::Groups(vec![group(&shuffled), Group::Rest]),
@@ -154,7 +154,7 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
         DrawnPartition::Halves => split_off(shuffled.len() / 2),
         DrawnPartition::IsolateOne => split_off(1),
         DrawnPartition::MinorityThird => split_off(shuffled.len() / 3),
-        DrawnPartition::Ring => Partition::Ring { ring: NodeSet::of(shuffled) },
+        DrawnPartition::Ring => Partition::Ring { ring: NodeSet::from_nodes(shuffled) },
         DrawnPartition::Bridge if shuffled.len() < 3 => split_off(shuffled.len() / 2),
         DrawnPartition::Bridge => {
             let half = (shuffled.len() - 1) / 2;
@@ -210,9 +210,10 @@ impl Fault {
                 // A node needs floor(len / 2) peers for a majority, so it reaches half that many on each side, rounded up.
                 Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
             }
-            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {
-                Some(Cut::OneWay(NodeBits::of(from.iter(), count), NodeBits::of(to.iter(), count)))
-            }
+            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => Some(Cut::OneWay(
+                NodeBits::from_nodes(from.iter(), count),
+                NodeBits::from_nodes(to.iter(), count),
+            )),
             FaultKind::Link(_)
             | FaultKind::Crash(_)
             | FaultKind::Wipe(_)

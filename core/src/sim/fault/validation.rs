@@ -10,7 +10,7 @@ type Validation = Result<(), (String, String)>;
 
 impl Fault {
     /// Checks the fault for a cluster. Returns the path of the invalid key, relative to the fault, and a description.
-    pub fn problem(&self, members: &Members) -> Option<(String, String)> {
+    pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         self.validate(members).err()
     }
 
@@ -45,7 +45,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
             for (index, group) in groups.iter().enumerate() {
                 let Group::Nodes(nodes) = group else { continue };
                 check_nodes(&format!(".{index}"), nodes)?;
-                listed = NodeSet::of(listed.iter().chain(nodes.iter()));
+                listed = NodeSet::from_nodes(listed.iter().chain(nodes.iter()));
                 check_distinct(&format!(".{index}"), &listed)?;
             }
             let rest_count = groups.iter().filter(|group| **group == Group::Rest).count();
@@ -63,7 +63,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
             }
             change.from.iter().try_for_each(|nodes| check_nodes(".from", nodes))?;
             change.to.iter().try_for_each(|nodes| check_nodes(".to", nodes))?;
-            if let Some(text) = change.latency.and_then(|latency| latency.problem()) {
+            if let Some(text) = change.latency.and_then(|latency| latency.validation_error()) {
                 return Err((".latency".into(), text));
             }
             let is_empty = change.latency.is_none() && change.loss.is_none() && change.duplicate.is_none();
@@ -81,7 +81,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         }
         FaultKind::Disk(DiskFault { nodes, sync, fails }) => {
             check_nodes(".nodes", nodes)?;
-            if let Some(text) = sync.and_then(|latency| latency.problem()) {
+            if let Some(text) = sync.and_then(|latency| latency.validation_error()) {
                 return Err((".sync".into(), text));
             }
             reject_if(sync.is_none() && !fails, "", "the fault changes nothing; add `sync` or `fails`")

@@ -9,7 +9,7 @@ use crate::base::ratio::Chance;
 pub struct NodeBits(Vec<u64>);
 
 impl NodeBits {
-    pub fn of(nodes: impl IntoIterator<Item = NodeId>, node_count: u32) -> NodeBits {
+    pub fn from_nodes(nodes: impl IntoIterator<Item = NodeId>, node_count: u32) -> NodeBits {
         let mut bits = vec![0; node_count.div_ceil(64) as usize];
         nodes.into_iter().for_each(|node| bits[node.index() / 64] |= 1 << (node.0 % 64));
         NodeBits(bits)
@@ -62,7 +62,7 @@ pub struct Override {
 
 impl Override {
     pub fn new(change: &LinkOverride, members: &Members) -> Override {
-        let to_bits = |nodes: &NodeSet| NodeBits::of(nodes.iter(), members.id_count());
+        let to_bits = |nodes: &NodeSet| NodeBits::from_nodes(nodes.iter(), members.id_count());
         Override {
             between: change.between.as_ref().map(|[a, b]| [to_bits(a), to_bits(b)]),
             from: change.from.as_ref().map(to_bits),

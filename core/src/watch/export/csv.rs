@@ -6,7 +6,7 @@ use crate::node::wire::Payload;
 use crate::sim::{Cause, TraceEvent};
 use crate::watch::descriptions::fault;
 use crate::watch::event_fields::EventFields;
-use crate::watch::recording::tag;
+use crate::watch::recording::body_type;
 use crate::watch::trace::{cause_name, drop_cause_name};
 
 pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
@@ -29,7 +29,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         _ => dropped.map_or("", cause_name),
     };
     let body = body.map(Payload::body);
-    let tag = body.as_deref().map(tag).unwrap_or_default().into_owned();
+    let tag = body.as_deref().map(body_type).unwrap_or_default().into_owned();
     let body = match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),

@@ -7,7 +7,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::sort;
 use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
-use crate::watch::descriptions::{describe_message_drop, describe_payload, fault, seconds};
+use crate::watch::descriptions::{describe_message_drop, describe_payload, fault, format_seconds};
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
@@ -32,7 +32,7 @@ impl Diagram {
 
     fn add_note(&mut self, now: Time, node: NodeId, text: &str) {
         self.nodes.insert(node);
-        self.push(format!("Note over {node}: {} {text}", seconds(now)));
+        self.push(format!("Note over {node}: {} {text}", format_seconds(now)));
     }
 
     fn add_message(&mut self, envelope: &Envelope, arrow: &str, text: &str) {
@@ -42,7 +42,7 @@ impl Diagram {
 
     /// Adds a note that spans all participants. `ALL` is a placeholder that [`Self::render`] replaces.
     fn add_note_over_all(&mut self, now: Time, label: &str, text: &str) {
-        self.push(format!("Note over ALL: {} {label}: {}", seconds(now), escape(text)));
+        self.push(format!("Note over ALL: {} {label}: {}", format_seconds(now), escape(text)));
     }
 
     fn add_client_line(&mut self, client: ClientId, node: NodeId, line: String) {

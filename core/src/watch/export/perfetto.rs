@@ -14,7 +14,7 @@ use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
 use crate::watch::descriptions::{describe_drop, describe_message_drop, fault};
-use crate::watch::recording::tag;
+use crate::watch::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 
@@ -98,7 +98,7 @@ impl PerfettoEncoder {
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => self.end_pause(now, node),
             TraceEvent::Invoke(index, ClientId(client), node, request, _) => {
                 let request = request.body();
-                let name = format!("{} {node}", tag(&request));
+                let name = format!("{} {node}", body_type(&request));
                 self.pending.insert(index, PendingOperation { invoked_at: now, client, name, request });
             }
             TraceEvent::Response(index, .., Ok(answer)) => {
@@ -197,12 +197,12 @@ impl PerfettoEncoder {
         name: &dyn Fn(&str) -> String,
     ) {
         let body = payload.body();
-        self.add_slice(node_track(node), &name(&tag(&body)), time..time, json!({ "body": body }));
+        self.add_slice(node_track(node), &name(&body_type(&body)), time..time, json!({ "body": body }));
     }
 
     /// Adds a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
     fn add_message(&mut self, now: Time, Envelope { src, dst, sent }: Envelope, body: &str) {
-        let name = tag(body);
+        let name = body_type(body);
         self.add_slice(
             node_track(src),
             &format!("sends {name}"),

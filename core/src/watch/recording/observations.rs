@@ -24,7 +24,7 @@ pub struct Observations {
 
 impl Observations {
     /// Creates the observations of a run. They are empty if its nodes emit events about their values.
-    pub fn of(recording: &Recording) -> Observations {
+    pub fn from_recording(recording: &Recording) -> Observations {
         // A paused process reads a message only after its pause.
         let pauses = find_pauses(recording);
         let mut arrivals = Vec::new();

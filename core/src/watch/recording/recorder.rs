@@ -16,7 +16,7 @@ use crate::base::time::Time;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{describe_payload, kind_of, seconds};
+use crate::watch::descriptions::{describe_payload, format_seconds, payload_type};
 use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
 use crate::workload::time_to_all::Basis;
@@ -157,7 +157,7 @@ impl Recorder {
         let body = std::cell::LazyCell::new(|| message.body());
         let kind = match message.type_name() {
             Some(name) => self.intern_kind(name),
-            None => self.recording.kinds.intern(&texts::tag(&body)),
+            None => self.recording.kinds.intern(&texts::body_type(&body)),
         };
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
             self.recording.bodies.push(index, &body);
@@ -208,7 +208,7 @@ impl Recorder {
     /// Records an event that a node emitted: as a value update, as a membership change, or as text if its format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
         let Some(decoded) = decode_event(event) else {
-            let (description, kind) = (describe_payload(event, 60), kind_of(event));
+            let (description, kind) = (describe_payload(event, 60), payload_type(event));
             let text = self.recording.event_texts.intern_bounded(MAX_EVENT_TEXTS, &description, &kind);
             return self.recording.events.push((now, node, text));
         };
@@ -275,7 +275,7 @@ impl Recorder {
             asked: now,
             client,
             node,
-            function: self.recording.functions.intern(&texts::tag(body)),
+            function: self.recording.functions.intern(&texts::body_type(body)),
             effects: access,
             value: if may_add_value { self.values.intern_request(body) } else { None },
             ended: None,
@@ -382,7 +382,7 @@ impl Observer for Recorder {
             }
             TraceEvent::Late(index, ..) => self.set_response_note(
                 *index,
-                &format!("the answer arrived after the timeout, at {}", seconds(now)),
+                &format!("the answer arrived after the timeout, at {}", format_seconds(now)),
             ),
             TraceEvent::Sync { node, blocks: true } => record_lifecycle(*node, Lifecycle::WaitsForSync),
             TraceEvent::Synced { node, blocks: true } => record_lifecycle(*node, Lifecycle::HasSynced),

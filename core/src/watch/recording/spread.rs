@@ -56,7 +56,7 @@ const MIN_GRACE_PERIOD: Span = Span::from_millis(500);
 
 impl Spread {
     /// Computes how the values of a recording spread among these members.
-    pub fn of(recording: &Recording, members: &Members) -> Spread {
+    pub fn from_recording(recording: &Recording, members: &Members) -> Spread {
         let mut values = vec![ValueSpread::default(); recording.values.len()];
         for operation in &recording.operations {
             let Some(spread) = operation.value.map(|value| &mut values[value as usize]) else { continue };
@@ -108,8 +108,8 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
         let (arrivals, holders) = &mut reached[update.value as usize];
         if holders.insert(update.node) {
             arrivals
-                .get_or_insert_with(|| Arrivals::from(update.at))
-                .record_arrival(update.at, uptimes.of(update.node));
+                .get_or_insert_with(|| Arrivals::new(update.at))
+                .record_arrival(update.at, uptimes.live_since(update.node));
         }
     }
     for (spread, (arrivals, _)) in values.iter_mut().zip(reached) {

@@ -30,7 +30,7 @@ fn record_run(protocol: &dyn Protocol, text: &str) -> (Recording, Spread, Metric
     let mut recorder = Recorder::new(Window::ALL);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
     let run = recorder.finish();
-    let spread = Spread::of(&run, &scenario.members());
+    let spread = Spread::from_recording(&run, &scenario.members());
     (run, spread, summary.metric("time_to_all_max").unwrap())
 }
 

@@ -86,7 +86,7 @@ pub(super) fn truncate(text: &str) -> Box<str> {
 }
 
 /// Returns the type of a message body, or "message" if it has none.
-pub fn tag(body: &str) -> Cow<'_, str> {
+pub fn body_type(body: &str) -> Cow<'_, str> {
     // Fast path without a JSON parser: rumormill's own serializer writes `type` as the first key.
     let leading_tag = body.strip_prefix("{\"type\": \"").and_then(|rest| rest.split_once('"'));
     if let Some((tag, _)) = leading_tag.filter(|(tag, _)| !tag.contains('\\')) {
@@ -112,7 +112,7 @@ mod tests {
             (r#"{"type": "a\"b"}"#, "a\"b"),
             ("[1, 2]", "message"),
         ] {
-            assert_eq!(tag(body), expected);
+            assert_eq!(body_type(body), expected);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::UpdateKind;
 use super::bits::NodeBitSet;
-use super::texts::tag;
+use super::texts::body_type;
 use super::value_paths::RESERVED_KEYS;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -47,7 +47,7 @@ pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
         }
     }
     let body = event.body();
-    let tag = tag(&body);
+    let tag = body_type(&body);
     let values = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);
     let members = || decode::<membership::Event>(&tag, &body).map(NodeEvent::Membership);
     let counters = || decode::<counter::Event>(&tag, &body).map(NodeEvent::from);

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 
 use super::{DiagramLine, DiagramRow, LaneState, LineKind};
 use crate::base::id::NodeId;
-use crate::watch::descriptions::seconds;
+use crate::watch::descriptions::format_seconds;
 
 const MAX_DIAGRAM_LANES: usize = 8;
 /// Maximum total width of the columns in characters.
@@ -48,7 +48,7 @@ impl Canvas {
             DiagramRow::Line(line) => self.draw_line(line),
             DiagramRow::Folded(count, until) => {
                 let pronoun = if *count == 1 { "this" } else { "these" };
-                let note = format!("... {count} more like {pronoun}, until {}", seconds(*until));
+                let note = format!("... {count} more like {pronoun}, until {}", format_seconds(*until));
                 self.write_row("", self.empty_cells(), &note);
             }
             DiagramRow::Gap(count) => {
@@ -88,12 +88,12 @@ impl Canvas {
                 }
                 notes.extend(dropped.clone());
                 if sent.0 != line.time {
-                    notes.push(format!("sent {}", seconds(sent.0)));
+                    notes.push(format!("sent {}", format_seconds(sent.0)));
                 }
                 notes.join(", ")
             }
         };
-        self.write_row(&seconds(line.time), cells, &note);
+        self.write_row(&format_seconds(line.time), cells, &note);
     }
 
     fn lane_index(&self, node: NodeId) -> Option<usize> {

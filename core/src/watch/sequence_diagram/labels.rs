@@ -5,7 +5,7 @@ use crate::base::text::{printable, truncate_chars};
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::sim::Envelope;
-use crate::watch::descriptions::{PacketKind, describe_payload, kind_of, packet_kind};
+use crate::watch::descriptions::{PacketKind, describe_payload, packet_kind, payload_type};
 use crate::workload::ReadOrWrite;
 
 impl SequenceDiagram<'_> {
@@ -18,9 +18,9 @@ impl SequenceDiagram<'_> {
     /// Returns a message's label and relevance: `Essential` if it carries a followed value, otherwise `default`.
     fn label_payload(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
         match self.followed_values_in(message) {
-            Some(values) => (format!("{} {values}", kind_of(message)), Relevance::Essential),
+            Some(values) => (format!("{} {values}", payload_type(message)), Relevance::Essential),
             None if self.values.is_empty() => (describe_payload(message, MAX_LABEL_CHARS), default),
-            None => (kind_of(message), default),
+            None => (payload_type(message), default),
         }
     }
 
@@ -73,9 +73,9 @@ impl SequenceDiagram<'_> {
     /// Returns a response's label and relevance. A read that lacks the followed values is `Essential`, too.
     pub(super) fn label_response(&self, response: &dyn Payload, access: ReadOrWrite) -> (String, Relevance) {
         match (self.followed_values_in(response), access) {
-            (Some(values), _) => (format!("{} with {values}", kind_of(response)), Relevance::Essential),
+            (Some(values), _) => (format!("{} with {values}", payload_type(response)), Relevance::Essential),
             (None, ReadOrWrite::Reads) if !self.values.is_empty() => {
-                let label = format!("{} without {}", kind_of(response), format_values(self.values));
+                let label = format!("{} without {}", payload_type(response), format_values(self.values));
                 (label, Relevance::Essential)
             }
             (None, _) => (describe_payload(response, MAX_LABEL_CHARS), Relevance::Request),

@@ -89,14 +89,16 @@ impl TraceLine<'_> {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
-        if let Some((_, text)) = self.deviation.as_ref().and_then(|deviation| deviation.problem(members)) {
+        if let Some((_, text)) =
+            self.deviation.as_ref().and_then(|deviation| deviation.validation_error(members))
+        {
             return Err(text);
         }
         match &self.fault {
             Some(Fault { fault: FaultKind::Partition(Partition::Drawn(_)), .. }) => {
                 Err("the partition does not say which nodes were separated".to_owned())
             }
-            Some(fault) => fault.problem(members).map_or(Ok(()), |(_, text)| Err(text)),
+            Some(fault) => fault.validation_error(members).map_or(Ok(()), |(_, text)| Err(text)),
             None => Ok(()),
         }
     }
@@ -160,9 +162,9 @@ impl TraceLine<'_> {
                 parse_cause(self.drop_cause.as_deref()?, self.fault_index)?,
                 body()?,
             ),
-            "ask" => TraceEvent::Asks(parse_node(src?)?, Service::named(dst?)?, body()?),
-            "answer" => TraceEvent::Told(parse_node(dst?)?, Service::named(src?)?, body()?),
-            DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::named(src?)?, body()?),
+            "ask" => TraceEvent::Asks(parse_node(src?)?, Service::from_name(dst?)?, body()?),
+            "answer" => TraceEvent::Told(parse_node(dst?)?, Service::from_name(src?)?, body()?),
+            DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::from_name(src?)?, body()?),
             "sync" => TraceEvent::Sync { node: node()?, blocks: self.blocks? },
             "synced" => TraceEvent::Synced { node: node()?, blocks: self.blocks? },
             "writes_lost" => TraceEvent::WritesLost(node()?),

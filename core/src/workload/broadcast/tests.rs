@@ -181,7 +181,7 @@ fn requests_for_statistics_are_not_judged() {
     let statistics = Response::GossipStatsOk {
         broadcasts_received: 1,
         gossip_messages_sent: 1,
-        messages_per_op: Quotient::of(1, 1),
+        messages_per_op: Quotient::from_fraction(1, 1),
         unique_messages: 1,
     };
     let outcome = Outcome::Ok(statistics);

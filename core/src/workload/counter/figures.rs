@@ -110,7 +110,7 @@ impl Adds {
         run_context: &RunContext<'_>,
     ) -> Adds {
         let mut adds = Adds::default();
-        let wipes = run_context.lost_disks();
+        let wipes = run_context.disk_losses();
         for op in history {
             let Request::Add { delta } = op.request else { continue };
             adds.attempts += 1;

@@ -99,9 +99,9 @@ impl Ledger {
 
     /// Records that the slot's owner accepted an add of `delta`. `extent` is the slot's new version: its running sum of `|delta|`.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
-        let mut arrivals = Arrivals::from(time);
+        let mut arrivals = Arrivals::new(time);
         if !self.permanently_down.contains(slot.node) {
-            arrivals.record_arrival(time, self.uptimes.of(slot.node));
+            arrivals.record_arrival(time, self.uptimes.live_since(slot.node));
         }
         self.slots.entry(slot).or_default().adds.push(AcceptedAdd { time, delta, extent, arrivals });
     }
@@ -120,7 +120,7 @@ impl Ledger {
         }
         let learned = learned_counts.entry(node).or_default();
         for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
-            add.arrivals.record_arrival(time, self.uptimes.of(node));
+            add.arrivals.record_arrival(time, self.uptimes.live_since(node));
             *learned += 1;
         }
     }
@@ -175,7 +175,7 @@ impl Ledger {
         interval: (Time, Time),
         wipes: &[(NodeId, Time)],
     ) -> bool {
-        self.is_lost(node, delta, interval, &DowntimeIndex::of(wipes))
+        self.is_lost(node, delta, interval, &DowntimeIndex::new(wipes))
     }
 
     /// Returns whether an add of `delta` that `node` accepted in `from..=until` was still unreplicated at the node's next disk wipe.
@@ -189,7 +189,7 @@ impl Ledger {
         self.slot_logs(node).any(|log| {
             log.matching_adds(delta, from, until).any(|add| {
                 // A wipe at the same instant comes before the add, so search from one nanosecond later.
-                let wiped_at = wipes.next(node, add.time + Span::from_nanos(1));
+                let wiped_at = wipes.next_outage(node, add.time + Span::from_nanos(1));
                 wiped_at.is_some_and(|time| log.replicated_extent(time) < add.extent)
             })
         })
@@ -225,7 +225,7 @@ mod tests {
     fn an_add_need_not_reach_nodes_that_are_gone_for_good() {
         let slot = Slot { node: NodeId(0), nonce: 7 };
         let mut ledger = Ledger::new(&Members::all(3));
-        ledger.leave_out(&NodeSet::of([NodeId(2)]));
+        ledger.leave_out(&NodeSet::from_nodes([NodeId(2)]));
         ledger.add(at("11ms"), slot, 3, 3);
         ledger.learn(at("12ms"), NodeId(2), slot, 3);
         let to_all = |ledger: &Ledger| ledger.time_to_all(NodeId(0), 3, (at("10ms"), at("11ms"))).unwrap().0;

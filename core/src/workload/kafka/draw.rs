@@ -90,7 +90,7 @@ impl AsRef<Load> for KafkaConfig {
 
 impl KafkaConfig {
     /// Returns the first invalid setting, as its key and a description.
-    pub(super) fn problem(&self) -> Option<(&'static str, String)> {
+    pub(super) fn validation_error(&self) -> Option<(&'static str, String)> {
         let count = self.key_count;
         if !(1..=MAX_ACTIVE_LOGS).contains(&count) {
             let text = format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_LOGS}");
@@ -100,7 +100,7 @@ impl KafkaConfig {
             let text = "0 is not possible, because every log needs a message; write 1 or more";
             return Some(("max_writes_per_key", text.to_owned()));
         }
-        self.load.problem()
+        self.load.validation_error()
     }
 }
 

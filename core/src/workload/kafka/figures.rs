@@ -68,7 +68,7 @@ impl<'a> StrictFindings<'a> {
         logs: &KeyLogs<'_>,
         run_context: &RunContext<'_>,
     ) -> StrictFindings<'a> {
-        let wipes = run_context.lost_disks();
+        let wipes = run_context.disk_losses();
         let mut strict = StrictFindings { findings: Vec::new(), forgiven_count: 0 };
         for finding in findings.iter().filter(|finding| finding.counts_in.includes_strict()) {
             let send = logs.log(finding.key).message(finding.indexes[0]).send;

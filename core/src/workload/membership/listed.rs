@@ -80,7 +80,7 @@ impl<'de> Deserialize<'de> for Listed {
 
 impl From<&Listed> for NodeSet {
     fn from(list: &Listed) -> NodeSet {
-        NodeSet::of(list.iter())
+        NodeSet::from_nodes(list.iter())
     }
 }
 

@@ -73,7 +73,7 @@ impl SetHistory<'_> {
                 }
             }
         }
-        let wipes = run_context.lost_disks();
+        let wipes = run_context.disk_losses();
         for (element, lacking) in self.elements.values().zip(lacking) {
             if lacking.is_empty() {
                 continue;
@@ -96,7 +96,7 @@ impl SetHistory<'_> {
         crashes: &[(NodeId, Time)],
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Vec<Value> {
-        let crashes = DowntimeIndex::of(crashes);
+        let crashes = DowntimeIndex::new(crashes);
         let mut missing = IndexSet::default();
         for (value, _) in strict.lost.iter().chain(&strict.forgiven) {
             missing.insert(value);
@@ -138,7 +138,7 @@ pub(super) fn is_lost_before_replication(
     };
     holders.all(|(holder, time)| {
         let copied_at = if origin == holder { second_arrival } else { Some(first_arrival) };
-        let down_at = outages.next(holder, time);
+        let down_at = outages.next_outage(holder, time);
         down_at.is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))
     })
 }

@@ -81,7 +81,7 @@ pub(crate) fn problems<'a>(
     }
     values.retain(|_, state| state.rejection.is_some() || !state.lacking.is_empty());
     record_first_reads(reads, &mut values);
-    let wipes = run_context.lost_disks();
+    let wipes = run_context.disk_losses();
     for (&value, state) in &values {
         let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
         // Use the invocation time: the node may have answered long before the client received the response.

@@ -52,13 +52,13 @@ const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {
     /// Returns the first invalid setting, as its key and a description.
-    pub fn problem(&self) -> Option<(&'static str, String)> {
+    pub fn validation_error(&self) -> Option<(&'static str, String)> {
         let bounds = [
             ("key_count", self.key_count, 32),
             ("max_txn_length", self.max_txn_length, 100),
             ("max_writes_per_key", self.max_writes_per_key, MAX_WRITES_PER_KEY),
         ];
-        self.load.problem().or_else(|| {
+        self.load.validation_error().or_else(|| {
             for (key, value, max) in bounds {
                 if !(1..=max).contains(&value) {
                     return Some((key, format!("{value} is not possible; write a number from 1 to {max}")));

@@ -12,7 +12,7 @@ use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::virtual_time::UnsupportedProgram;
 use crate::process::virtual_time::stepped_process::{StepInput, StepOutput, TimerUpdates};
 use crate::process::{guard, open_file_limit};
-use crate::watch::descriptions::seconds;
+use crate::watch::descriptions::format_seconds;
 
 impl ExternalNode {
     /// Starts the node's process, and sends it `init`.
@@ -123,7 +123,7 @@ impl ExternalNode {
             }
         };
         if let Some(error) = process.process().stderr_log.take_error() {
-            shared.errors.add(&format!("{me} wrote to stderr at {}", seconds(host_time)), error);
+            shared.errors.add(&format!("{me} wrote to stderr at {}", format_seconds(host_time)), error);
         }
         if let Some(stray_output) = stray_output {
             let text = format!(
