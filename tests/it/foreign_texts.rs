@@ -87,6 +87,8 @@ fn non_utf8_file_names_are_accepted() {
     let trace = OsString::from_vec(b"tr\xe4ce.jsonl".to_vec());
     assert_eq!(run(&["run".as_ref(), &scenario, "--trace".as_ref(), &trace]).code, 1);
     assert!(run(&["replay".as_ref(), &trace]).stdout.contains("broadcast"));
+    let viewed = run(&["view".as_ref(), &trace, "--format".as_ref(), "csv".as_ref()]);
+    assert!(viewed.stdout.contains("broadcast"), "{viewed:?}");
     assert_eq!(run(&["run".as_ref(), &scenario, "--check-determinism".as_ref()]).code, 1);
     let missing = run(&["run".as_ref(), &name(b"\xe9")]);
     assert!(missing.code == 64 && missing.stderr.contains("\\xe9: no such file"), "{missing:?}");
