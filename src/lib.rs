@@ -109,7 +109,7 @@ use rumormill_core::base;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
 pub use rumormill_core::epidemic;
-/// The version of the crate `rand` whose traits the generator of [`Context::rng`](node::Context::rng) implements.
+/// The crate `rand`, in the version that [`Context::rng`](node::Context::rng) works with.
 pub use rumormill_core::rand;
 #[cfg(feature = "proptest")]
 #[doc(inline)]

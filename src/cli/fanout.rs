@@ -94,9 +94,7 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
     let Args { nodes, target, .. } = args;
     let goal = format!("all {nodes} nodes within {round_count} with a probability of {target}");
     let title = match answer {
-        Some(fanout) => {
-            format!("To reach {goal}, a node must send a rumour to {fanout} peers in each round.")
-        }
+        Some(k) => format!("To reach {goal}, a node must send a rumour to {k} peers in each round."),
         None => format!("No fanout reaches {goal}."),
     };
     let chart = sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout)));
@@ -176,7 +174,7 @@ impl FanoutReport {
         };
         let header_row = |miss: &str| row("", ["K", miss, "with K - 1", "messages"].map(str::to_owned));
         let exact_row = |name, fanout, [miss, miss_below, messages]: [Option<f64>; 3]| {
-            // With K - 1 the true miss probability is positive, so never print it as 0, even if it was rounded to 0.
+            // K - 1 misses the target, so its miss probability is above 0. Do not print it as 0, even if it was rounded to 0.
             let miss_below = format_rounded(miss_below.map(|miss| miss.max(f64::MIN_POSITIVE)));
             row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
         };
@@ -198,9 +196,8 @@ impl FanoutReport {
             text += &exact_row(name, model.min_fanout_atomic, figures);
         }
         text += LEGEND;
-        for (name, reason) in
-            [("formula", reason), ("push", &self.push.reason), ("push-once", &self.push_once.reason)]
-        {
+        let model_reasons = models.map(|(name, model)| (name, &model.reason));
+        for (name, reason) in [("formula", reason)].into_iter().chain(model_reasons) {
             if let Some(reason) = reason {
                 text += &format!("{}\n", wrapped(&format!("{name}: {reason}."), 2));
             }
@@ -266,18 +263,17 @@ impl ExactFanouts {
         Ok(fanouts)
     }
 
-    /// Records the result for one goal. If the two results have different methods, the less exact method is kept.
+    /// Records the result for one criterion. `method` and `error_bound` describe the less exact of the recorded results.
     fn record(&mut self, criterion: Criterion, result: &MinFanout) {
-        let (fanout, answer) = (Some(result.fanout), &result.at);
+        let (fanout, answer, messages) = (Some(result.fanout), &result.at, Some(result.at.expected_messages));
         let failure_below = result.below.as_ref().map(|answer| criterion.failure(answer));
         match criterion {
             Criterion::PerNode => {
-                (self.min_fanout_per_node, self.expected_messages) = (fanout, Some(answer.expected_messages));
+                (self.min_fanout_per_node, self.expected_messages) = (fanout, messages);
                 (self.per_node_miss, self.per_node_miss_below) = (Some(answer.per_node_miss), failure_below);
             }
             Criterion::Atomic => {
-                (self.min_fanout_atomic, self.expected_messages_atomic) =
-                    (fanout, Some(answer.expected_messages));
+                (self.min_fanout_atomic, self.expected_messages_atomic) = (fanout, messages);
                 (self.p_not_all, self.p_not_all_below) = (Some(answer.p_not_all), failure_below);
             }
         }

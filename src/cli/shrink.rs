@@ -89,8 +89,8 @@ struct ScenarioRun {
 pub(super) struct ShrinkResult {
     before: ScenarioRun,
     after: ScenarioRun,
-    /// The fingerprint of the failure, which both runs share.
-    reason: String,
+    /// The judge and the kind of failure, which both runs share.
+    fingerprint: String,
     end: End,
     /// Why the search stopped early. Only used if `end` is `End::Stopped`.
     stop_reason: &'static str,
@@ -103,7 +103,7 @@ pub(super) struct ShrinkResult {
 impl ShrinkResult {
     /// Shrinks a failing scenario, and verifies the result by running its serialized form.
     ///
-    /// Candidates that the reference protocol from `built_in` also fails are rejected, because they are probably unsolvable.
+    /// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is probably unsolvable.
     pub(super) fn search(
         built_in: &Protocols,
         protocol: &'static dyn Protocol,
@@ -131,9 +131,9 @@ impl ShrinkResult {
             (0..required_failures).all(|_| reason.is_reproduced_by(protocol, candidate))
                 && is_solvable(candidate)
         };
-        let (started_at, budget, status) =
-            (now(), Duration::from_nanos(budget.as_nanos()), StatusLine::new());
-        // If the scenario also fails in a full mesh, start from there, so that removing nodes cannot disconnect the cluster.
+        let budget = Duration::from_nanos(budget.as_nanos());
+        let (started_at, status) = (now(), StatusLine::new());
+        // Start from a full mesh if that fails too, because more nodes can be removed from it without disconnecting the cluster.
         let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
         let mut shrinker = Shrinker::new(full_mesh.filter(still_fails).unwrap_or_else(|| failing.clone()));
         let should_continue = |smallest: &Scenario| {
@@ -156,21 +156,20 @@ impl ShrinkResult {
         } else {
             "then the budget was used up; try a longer --budget"
         };
-        let reason = reason.fingerprint().to_owned();
-        let smallest = note_origin(protocol, shrinker.smallest(), &failing, &reason);
-        // A signal cancels only the run in progress, so retry the verification once after an interrupt.
-        let verify = || verify_and_pin(protocol, smallest.clone(), &reason);
+        let fingerprint = reason.fingerprint().to_owned();
+        let smallest = note_origin(protocol, shrinker.smallest(), &failing, &fingerprint);
+        // An interrupt may abort the verification. It cancels only the run in progress, so a second try can succeed.
+        let verify = || verify_and_pin(protocol, smallest.clone(), &fingerprint);
         let (smallest, after) =
             verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
-        let candidates_tried = shrinker.decided_count();
         let diagram = draw_sequence_diagram(protocol, &smallest, &after);
         Ok(ShrinkResult {
             before: ScenarioRun { scenario: failing, summary: before },
             after: ScenarioRun { scenario: smallest, summary: after },
-            reason,
+            fingerprint,
             end,
             stop_reason,
-            candidates_tried,
+            candidates_tried: shrinker.decided_count(),
             diagram,
             protocol,
         })
@@ -183,11 +182,9 @@ impl ShrinkResult {
 
     /// Returns an error if the search was interrupted.
     pub(super) fn check_finished(&self, interrupt: &Interrupt) -> Result<(), Failure> {
+        let count = self.candidates_tried;
         if matches!(self.end, End::Stopped) && interrupt.is_set() {
-            let text = format!(
-                "interrupted after {} scenarios; the smallest one that fails was kept",
-                self.candidates_tried
-            );
+            let text = format!("interrupted after {count} scenarios; the smallest one that fails was kept");
             return Err(Failure::interrupted(text));
         }
         Ok(())
@@ -205,7 +202,7 @@ impl ShrinkResult {
                 ("events", summary.counters.events.to_string()),
             ]
         };
-        let mut text = format!("{}\n\n", printable(&self.reason));
+        let mut text = format!("{}\n\n", printable(&self.fingerprint));
         let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
         for ((label, before), (_, after)) in size_rows(&self.before).iter().zip(size_rows(&self.after)) {
             row(label, &format!("{before} -> {after}"));
@@ -213,8 +210,7 @@ impl ShrinkResult {
         let [before, after] =
             [&self.before.scenario, &self.after.scenario].map(|scenario| scenario.deviations.len());
         if before > 0 {
-            // `explore` reports the minimum number of deviations for the original scenario. The shrunk scenario may need fewer, and the
-            // note tells the user that the two numbers do not conflict.
+            // `explore` reported `before` as the minimum, so explain why the shrunk scenario can have fewer.
             let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
             row("deviations", &format!("{before} -> {after}{note}"));
         }
@@ -230,7 +226,7 @@ impl ShrinkResult {
         }
         text += &format!("\n{}\n{}", self.diagram, format_row("digest", &summary.digest.to_string()));
         if write_result.is_err() {
-            // The search may have taken long, so its result is printed instead.
+            // Print the scenario instead, so that the result of a long search is not lost.
             let json = scenario.to_concise_json();
             return format!("{text}the file could not be written; this is the scenario:\n\n{json}\n");
         }
@@ -264,42 +260,43 @@ fn no_failure_error(scenario: &Scenario) -> Failure {
     ))
 }
 
-/// Returns the smallest scenario with its origin in `about`. Of the expectations it keeps only the bound that `reason` names.
-fn note_origin(protocol: &dyn Protocol, smallest: &Scenario, failing: &Scenario, reason: &str) -> Scenario {
+/// Returns `smallest` with its origin in `about`. Drops its expectations, except a bound whose violation is the failure.
+fn note_origin(
+    protocol: &dyn Protocol,
+    smallest: &Scenario,
+    failing: &Scenario,
+    fingerprint: &str,
+) -> Scenario {
+    let Scenario { name, seed, .. } = failing;
+    let about =
+        format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
+    let about = tested_program::about_with_program(&about, protocol, failing);
+    let bound_name = fingerprint.strip_prefix("bound: ");
     let mut expect = Expect::default();
-    if let Some((name, bound)) =
-        reason.strip_prefix("bound: ").and_then(|name| failing.expect.bounds.get_key_value(name))
-    {
+    if let Some((name, bound)) = bound_name.and_then(|name| failing.expect.bounds.get_key_value(name)) {
         expect.bounds.insert(name.clone(), bound.clone());
     }
-    let about = format!(
-        "The smallest scenario found that fails like {} with seed {}: {reason}.",
-        failing.name, failing.seed
-    );
-    Scenario {
-        about: tested_program::about_with_program(&about, protocol, failing),
-        expect,
-        ..smallest.clone()
-    }
+    Scenario { about, expect, ..smallest.clone() }
 }
 
 /// Runs the serialized scenario twice to check that it still fails deterministically. Records the verdict and the digest in `expect`.
 fn verify_and_pin(
     protocol: &dyn Protocol,
     smallest: Scenario,
-    reason: &str,
+    fingerprint: &str,
 ) -> Result<(Scenario, Summary), Failure> {
     let text = smallest.to_concise_json();
     let run_once = || {
         let scenario = read(protocol, "the smaller scenario", &text)
             .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;
         let summary = run_with_stories(protocol, &scenario, None);
-        Ok::<_, Failure>((summary.fingerprint(&scenario).as_deref() == Some(reason), summary))
+        Ok::<_, Failure>((summary.fingerprint(&scenario).as_deref() == Some(fingerprint), summary))
     };
     let runs = [run_once()?, run_once()?];
-    let (first, second) = (runs[0].1.digest, runs[1].1.digest);
+    let [first, second] = runs.each_ref().map(|(_, summary)| summary.digest);
     let is_repeatable = first == second;
     let failing_run = runs.into_iter().find(|(has_same_failure, _)| *has_same_failure);
+    // An external program need not be deterministic, so one failing run is enough.
     let Some((_, summary)) = failing_run.filter(|_| is_repeatable || smallest.program.is_some()) else {
         let text = format!(
             "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
@@ -308,7 +305,6 @@ fn verify_and_pin(
         return Err(Failure::internal(text));
     };
     let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
-    // The digest is pinned only if the program is deterministic.
     let mut expect = Expect { verdict, digest: None, engine: None, ..smallest.expect.clone() };
     if is_repeatable {
         expect.pin(summary.digest.to_string());

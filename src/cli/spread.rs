@@ -73,7 +73,7 @@ pub(super) struct Args {
     json: bool,
 }
 
-/// Number of trials if there is no exact result.
+/// Default of `--trials` with a topology, for which there is no exact result.
 const DEFAULT_TRIALS: u64 = 10_000;
 
 /// Default of `--retransmit-mult`, as in memberlist.
@@ -133,8 +133,8 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
         Err("none: exact results exist only if all nodes can contact each other".to_owned())
     };
     let trial_count = args.trials.or((args.topology != Topology::Total).then_some(DEFAULT_TRIALS));
-    let trials =
-        trial_count.map(|count| run_trials(args, &setting, count, &interrupt)).transpose()?.flatten();
+    let trials = trial_count.map(|count| run_trials(args, &setting, count, &interrupt));
+    let trials = trials.transpose()?.flatten();
     let spread = SpreadReport { args, setting, exact, trials };
     print(out, &if args.json { format_json(&spread.to_json()) } else { spread.format_report() })?;
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
@@ -153,7 +153,7 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     }
 }
 
-/// Runs the trials. After a signal, returns the finished trials, or `None` if there are none.
+/// Runs the trials. If the user interrupts them, returns those that have finished, or `None` if none has.
 fn run_trials(
     args: &Args,
     setting: &Setting,
@@ -185,12 +185,14 @@ impl SpreadReport<'_> {
         let SpreadReport { args, setting, exact, .. } = self;
         let answer = exact.as_ref().ok();
         let exact_figure = |figure: fn(&Answer) -> f64| answer.map(figure);
-        let round = |(round, state): (usize, &Round)| RoundJson {
+        let round_json = |(round, state): (usize, &Round)| RoundJson {
             round: round as u32,
             share_informed: state.share_informed,
             per_node_miss: state.per_node_miss,
             p_not_all: state.p_not_all,
         };
+        let per_round = answer.map(|exact| exact.rounds.iter().enumerate().map(round_json).collect());
+        let rounds_if_reached = answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref());
         let copies = match setting.mode {
             Mode::Limited { copies } => Some(copies),
             Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => None,
@@ -205,8 +207,7 @@ impl SpreadReport<'_> {
             not_back_to_sender: args.not_back_to_sender,
             copies,
             loss: setting.loss,
-            per_round: answer
-                .map_or(Vec::new(), |exact| exact.rounds.iter().enumerate().map(round).collect()),
+            per_round: per_round.unwrap_or_default(),
             per_node_miss: exact_figure(|exact| exact.per_node_miss),
             p_not_all: exact_figure(|exact| exact.p_not_all),
             mean_informed: exact_figure(|exact| exact.mean_informed),
@@ -214,9 +215,7 @@ impl SpreadReport<'_> {
             expected_messages: exact_figure(|exact| exact.expected_messages),
             expected_answers: exact_figure(|exact| exact.expected_answers),
             rounds_to_all: answer.and_then(|exact| exact.rounds_to_all.as_ref()).map(RoundsJson::from),
-            rounds_to_all_if_reached: answer
-                .and_then(|exact| exact.rounds_to_all_if_reached.as_ref())
-                .map(RoundsJson::from),
+            rounds_to_all_if_reached: rounds_if_reached.map(RoundsJson::from),
             method: answer.map(|exact| method_and_bound(exact).0),
             error_bound: answer.map(|exact| method_and_bound(exact).1),
             reason: exact.as_ref().err().map(ToString::to_string),
@@ -229,8 +228,7 @@ impl SpreadReport<'_> {
         let answer = self.exact.as_ref().ok();
         let z_score = |estimate: Estimate, exact: Option<f64>| exact.and_then(|exact| estimate.z(exact));
         let rounds = trials.rounds_to_all.as_ref();
-        let mean_rounds =
-            answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref()).map(|exact| exact.mean);
+        let exact_rounds = answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref());
         SimulatedJson {
             trials: trials.trials,
             seed: self.args.seed,
@@ -243,7 +241,7 @@ impl SpreadReport<'_> {
             trials_reached_all: trials.trials_reached_all,
             avg_rounds_to_all: rounds.map(|rounds| rounds.mean.mean),
             avg_rounds_to_all_error: rounds.and_then(|rounds| rounds.mean.standard_error),
-            avg_rounds_to_all_z: rounds.and_then(|rounds| z_score(rounds.mean, mean_rounds)),
+            avg_rounds_to_all_z: rounds.and_then(|rounds| z_score(rounds.mean, Some(exact_rounds?.mean))),
             p50: rounds.map(|rounds| rounds.p50),
             p90: rounds.map(|rounds| rounds.p90),
             p99: rounds.map(|rounds| rounds.p99),
@@ -296,7 +294,6 @@ impl SpreadReport<'_> {
 
     /// Returns a bar chart with one line per round, up to the last round with a visible change.
     fn format_bar_chart(&self, answer: &Answer) -> String {
-        /// Maximum number of lines.
         const MAX_PLOT_LINES: usize = 40;
         /// Smallest change of a probability that counts as visible.
         const MIN_CHANGE: f64 = 1e-6;
@@ -306,9 +303,8 @@ impl SpreadReport<'_> {
             last.share_informed - state.share_informed < MIN_CHANGE
                 && state.p_not_all - last.p_not_all < MIN_CHANGE
         };
-        let line_count =
-            answer.rounds.iter().position(is_settled).map_or(answer.rounds.len(), |index| index + 1);
-        let line_count = line_count.min(MAX_PLOT_LINES);
+        let settled_round = answer.rounds.iter().position(is_settled);
+        let line_count = settled_round.map_or(answer.rounds.len(), |round| round + 1).min(MAX_PLOT_LINES);
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
         for (round, state) in answer.rounds.iter().enumerate().take(line_count) {
             let bar = "█".repeat((state.share_informed * BAR_WIDTH).round() as usize);
@@ -349,7 +345,7 @@ impl SpreadReport<'_> {
     }
 }
 
-/// Formats the exact results.
+/// Formats the exact results, one labelled row for each figure.
 fn format_figures(answer: &Answer) -> String {
     const MIN_VISIBLE_DIFFERENCE: f64 = 5e-4;
     let mut text = String::new();
@@ -371,10 +367,12 @@ fn format_figures(answer: &Answer) -> String {
     match (answer.rounds_to_all.as_ref(), if_reached) {
         (Some(unconditional), if_reached) => {
             rounds_row(unconditional, "rounds to all", "");
-            // Also show the mean conditional on reaching all nodes within the round limit, because that is what the trials measure.
-            let in_time = if_reached
-                .filter(|rounds| (rounds.mean - unconditional.mean).abs() >= MIN_VISIBLE_DIFFERENCE);
-            in_time.into_iter().for_each(|in_time| rounds_row(in_time, "", " (if reached in time)"));
+            // Trials measure only runs that reach all nodes within the round limit. Show that mean too, if it differs.
+            let differs =
+                |rounds: &&RoundsToAll| (rounds.mean - unconditional.mean).abs() >= MIN_VISIBLE_DIFFERENCE;
+            if let Some(in_time) = if_reached.filter(differs) {
+                rounds_row(in_time, "", " (if reached in time)");
+            }
         }
         (None, Some(if_reached)) => rounds_row(if_reached, "rounds to all", " (if all are reached)"),
         (None, None) => {}

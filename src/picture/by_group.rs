@@ -1,7 +1,7 @@
-//! How complete each part of the cluster is over time: the share of the old values that its nodes have. A value is old once a grace period has passed
-//! since its acknowledgement.
+//! A chart of how up to date each group of nodes is: the share of the *due* values that its nodes have, over time.
+//! A value is due once a grace period has passed since its acknowledgement.
 //!
-//! The parts are the regions, or else the sides of the longest partition. The moment at which all nodes have caught up is marked.
+//! The groups are the regions, or else the sides of the longest partition. The moment at which all nodes have caught up is marked.
 
 use std::fmt::Write as _;
 
@@ -20,16 +20,16 @@ pub(super) const HEIGHT: u32 = 140;
 const CURVE_POINTS: u64 = 400;
 /// CSS classes of the curves. The fifth and later groups share the last class, and get no label.
 const CLASSES: [&str; 5] = ["first", "second", "third", "fourth", "each"];
-/// Maximum number of groups of a partition that get their own curves. A ring or a random partition can have as many groups as nodes.
+/// Maximum number of sides of a partition for one curve per side. With more, as in a ring, one curve shows all nodes.
 const MAX_PARTITION_GROUPS: u32 = 6;
 
 /// The replication progress of a group of nodes: a region, or one side of a partition.
 struct GroupCurve {
     name: String,
     node_count: i64,
-    /// Time series of the (node, value) pairs that the group holds, counting only values past their grace period.
+    /// Number of copies of values in the group over time. A value counts only after its grace period.
     actual: Vec<(Time, i64)>,
-    /// Time series of the pairs that the group should hold.
+    /// Number of copies that the group would have if each of its nodes had each such value.
     expected: Vec<(Time, i64)>,
 }
 
@@ -55,7 +55,7 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
     if groups.len() < 2 { vec![("all nodes".to_owned(), view.members.iter().collect())] } else { groups }
 }
 
-/// Counts over time how many replicas of old values each group of nodes has, and how many it should have.
+/// Counts over time how many copies of values each group of nodes has, and should have. A value counts only after its grace period.
 fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     let (mut groups, mut group_of) = (Vec::new(), vec![None; view.members.id_count() as usize]);
     for (name, nodes) in named_groups(view) {
@@ -65,8 +65,8 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
     group_of.iter().flatten().for_each(|group| groups[*group].node_count += 1);
     let (values, grace_period) = (&view.spread.values, view.spread.patience);
     let acknowledged = values.iter().map(|value| value.acknowledged.filter(|_| !value.is_forgiven));
-    let old_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
-    for time in old_from.iter().flatten() {
+    let due_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
+    for time in due_from.iter().flatten() {
         groups.iter_mut().for_each(|group| group.expected.push((*time, group.node_count)));
     }
     let mut wipes = view.run.lives.iter().filter(|(.., event)| *event == Lifecycle::IsWiped).peekable();
@@ -78,8 +78,8 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
             return;
         }
         *word ^= bit;
-        if let (Some(group), Some(old_from)) = (group_of[node.index()], old_from[value]) {
-            groups[group].actual.push((time.max(old_from), if has_value { 1 } else { -1 }));
+        if let (Some(group), Some(due_from)) = (group_of[node.index()], due_from[value]) {
+            groups[group].actual.push((time.max(due_from), if has_value { 1 } else { -1 }));
         }
     };
     for update in &view.run.news {
@@ -120,10 +120,10 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
         }
     }
     // The axis begins at a round share, so that small gaps are visible, too.
-    let bottom =
-        [0.99, 0.95, 0.9, 0.75, 0.0].into_iter().find(|bottom| *bottom <= min_share - 1e-9).unwrap_or(0.0);
-    let y = |share: f64| 14 + (f64::from(HEIGHT - 18) * (1.0 - share) / (1.0 - bottom)) as u32;
-    let marks = [1.0, f64::midpoint(1.0, bottom), bottom];
+    let axis_min =
+        [0.99, 0.95, 0.9, 0.75, 0.0].into_iter().find(|share| *share <= min_share - 1e-9).unwrap_or(0.0);
+    let y = |share: f64| 14 + (f64::from(HEIGHT - 18) * (1.0 - share) / (1.0 - axis_min)) as u32;
+    let marks = [1.0, f64::midpoint(1.0, axis_min), axis_min];
     let mut grid = String::new();
     marks.iter().for_each(|mark| _ = write!(grid, "M0 {}H{WIDTH}", y(*mark)));
     let lines: Vec<String> =
@@ -146,7 +146,7 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     mark_caught_up(drawing, view, top);
 }
 
-/// Marks the first moment after the last fault at which no node lacks an old value.
+/// Marks the first moment after the faults at which no node lacks a value past its grace period. Notes copies still missing at the end.
 fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let missing_replicas = &view.spread.missing;
     // Use the end of the last partition, if any, since partitions withhold more values than other faults.

@@ -51,8 +51,7 @@ pub struct RunView<'a> {
     pub spread: &'a Spread,
     /// The time range to show.
     pub stretch: TimeRange,
-    /// Probability that the run still fails if everything random is redrawn from a given time on, for several times. Empty if it was not
-    /// computed.
+    /// Pairs `(time, p)`: the run still fails with probability `p` if all random choices after `time` are redrawn. Empty if not computed.
     pub why: &'a [(Time, f64)],
 }
 
@@ -61,7 +60,7 @@ impl RunView<'_> {
         self.stretch.from == Time::ZERO && self.stretch.until == self.run.ended
     }
 
-    /// Returns when a fault ended, or the end of the run if the fault was still active.
+    /// Returns the time at which a fault ended, or the end of the run if the fault was still active.
     fn fault_end(&self, fault: &RecordedFault) -> Time {
         fault.until.unwrap_or(self.run.ended)
     }

@@ -28,9 +28,9 @@ pub struct Program {
     pub args: Vec<String>,
     /// Destination of the program's stderr.
     pub logs: Logs,
-    /// What happens to the processes that the program has started when the node or the run ends.
+    /// How the program's child processes are cleaned up when the node or the run ends.
     pub guard: Guard,
-    /// The messages of the program that the runner prints to its own stderr.
+    /// Which of the program's messages the runner prints to its own stderr.
     pub wire: Wire,
 }
 
@@ -80,7 +80,7 @@ pub(super) struct NodeOutput {
     /// The node's incarnation when it printed the output. The runner ignores output from before a restart.
     pub(super) incarnation: u32,
     pub(super) event: StdoutEvent,
-    /// Counts this output against the process's byte budget until the runner has handled it.
+    /// Reserves this output's bytes in the process's budget for unhandled output. Dropping it frees them.
     pub(super) permit: Permit,
 }
 
@@ -102,7 +102,7 @@ pub(super) enum StdoutEvent {
 }
 
 impl StdoutEvent {
-    /// Returns whether an earlier `PartialLine` is now complete or skipped.
+    /// Returns whether this event supersedes an earlier `PartialLine`, because that line is now complete or skipped.
     pub(super) fn ends_line(&self) -> bool {
         matches!(self, StdoutEvent::Line(_) | StdoutEvent::TooLong | StdoutEvent::Flood)
     }
@@ -210,7 +210,7 @@ impl Drop for RealTimeProcess {
 pub(super) fn spawn_io_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<JoinHandle<T>> {
-    // The box lets all closures share the code that starts a thread.
+    // Boxing keeps `spawn` from being compiled again for each closure type.
     let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
     std::thread::Builder::new().spawn(work)
 }
@@ -229,11 +229,7 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
     let mut partial_line = Vec::new();
     let mut is_in_oversized_line = false;
     let mut limiter = OutputRateLimiter::new(super::read_clock());
-    loop {
-        let byte_count = match stdout.read(&mut chunk) {
-            Ok(0) | Err(_) => break,
-            Ok(byte_count) => byte_count,
-        };
+    while let Ok(byte_count @ 1..) = stdout.read(&mut chunk) {
         let mut unsplit_bytes = &chunk[..byte_count];
         while let Some(newline_index) = unsplit_bytes.iter().position(|byte| *byte == b'\n') {
             partial_line.extend_from_slice(&unsplit_bytes[..newline_index]);
@@ -256,8 +252,8 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
         partial_line.extend_from_slice(unsplit_bytes);
         if partial_line.len() > LONGEST_LINE {
             partial_line.clear();
-            let is_reported = std::mem::replace(&mut is_in_oversized_line, true);
-            if !is_reported && !emit(StdoutEvent::TooLong) {
+            let was_reported = std::mem::replace(&mut is_in_oversized_line, true);
+            if !was_reported && !emit(StdoutEvent::TooLong) {
                 return;
             }
         }

@@ -1,4 +1,4 @@
-//! The runner's side of the supervisors. Each node has a supervisor process, which ends all processes that the node has started.
+//! Starts and signals supervisors. Each node has a supervisor process, which ends all processes that the node has started.
 //!
 //! The supervisor is another process of this executable, and the node is its child. Only Linux supports this.
 
@@ -24,11 +24,10 @@ const CURRENT_EXE: &str = "/proc/self/exe";
 /// Prefix of the line that a supervisor prints if it cannot spawn its node. The errno follows.
 const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
 
-/// Returns the command that starts a program under a supervisor, or `None` if the system does not support supervisors. The caller
-/// must append the program's arguments.
+/// Returns the command that starts a program under a supervisor, without the program's arguments. `None` if unsupported here.
 pub(super) fn command(program: &Program) -> Option<Command> {
-    let can_guard = cfg!(target_os = "linux") && Path::new(CURRENT_EXE).exists();
-    let mut command = can_guard.then(|| Command::new(CURRENT_EXE))?;
+    let can_supervise = cfg!(target_os = "linux") && Path::new(CURRENT_EXE).exists();
+    let mut command = can_supervise.then(|| Command::new(CURRENT_EXE))?;
     command.arg0("rumormill").arg("guard").args(file_limit_option());
     command.args([&std::process::id().to_string(), "--"]).arg(&program.path);
     Some(command)
@@ -39,7 +38,7 @@ pub(super) fn command(program: &Program) -> Option<Command> {
 pub(super) enum Launch {
     /// With the program's own command line.
     Plain,
-    /// With the executable, arguments and environment of the process with this pid. This skips slow launcher scripts.
+    /// With the executable, arguments and environment of the running process with this pid, to skip a slow launcher script.
     SameAs(i32),
     /// With simulated sockets.
     WithSockets,

@@ -11,7 +11,7 @@ pub(super) fn read_proc(path: &str) -> String {
     std::fs::read_to_string(format!("/proc/{path}")).unwrap_or_default()
 }
 
-/// Returns the value in the first line that begins with `key`, for a file such as /proc/PID/status.
+/// Returns the rest of the first line that begins with `key`, such as "1024 kB" for "VmRSS:" in /proc/PID/status.
 pub(super) fn find_field<'a>(text: &'a str, key: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(key)).map(str::trim)
 }
@@ -116,8 +116,7 @@ impl ProcessTimeout {
         ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
     }
 
-    /// Returns whether the time limit has passed, not counting waits for a CPU. A process that is still computing times out only after it
-    /// has used `limit` of CPU time.
+    /// Returns whether the time limit has passed, not counting waits for a CPU. A busy process may go on until it has computed that long.
     pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
         let elapsed = self.started_at.elapsed();
         if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
@@ -128,7 +127,7 @@ impl ProcessTimeout {
             self.next_check = if usage.is_busy && usage.cpu_time < self.limit {
                 elapsed + CHECK_INTERVAL
             } else {
-                // The runner's wait extends the limit, too: an idle node may be waiting for input from a starved runner.
+                // Add the runner's wait for a CPU, too: the node may be idle only because the runner could not send its input.
                 self.limit + usage.cpu_wait + usage.runner_cpu_wait
             };
         }

@@ -20,7 +20,7 @@ use crate::base::topology::{Adjacency, Topology};
 /// Maximum total of the random delays that stagger the nodes' `init` messages.
 const MAX_INIT_STAGGER: Span = Span::from_millis(50);
 
-/// The two startup requests. In each round, every node gets its request from a separate client.
+/// The two rounds of startup. In each round, every node gets one request from a client of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StartupRound {
     Init = 0,
@@ -52,7 +52,7 @@ pub(super) enum StartupStage {
 }
 
 impl Runner<'_> {
-    /// Starts all nodes and waits until they are ready. Then the time of the run begins.
+    /// Starts all nodes and waits until they are ready. The run's clock starts only then.
     pub(super) fn start_nodes(&mut self, interrupt: &AtomicBool) -> io::Result<()> {
         let mut shuffled_nodes: Vec<NodeId> = self.members.iter().collect();
         for node in &shuffled_nodes {
@@ -102,10 +102,10 @@ impl Runner<'_> {
             let host = runner.host(node);
             host.stage < next_stage && host.process.is_some() && host.stdout_closed_at.is_none()
         };
-        while timeouts
-            .iter_mut()
-            .any(|(node, limit)| is_starting(self, *node) && !self.has_timed_out(*node, limit))
-        {
+        let is_waiting = |runner: &Self, (node, timeout): &mut (NodeId, ProcessTimeout)| {
+            is_starting(runner, *node) && !runner.has_timed_out(*node, timeout)
+        };
+        while timeouts.iter_mut().any(|entry| is_waiting(self, entry)) {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }

@@ -77,7 +77,7 @@ impl<T> From<T> for Distribution<T> {
     }
 }
 
-/// The name by which deserializers recognize a distribution.
+/// The enum name that `Distribution` passes to `deserialize_enum`, so that our own deserializers can recognize it.
 pub(crate) const TYPE_NAME: &str = "Distribution";
 
 /// Names of the distributions in scenario files.

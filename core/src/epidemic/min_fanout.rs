@@ -10,7 +10,7 @@ use super::formula::max_failure;
 use super::{Answer, Mode, Sender, Setting, answer_with_budget};
 use crate::base::ratio::Chance;
 
-/// The event whose probability the target refers to.
+/// What counts as success when a rumour spreads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Criterion {
     /// A given node, other than the source, is informed.
@@ -20,7 +20,7 @@ pub enum Criterion {
 }
 
 impl Criterion {
-    /// Returns the probability that the event does not happen.
+    /// Returns the probability that this criterion is not met.
     pub fn failure(self, answer: &Answer) -> f64 {
         match self {
             Criterion::PerNode => answer.per_node_miss,
@@ -34,9 +34,9 @@ impl Criterion {
 pub struct MinFanout {
     /// The fanout K.
     pub fanout: u64,
-    /// The answer for this fanout, without [`Answer::informed`] and [`Answer::rounds_to_all`].
+    /// The probabilities at `fanout`. To save work, [`Answer::informed`] and [`Answer::rounds_to_all`] are left out.
     pub at: Answer,
-    /// The answer for K - 1. `None` if K is 0, or if computing this answer takes too much work.
+    /// The probabilities at `fanout - 1`. `None` if `fanout` is 0, or if computing them takes too much work.
     pub below: Option<Answer>,
 }
 
@@ -54,7 +54,7 @@ pub fn min_fanout(setting: &Setting, target: Chance, criterion: Criterion) -> Re
     min_fanout_within(setting, target, criterion, MAX_SEARCH_WORK)
 }
 
-/// Searches like [`min_fanout`], within a budget of multiply-adds. Evaluating one fanout costs at most twice [`Work::DEFAULT`].
+/// Searches like [`min_fanout`], with at most `budget` multiply-adds in total. One fanout costs at most twice [`Work::DEFAULT`].
 ///
 /// # Errors
 /// The same errors as for [`min_fanout`].
@@ -132,10 +132,10 @@ impl FanoutSearch {
         }
     }
 
-    /// Returns whether the mean-field approximation, a cheap lower bound on the failure probability, already misses the target.
+    /// Returns whether `fanout` certainly misses the target. Uses the mean-field approximation, a cheap lower bound on failure.
     fn is_ruled_out_by_mean_field(&self, fanout: u64, target: Chance) -> bool {
         let setting = Setting { fanout, ..self.setting };
-        // The bound holds for both criteria, because the probability to miss any node is at least the probability to miss a given node.
+        // It bounds the probability to miss a given node. Missing any node is at least as likely, so it serves both criteria.
         setting.mode == Mode::Push
             && mean_field(&setting).is_some_and(|p_miss| p_miss > 1.000_001 * max_failure(target))
     }
@@ -143,22 +143,24 @@ impl FanoutSearch {
     /// Returns whether this fanout informs all nodes, regardless of which peers are drawn.
     fn is_certain_to_inform_all(&self, fanout: u64) -> bool {
         let Setting { nodes, rounds, mode, .. } = self.setting;
-        let (peer_count, has_second_round) =
-            (nodes.saturating_sub(1), rounds.is_none_or(|rounds| rounds >= 2));
+        let peer_count = nodes.saturating_sub(1);
+        let has_second_round = rounds.is_none_or(|rounds| rounds >= 2);
         if peer_count == 0 {
             return true;
         }
         if self.setting.loss != Chance::NEVER || rounds == Some(0) {
             return false;
         }
-        fanout >= peer_count
-            || match mode {
-                // The source misses at most one node. In round 2, each node that it informed contacts all nodes except the source.
-                Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= peer_count,
-                // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an informed one.
-                Mode::PushPull => has_second_round && fanout >= peer_count - fanout,
-                Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Limited { .. } | Mode::Pull => false,
-            }
+        if fanout >= peer_count {
+            return true;
+        }
+        match mode {
+            // The source misses at most one node. In round 2, each node that it informed contacts all nodes except the source.
+            Mode::PushOnce(Sender::LeftOut) => has_second_round && fanout > 0 && fanout + 1 >= peer_count,
+            // In round 2 the fanout exceeds the number of other uninformed nodes, so each node pulls from an informed one.
+            Mode::PushPull => has_second_round && fanout >= peer_count - fanout,
+            Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Limited { .. } | Mode::Pull => false,
+        }
     }
 
     /// Returns the answer for `fanout`, computing it only on first use.
@@ -166,8 +168,8 @@ impl FanoutSearch {
         if let Some(index) = self.cache.iter().position(|&(cached_fanout, _)| cached_fanout == fanout) {
             return Ok(&self.cache[index].1);
         }
-        let mut answer =
-            answer_with_budget(&Setting { fanout, ..self.setting }, AnswerDetail::End, &mut self.budget)?;
+        let setting = Setting { fanout, ..self.setting };
+        let mut answer = answer_with_budget(&setting, AnswerDetail::End, &mut self.budget)?;
         // The distributions are large, and the search does not need them.
         answer.informed = None;
         self.cache.push((fanout, answer));

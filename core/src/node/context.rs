@@ -12,8 +12,8 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::service::{Ask, Service};
 
-/// What a handler can access besides its own state: settings, clock, cluster, random numbers and effects. The values that getters return do
-/// not borrow the context.
+/// What a handler can access besides its own state: settings, clock, cluster, random numbers and effects.
+/// Results of getters such as [`config`](Context::config) do not borrow the context, so a handler can keep them while it sends.
 #[derive(Debug)]
 pub struct Context<'a, N: Node> {
     config: &'a N::Config,
@@ -45,7 +45,7 @@ impl<'a, N: Node> Context<'a, N> {
         self.env.now
     }
 
-    /// Returns the host's time, which does not depend on the node's clock.
+    /// Returns the true time of the run, without the offset, drift and jumps of the node's clock.
     #[cfg(all(unix, feature = "cli"))]
     pub fn host_time(&self) -> Time {
         self.env.host_time
@@ -68,13 +68,13 @@ impl<'a, N: Node> Context<'a, N> {
         members.iter().filter(move |node| *node != me)
     }
 
-    /// Returns this node's neighbours in the scenario's topology, which is a grid by default. For all other nodes, see [`peers`](Context::peers).
+    /// Returns this node's neighbours in the scenario's topology (a grid by default). [`peers`](Context::peers) ignores the topology.
     pub fn neighbours(&self) -> Neighbours<'a> {
         let HandlerEnv { me, members, adjacency, .. } = &self.env;
         Neighbours::new(*me, members, adjacency.neighbours_of(*me))
     }
 
-    /// Returns how much a value adds to a message: the length of its JSON text, plus the `size` that the workload simulates for it.
+    /// Returns the bytes that a value adds to a message: its JSON text, plus the simulated size from the workload's setting `size`.
     pub fn size_of(&self, value: &Value) -> ByteSize {
         ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.size_of(value).as_bytes())
     }
@@ -93,8 +93,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// It never picks this node, `except`, or a peer that is already in `picked`. If only `k` peers or fewer are left, it appends all of
     /// them and draws no random number.
     ///
-    /// Otherwise it uses rejection sampling, with about one random number for each peer. Removing a node from the cluster therefore does not
-    /// change the other picks.
+    /// Otherwise it draws random node ids, about one for each pick, and skips those that it cannot pick. So removing a node from the
+    /// cluster does not change the other picks.
     pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
         self.sample_peers(k, except, picked, 0);
     }
@@ -104,20 +104,20 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let (me, members) = (self.me(), self.nodes());
         let except = except.unwrap_or(me);
-        let has_no_absent_nodes = members.present_count() == members.id_count();
-        let is_member = |node: NodeId| has_no_absent_nodes || members.contains(node);
+        let are_all_present = members.present_count() == members.id_count();
+        let is_member = |node: NodeId| are_all_present || members.contains(node);
         let is_peer = |node: NodeId| node != me && node != except && is_member(node);
         let can_pick =
             |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
-        let mut excluded_count =
-            usize::from(is_member(me)) + usize::from(except != me && members.contains(except));
+        let is_except_a_peer = except != me && members.contains(except);
+        let mut excluded_count = usize::from(is_member(me)) + usize::from(is_except_a_peer);
         for node in &list[start..] {
             excluded_count += usize::from(is_peer(*node) && members.contains(*node));
         }
         let available = members.present_count() as usize - excluded_count;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
-            // Rejection sampling would repeat too many draws.
+            // All candidates or over half of all ids are needed, so random draws would mostly hit picked nodes. Shuffle instead.
             let mut candidates: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
             if k < available {
                 self.rng().shuffle(&mut candidates);
@@ -190,8 +190,8 @@ impl<'a, N: Node> Context<'a, N> {
         self.outbox.push(Effect::CancelTimer(timer));
     }
 
-    /// Sends a request to a service. The answer goes to [`on_answer`](Node::on_answer), with the number `question` that the node chooses.
-    /// Partitions do not affect services, and services always answer. But if the node crashes before the answer arrives, it gets no answer.
+    /// Sends a request to a service. [`on_answer`](Node::on_answer) gets the answer together with `question`, an id of your choice.
+    /// Services always answer, even during a partition. The answer is lost only if the node crashes before it arrives.
     ///
     /// # Panics
     /// If the service does not support the request. Only `lin-tso` returns timestamps, and `lin-tso` supports no other request.
@@ -217,7 +217,7 @@ pub enum Neighbours<'a> {
     Listed(&'a [NodeId]),
 }
 
-/// An iterator over neighbours. Implemented directly, because nested iterator adapters are slow to compile for each node type.
+/// An iterator over neighbours. A chain of iterator adapters would do the same, but is slow to compile for each node type.
 struct NeighbourIter<'a> {
     neighbours: Neighbours<'a>,
     /// The next node id for `All`, or the next list index for `Listed`.

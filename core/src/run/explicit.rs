@@ -7,11 +7,11 @@ use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario, groups};
 use crate::sim::{Observer, TraceEvent, WhenBusy};
 
-/// Returns the scenario with its randomly generated operations, faults and groups listed explicitly. It produces the same run, event by event.
+/// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing them. The run is the same.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let DrawnSchedule { mut operations, faults, when_busy, turns: worker_count } = protocol.drawn(scenario);
     if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
-        // Only a run shows which client sends each request, and when.
+        // A free client takes over the request of a busy one, so only a run shows which client sends each request, and when.
         let mut recorder = RequestRecorder {
             scheduled: operations.into_iter().map(|operation| Some(operation.request)).collect(),
             worker_count,
@@ -31,9 +31,9 @@ pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
 
 /// Records the requests of clients during a run.
 struct RequestRecorder {
-    /// The request of each operation of the load, until it begins. Operations with higher indices are final reads, which are not recorded.
+    /// The scheduled requests by operation index, each taken when it is sent. Final reads have higher indices and are not recorded.
     scheduled: Vec<Option<Raw>>,
-    /// Number of workers. Replacement clients are recorded under the id of their worker. `None` if clients have state.
+    /// If clients are stateless, their initial number: client `c` is recorded as `c % worker_count`, the client that it replaced.
     worker_count: Option<u32>,
     operations: Vec<ExplicitOperation>,
 }
@@ -43,7 +43,7 @@ impl Observer for RequestRecorder {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
             && let Some(scheduled) = self.scheduled.get_mut(index).and_then(Option::take)
         {
-            // A stateless client sends the scheduled request. Record that form, because an external program gets its value padded to a long text.
+            // Prefer the scheduled form of a stateless client's request: the sent form may be padded for an external program.
             let (client, request) = match self.worker_count {
                 Some(count) => (client % count, scheduled),
                 None => (client, Raw(request.body())),

@@ -17,8 +17,7 @@ use crate::sim::network::Latency;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
 impl Summary {
-    /// Checks whether the nodes send messages [without end](crate::sim::Sim::sends_forever). The check runs only if messages were sent after all
-    /// nodes had converged.
+    /// Records whether the nodes [never stop sending](crate::sim::Sim::sends_forever). Checks only if they sent messages after converging.
     #[must_use]
     pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
         if let Some(idle) = self.idle.as_mut().filter(|idle| idle.messages > 0) {
@@ -35,8 +34,8 @@ impl Summary {
         self.with_warnings(newer_warnings, scenario)
     }
 
-    /// Adds the warnings, and the figures `warnings` and `all_warnings`. `newer_warnings` is the number of already listed warnings that count
-    /// only in `all_warnings`.
+    /// Adds the warnings, and the figures `all_warnings` and `warnings`. The latter counts only the kinds of warnings of the first release.
+    /// `newer_warnings` says how many of the warnings that are already listed are of newer kinds.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         let members = scenario.members();
         self.measure_idle(members.present_count());
@@ -56,7 +55,7 @@ impl Summary {
         }
         if let Some(nemesis) = &scenario.nemesis {
             let warnings = nemesis_warnings(nemesis, &nemesis_faults, self.storm_end.since(Time::ZERO));
-            // The first release had a single warning, for a nemesis that had no effect at all.
+            // The first release warned once, and only if no fault of the nemesis had an effect. Any further warnings are newer ones.
             let legacy_count = u64::from(nemesis_faults.iter().all(|(_, cause)| cause.is_some()));
             newer_warnings += (warnings.len() as u64).saturating_sub(legacy_count);
             self.warnings.extend(warnings);
@@ -119,17 +118,15 @@ impl Summary {
     }
 }
 
-/// Returns a warning for each of the nemesis's fault kinds that had no effect. `faults` pairs each fault with the reason why it had no effect, if
-/// any.
+/// Returns a warning for each fault kind of the nemesis that had no effect. In `faults`, each ineffective fault comes with the cause.
 fn nemesis_warnings(
     nemesis: &Nemesis,
     faults: &[(&Fault, Option<NoEffectCause>)],
     storm: Span,
 ) -> Vec<String> {
-    let interval_note = format!(
-        "its interval is {} on average, but faults are injected only in the first {storm}",
-        nemesis.interval
-    );
+    let interval = nemesis.interval;
+    let interval_note =
+        format!("its interval is {interval} on average, but faults are injected only in the first {storm}");
     if faults.is_empty() {
         return vec![format!(
             "the nemesis injected no faults: {interval_note}. Choose a shorter interval or a longer run"
@@ -149,7 +146,7 @@ fn nemesis_warnings(
                 cause.reason(),
                 cause.advice()
             )),
-            // A swarm left out this kind on purpose, or some fault of this kind may have had an effect.
+            // Either the nemesis is a swarm, which skips kinds on purpose, or some fault of this kind may have had an effect.
             None | Some(_) => {}
         }
     }

@@ -107,8 +107,8 @@ struct Batch {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Transit {
     pub(super) envelope: Envelope,
-    /// The message's slot in `in_flight`, and its delivery with the delays that are known so far. `None` for a lost message, which still uses
-    /// the bandwidth of its sender and between regions.
+    /// The message's slot in `in_flight`, and its delivery with the delays so far. `None` if the message is lost; it then still uses
+    /// bandwidth on the uplink and between regions.
     pub(super) message: Option<(u32, Delivery)>,
     /// When the last bit leaves the sender, as far as known.
     leaves_at: Time,
@@ -117,14 +117,14 @@ pub(super) struct Transit {
     is_in_batch: bool,
     /// The link between regions that the message still has to enter, and its transmission time there.
     region_link: Option<(Link, Span)>,
-    /// The transmission time on the receiver's downlink, if the message still has to enter it.
+    /// The transmission time on the receiver's downlink. `None` if the downlink is unlimited, or the message has entered it.
     downlink_time: Option<Span>,
-    /// Whether the message does not wait at the uplink and the downlink, because they are shared and it fits into one packet.
+    /// Whether the message passes the uplink and downlink without waiting. It does if links are shared and it fits into one packet.
     skips_queues: bool,
 }
 
 impl Transit {
-    /// Returns whether it is known when the message reaches its receiver's downlink. Only then can FIFO order be enforced.
+    /// Returns whether only the downlink can still delay the message. FIFO order can be enforced only from then on.
     pub(super) fn has_left_senders_side(&self) -> bool {
         !self.is_in_batch && self.region_link.is_none()
     }
@@ -154,7 +154,7 @@ impl SendQueues {
         })
     }
 
-    /// Returns the slot and the due time of a message on its way to a queue, or `None` if it will be lost.
+    /// Returns the slot in `in_flight` and the due time of the message with this `ticket` in `transits`. `None` if it will be lost.
     pub(super) fn in_transit(&self, ticket: u32) -> Option<(u32, Time)> {
         let (slot, delivery) = self.transits.get(ticket).message?;
         Some((slot, delivery.first_due()?))
@@ -175,15 +175,16 @@ impl SendQueues {
         let rates = |node: NodeId| self.rates.get(node.index()).copied().unwrap_or_default();
         let region = |node| self.regions.as_ref().and_then(|regions| regions.region(node));
         let route = region(src).zip(region(dst)).filter(|(from, to)| from != to);
-        let region_link = route.zip(self.limits.between_regions);
+        let limited_route = route.zip(self.limits.between_regions);
+        let region_link =
+            limited_route.map(|((from, to), rate)| (Link::Regions(from, to), rate.time_for(bytes)));
         let mut transit = Transit {
             envelope,
             message: None,
             leaves_at: now,
             duration: Span::ZERO,
             is_in_batch: false,
-            region_link: region_link
-                .map(|((from, to), rate)| (Link::Regions(from, to), rate.time_for(bytes))),
+            region_link,
             downlink_time: rates(dst).down.map(|rate| rate.time_for(bytes)),
             skips_queues: self.limits.share && bytes <= MAX_PACKET_BYTES && self.order == Order::Any,
         };
@@ -216,8 +217,7 @@ impl SendQueues {
         None
     }
 
-    /// Passes a message through the queue that it has reached. Returns its transit and its delayed delivery, which is `None` if the message
-    /// is lost or would wait too long.
+    /// Passes a message through its next queue. Returns its transit and its new delivery, or no delivery if it is lost or dropped.
     pub(super) fn enter_next_queue(
         &mut self,
         ticket: u32,
@@ -265,7 +265,7 @@ impl SendQueues {
         Some(transit.leaves_at.since(now))
     }
 
-    /// Returns how much later a message leaves its sender because it ends together with the rest of its batch.
+    /// Takes a message out of its batch. All messages of a batch end together, so returns the extra delay until the batch ends.
     fn leave_batch(&mut self, transit: &mut Transit) -> Span {
         let key = (transit.envelope.src, transit.envelope.sent);
         let batch = &mut self.batches[&key];
@@ -279,15 +279,14 @@ impl SendQueues {
         delay
     }
 
-    /// Queues a message at its link between regions, if it has one. Returns the time until it has crossed the link, or `None` if it would wait
-    /// too long.
+    /// Queues a message at its link between regions, if any. Returns the time until it has crossed, or `None` if it would wait too long.
     fn enter_region_link(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
         let Some((link, duration)) = transit.region_link.take() else { return Some(Span::ZERO) };
         transit.duration = duration;
         Some(self.try_occupy(link, now, duration)?.since(now))
     }
 
-    /// Returns when the first bit of a message reaches the downlink, given that the last bit is `due` there.
+    /// Returns the time at which a message's first bit reaches the downlink, if its last bit does so at `due`. Keeps FIFO order, if set.
     fn first_bit_arrival(&mut self, transit: &Transit, due: Time, now: Time) -> Time {
         let arrival = earlier_by(due, transit.duration).max(now);
         if self.order == Order::Any {
@@ -298,9 +297,9 @@ impl SendQueues {
         *last
     }
 
-    /// Queues a message at its receiver's downlink. Returns how much later than due it is complete, or `None` if it would wait too long.
+    /// Queues a message at its receiver's downlink. Returns the delay that this adds, or `None` if the message would wait too long.
     ///
-    /// The downlink receives a message while its sender still transmits it, so the slower of the two decides.
+    /// The downlink already receives while the sender still transmits, so the delay is zero if the downlink is free and at least as fast.
     fn enter_downlink(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
         let due = transit.message.and_then(|(_, delivery)| delivery.first_due()).unwrap_or(now);
         let (link, duration) = (Link::Down(transit.envelope.dst), transit.downlink_time.take()?);
@@ -319,7 +318,7 @@ impl SendQueues {
         (wait <= self.limits.queue).then(|| self.occupy(link, now, duration))
     }
 
-    /// Appends a transmission to the queue of a link. Returns when the transmission ends.
+    /// Appends a transmission to the queue of a link. Returns the time at which the transmission ends.
     fn occupy(&mut self, link: Link, now: Time, duration: Span) -> Time {
         let idle_at = self.idle_at.entry(link).or_default();
         *idle_at = now.max(*idle_at) + duration;

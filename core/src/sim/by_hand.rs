@@ -1,7 +1,7 @@
 //! Control of a running simulation from outside: one event at a time, with operations and faults that are added while it runs.
 //!
-//! Works only with an open loop, in which operations begin at their scheduled times. The caller adds operations and faults at instants that have
-//! no other events. A scenario that lists them from the start then produces the same run.
+//! Works only if every operation begins at its scheduled time (an open loop). The caller must add operations and faults at instants
+//! without other events, so that a scenario that lists them from the start produces the same run.
 
 use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
 use super::pending::{Alarm, PackedEvent, ScheduledEvent};
@@ -40,6 +40,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(error) = self.serialization_check.error() {
             panic!("{error}");
         }
+        // Queued events run only up to the deadline, and only before the next start or end of a fault.
         self.bounds.next_check = self.next_transition().min(deadline + Span::from_nanos(1));
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.advance_to(time);
@@ -49,12 +50,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return true;
         }
-        let next = self.next_transition();
-        if next <= deadline {
-            self.advance_to(next);
-            self.apply_fault_transitions(next);
+        let transition_at = self.next_transition();
+        let is_due = transition_at <= deadline;
+        if is_due {
+            self.advance_to(transition_at);
+            self.apply_fault_transitions(transition_at);
         }
-        next <= deadline
+        is_due
     }
 
     /// Runs like [`run`](Sim::run), and calls `check` after each recorded event. Returns `None` if `check` returned `false`, which stops the run.
@@ -97,10 +99,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Schedules the start of a fault whose end is not known yet. Returns the fault's index in the schedule.
     pub fn add_fault(&mut self, at: Time, fault: FaultKind) -> usize {
         let index = self.faults.push(Fault { at, lasts: None, fault });
-        insert_transition(
-            &mut self.faults.transitions,
-            FaultTransition { at, kind: TransitionKind::Begin, fault: index },
-        );
+        let begin = FaultTransition { at, kind: TransitionKind::Begin, fault: index };
+        insert_transition(&mut self.faults.transitions, begin);
         index
     }
 
@@ -108,19 +108,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn end_fault_at(&mut self, fault: usize, at: Time) {
         let entry = &mut self.faults.all[fault];
         entry.lasts = Some(at.since(entry.at));
-        insert_transition(
-            &mut self.faults.transitions,
-            FaultTransition { at, kind: TransitionKind::End, fault },
-        );
+        let end = FaultTransition { at, kind: TransitionKind::End, fault };
+        insert_transition(&mut self.faults.transitions, end);
     }
 
     /// Returns the faults in the form that judges use.
     pub fn fault_history(&self) -> FaultHistory<'_> {
-        FaultHistory {
-            faults: &self.faults.all,
-            members: &self.env.members,
-            storm_end: self.faults.storm_end,
-        }
+        let faults = &self.faults;
+        FaultHistory { faults: &faults.all, members: &self.env.members, storm_end: faults.storm_end }
     }
 
     /// Returns all faults, including those that are over.
@@ -128,8 +123,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         &self.faults.all
     }
 
-    /// Returns the messages in flight between nodes with their due times, earliest first. With limited bandwidth, a message may arrive later than
-    /// this, if it has to pass further queues.
+    /// Returns the messages in flight between nodes with their due times, earliest first. Bandwidth limits may delay them further.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
         let as_message = |(due, event): (Time, PackedEvent)| {
             let (slot, due) = match event.unpack() {

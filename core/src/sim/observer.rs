@@ -1,10 +1,9 @@
-//! The interface through which tools observe a run. Observers get events without types and cannot change the run.
+//! The interface through which tools observe a run. Observers get events with type-erased payloads, and cannot change the run.
 
 use super::TraceEvent;
 use crate::base::time::Time;
 
-/// An observer of all events of a run, such as a trace, a transcript or a picture. An observer does not depend on
-/// the types of nodes, so it is compiled only once.
+/// An observer of all events of a run, such as a trace or a picture. It is not generic over the node type, so it compiles once.
 pub trait Observer {
     /// Called for each event, in order.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>);

@@ -1,4 +1,4 @@
-//! The links within and between regions, for fast lookups by each message.
+//! A table of the latency and loss within and between regions. It is consulted for every message, so lookups are fast.
 
 use super::latency::Latency;
 use crate::base::id::{NodeId, NodeSet};

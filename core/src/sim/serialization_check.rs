@@ -1,8 +1,8 @@
 //! Checks that the payloads of a simulated node can be sent over a real network.
 //!
 //! The simulator passes payloads by value, so a type that cannot be serialized would pass every simulated test and fail in a real process. To
-//! catch this, the first payload of each enum variant is serialized, parsed and compared. Later messages are checked at growing intervals,
-//! because a list that is empty at first may later hold an invalid value.
+//! catch this, the first payload of each enum variant is serialized, parsed and compared. Later messages get spot checks at growing
+//! intervals, because a variant may fail only with some contents, for example once a list is no longer empty.
 
 use super::Sim;
 use crate::base::id::max_node_id;
@@ -33,12 +33,6 @@ impl Default for SerializationCheck {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum IsSerializable {
-    Yes,
-    No,
-}
-
 impl SerializationCheck {
     /// Returns a state in which no variant has been checked yet.
     pub fn check_all() -> SerializationCheck {
@@ -52,34 +46,6 @@ impl SerializationCheck {
         self.messages.is_first(message) || sent >= self.next_check
     }
 
-    /// Checks that a message is serializable and names only nodes of the cluster. Schedules the next spot check after 25% more messages.
-    pub(super) fn check_message<M: Data>(
-        &mut self,
-        message: &M,
-        sent: u64,
-        node_count: u32,
-    ) -> IsSerializable {
-        self.next_check = sent + 1 + sent / 4;
-        match max_node_id(message).filter(|node| node.0 >= node_count) {
-            None => self.check_serializable(message),
-            Some(node) => {
-                self.error.get_or_insert(NotSerializable::unknown_node(message, node));
-                IsSerializable::No
-            }
-        }
-    }
-
-    /// Checks that a payload survives a round trip through JSON. Stores the first error.
-    pub(super) fn check_serializable<T: Data>(&mut self, payload: &T) -> IsSerializable {
-        match check_round_trip(payload) {
-            Ok(_) => IsSerializable::Yes,
-            Err(error) => {
-                self.error.get_or_insert(error);
-                IsSerializable::No
-            }
-        }
-    }
-
     /// Returns the first payload that failed, if any.
     pub(super) fn error(&self) -> Option<NotSerializable> {
         self.error.clone()
@@ -87,8 +53,7 @@ impl SerializationCheck {
 }
 
 impl<'a, N: Node, W> Sim<'a, N, W> {
-    /// Checks that requests, responses and messages can be sent over the wire. The first payload of each variant is serialized and parsed. The run
-    /// stops if the result differs.
+    /// Makes the run stop if a request, response or message changes in a round trip through JSON. Checks the first of each variant.
     #[must_use]
     pub fn check_serialization(self) -> Sim<'a, N, W> {
         self.with_serialization_check(SerializationCheck::check_all())
@@ -106,23 +71,30 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         self.serialization_check.clone()
     }
 
-    /// Checks that a payload can be serialized. If not, stops the run by setting the event limit to 0.
+    /// Stops the run unless the payload survives a round trip through JSON.
     #[cold]
     #[inline(never)]
     pub(super) fn check_payload<T: Data>(&mut self, payload: &T) {
-        if self.serialization_check.check_serializable(payload) == IsSerializable::No {
-            self.bounds.max_events = 0;
+        if let Err(error) = check_round_trip(payload) {
+            self.stop_at_invalid_payload(error);
         }
     }
 
-    /// Like [`check_payload`](Sim::check_payload), for a message between nodes.
+    /// Like [`check_payload`](Sim::check_payload), for a message between nodes, which must also name only nodes of the cluster.
     #[cold]
     #[inline(never)]
     pub(super) fn check_message(&mut self, message: &N::Message) {
-        if self.serialization_check.check_message(message, self.counters.sent, self.env.members.id_count())
-            == IsSerializable::No
-        {
-            self.bounds.max_events = 0;
+        // The next spot check is due after 25% more messages.
+        self.serialization_check.next_check = self.counters.sent + 1 + self.counters.sent / 4;
+        match max_node_id(message).filter(|node| node.0 >= self.env.members.id_count()) {
+            Some(node) => self.stop_at_invalid_payload(NotSerializable::unknown_node(message, node)),
+            None => self.check_payload(message),
         }
+    }
+
+    /// Keeps the first error, and stops the run by setting the event limit to 0.
+    fn stop_at_invalid_payload(&mut self, error: NotSerializable) {
+        self.serialization_check.error.get_or_insert(error);
+        self.bounds.max_events = 0;
     }
 }

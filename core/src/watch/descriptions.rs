@@ -16,7 +16,7 @@ pub(super) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> Strin
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
     if packet_kind(&body).is_some() {
-        // Of a socket packet, show only the data: the decoded content, or else the raw text.
+        // For a socket packet, show only the data: the decoded content, or else the raw text.
         fields.retain(|(key, _)| key == "content" || key == "text");
         fields.truncate(1);
     }
@@ -30,7 +30,7 @@ pub(super) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> Strin
     truncate_chars(&printable(&text), max_chars).into_owned()
 }
 
-/// What a packet from a program's socket reveals about the values that it carries.
+/// The kind of a packet on a simulated socket, by how much can be known about the values in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketKind {
     /// A TCP control packet: acknowledgement, accept or close.
@@ -45,6 +45,7 @@ pub(super) enum PacketKind {
 pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
     let fields: Fields<'_> = serde_json::from_str(body).ok()?;
     fields.get("packet_header")?;
+    // The part of the type before its colon names the kind of packet.
     Some(match fields.get("type")?.get().trim_matches('"').split_once(':')?.0 {
         "tcp_ack" | "tcp_accept" | "tcp_close" => PacketKind::TcpControl,
         _ if fields.contains_key("content") => PacketKind::Decoded,
@@ -85,15 +86,14 @@ fn compact_json(json: &str) -> String {
     if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
         return format!("{{{}}}", join_fields(&data_fields(fields)));
     }
+    let unquoted = json.trim_matches('"');
     match serde_json::from_str::<Vec<&RawValue>>(json) {
         Ok(items) => {
             let items: Vec<String> = items.iter().map(|item| compact_json(item.get())).collect();
             format!("[{}]", items.join(", "))
         }
         // The name of a node needs no quotes.
-        Err(_) if json.trim_matches('"').parse::<crate::NodeId>().is_ok() => {
-            json.trim_matches('"').to_owned()
-        }
+        Err(_) if unquoted.parse::<crate::NodeId>().is_ok() => unquoted.to_owned(),
         Err(_) => json.to_owned(),
     }
 }
@@ -124,11 +124,10 @@ pub fn fault(index: usize, fault: &Fault) -> String {
         | FaultKind::Join(nodes)
         | FaultKind::Suspend(nodes) => nodes.to_string(),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
-        FaultKind::Disk(disks) => format!(
-            "{}, a sync takes about {}",
-            disks.nodes,
-            disks.sync.map(|time| time.typical()).unwrap_or_default()
-        ),
+        FaultKind::Disk(disks) => {
+            let sync_time = disks.sync.map(|time| time.typical()).unwrap_or_default();
+            format!("{}, a sync takes about {sync_time}", disks.nodes)
+        }
         FaultKind::Busy(Busy { nodes, every }) => format!("{nodes}, an input every {every}"),
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
             let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");
@@ -138,7 +137,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
     format!("fault {index}, {} {}", fault.fault.name(), truncate_chars(&targets, MAX_TARGET_CHARS))
 }
 
-/// Describes why a message was dropped, including the case that it never left its sender.
+/// Describes why a message was dropped: by a size or bandwidth limit if it hit one, otherwise by `cause`.
 pub(super) fn describe_message_drop(message: &dyn Payload, cause: Cause) -> String {
     message.send_failure().map_or_else(|| describe_drop(cause), |failure| failure.describe().to_owned())
 }

@@ -50,7 +50,7 @@ impl<W: Write> Transcript<W> {
         Transcript { out, window, error: None, lines_written: 0, events_seen: 0 }
     }
 
-    /// Flushes the output. Returns the number of events written, and the number of all events.
+    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run.
     ///
     /// # Errors
     /// The first write error.

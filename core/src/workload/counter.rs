@@ -1,5 +1,4 @@
-//! Counters: clients add numbers at any node, and every node must learn the sum (Maelstrom's g-counter, which only grows, and
-//! pn-counter).
+//! Counters: clients add numbers at any node, and every node must learn the sum (Maelstrom's g-counter and pn-counter).
 //!
 //! The workload knows no protocol. The judge checks whether the final reads are possible; [`figures`] describes the rules.
 
@@ -38,7 +37,7 @@ pub trait Deltas: Clone + Copy + fmt::Debug + PartialEq + Eq + 'static {
     }
 }
 
-/// Allows numbers from 0, so the counter only grows.
+/// Allows no negative numbers, so the counter only grows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Growing;
 
@@ -101,7 +100,7 @@ pub enum Response {
     },
 }
 
-/// One node's share of the counter. A node that loses its disk starts a new slot.
+/// The part of the counter that holds the adds of one node. A node that loses its disk starts a new slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Slot {
     /// The node.
@@ -150,8 +149,8 @@ impl<D: Deltas> Workload for Counter<D> {
     type Figures = Figures;
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
-        // Maelstrom draws a delta from -5 to 4 for both counters, and draws again if the counter does not allow it. So only one third of
-        // the g-counter's requests are adds.
+        // Like Maelstrom, draw a read or a delta from -5 to 4, and start over if the counter forbids the delta. A g-counter forbids half
+        // of the deltas, so only one third of its requests are adds.
         load.draw(members, clients, key, |stream| {
             loop {
                 if stream.below(2) != 0 {

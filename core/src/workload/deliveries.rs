@@ -57,21 +57,21 @@ pub struct PropagationLog {
     members: Members,
     uptimes: Uptimes,
     values: IndexMap<Value, Track>,
-    /// Cache that avoids hashing small integers: entry `n` is the index of the value `n` in `values` plus 1, or 0 if not cached.
+    /// Cache that avoids hashing small integers: entry `n` is 1 + the index of the value `n` in `values`, or 0 if it is not cached.
     small_int_index: Vec<u32>,
     regions: Option<Box<RegionLog>>,
     /// Nodes that go down and never return. Values need not reach these nodes.
     dead_nodes: Option<Box<NodeSet>>,
     basis: Basis,
-    /// First sightings in messages or reads, as `(time, node, index into values)`. Used only if nodes emit no events.
+    /// When a message or read first showed a value at a node, as `(time, node, index into values)`. Only for nodes that emit no events.
     sightings: Vec<(Time, NodeId, usize)>,
-    /// For each value, the earliest time at which a read showed it at a node before any message did. Empty if no read did so.
+    /// For each value, the first time at which only a read, and no message, showed that some node had it. Empty if that never happened.
     revealed_by_read: Vec<Option<Time>>,
     /// Time of the last delivery that was not redundant, and the number of messages that nodes had sent by then.
     last_update: Option<(Time, u64)>,
     /// Number of deliveries to nodes that had the value already.
     pub redundant: u64,
-    /// Number of first deliveries of a value to a node in a repair, an exchange in which nodes send each other missing values.
+    /// Number of first deliveries through a repair, an exchange in which nodes send each other missing values.
     pub repaired: u64,
     /// Histogram of first deliveries, indexed by hop count.
     pub hops: Vec<u64>,
@@ -197,6 +197,7 @@ impl PropagationLog {
             };
             self.values.insert_full(value.clone(), track).0
         });
+        // The limit keeps the cache proportional to the number of values.
         if let Some(integer) = value.as_index().filter(|integer| *integer < 4 * self.values.len() + 64) {
             self.small_int_index.resize(self.small_int_index.len().max(integer + 1), 0);
             self.small_int_index[integer] = u32::try_from(index + 1).unwrap_or(0);
@@ -204,7 +205,7 @@ impl PropagationLog {
         index
     }
 
-    /// Records that a node has a value. Returns whether the value is new to the node.
+    /// Records that a node has a value. Returns whether the value is new to the node. Nodes that never return count in no figure.
     #[inline(always)]
     fn record_arrival(&mut self, time: Time, node: NodeId, value: &Value) -> bool {
         let index = self.cached_index(value).unwrap_or_else(|| self.find_or_insert(time, node, value));
@@ -253,8 +254,8 @@ impl PropagationLog {
 
     /// Returns this log with `revealed_by_read` filled in.
     ///
-    /// A read proves that a node has a value, but not since when: the node may have had it long before. So the spreading time of a value
-    /// is not known if a read was the first to show it at some node.
+    /// A read proves that a node has a value, but not since when. So if a read was the first to show a value at some node, the time
+    /// that the value took to spread is unknown.
     pub(crate) fn mark_revealed_by_reads(&self, reads: &[Read<'_>]) -> Cow<'_, PropagationLog> {
         if self.sightings.is_empty() {
             return Cow::Borrowed(self);
@@ -295,8 +296,8 @@ impl PropagationLog {
         Some(if self.is_revealed_by_read(value) { UNKNOWN } else { span })
     }
 
-    /// Returns which node had the value first, and when a second node got it. `None` if nodes emit no events: values seen in
-    /// messages are not enough evidence for a verdict.
+    /// Returns which node had the value first, and when a second node got it. Returns `None` if nodes emit no events, because
+    /// sightings in messages are too weak as evidence for a verdict.
     pub fn first_two(&self, value: &Value) -> Option<FirstTwo> {
         (self.basis == Basis::Announced).then(|| self.track(value))?.map(Track::first_two)
     }
@@ -353,7 +354,7 @@ impl PropagationLog {
         }
     }
 
-    /// Describes how values spread in each region, if the cluster has regions.
+    /// Describes how values spread in each region. Empty if there are no regions, or if some arrival times are unknown.
     pub fn by_region(&self) -> Vec<String> {
         let regions = self.regions.as_ref().filter(|_| self.revealed_by_read.is_empty());
         regions.map_or_else(Vec::new, |regions| regions.rows())

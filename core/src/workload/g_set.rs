@@ -118,10 +118,7 @@ impl Workload for GSet {
 
 impl SetWorkload for GSet {
     fn added_value(request: &Request) -> Option<&Value> {
-        match request {
-            Request::Add { element } => Some(element),
-            Request::Read => None,
-        }
+        if let Request::Add { element } = request { Some(element) } else { None }
     }
 
     fn read_values(response: &Response) -> Option<&ValueList> {

@@ -68,7 +68,7 @@ pub fn has_sized_values(name: &str) -> bool {
     [broadcast::Broadcast::NAME, g_set::GSet::NAME].contains(&name)
 }
 
-/// Returns whether a workload ignores the key `size`, although its settings are a [`Load`] and so accept that key.
+/// Returns whether a workload accepts the setting `size`, because its settings are a plain [`Load`], but makes no use of it.
 pub(crate) fn has_unused_size<W: Workload>() -> bool {
     TypeId::of::<W::Config>() == TypeId::of::<Load>() && !has_sized_values(W::NAME)
 }
@@ -79,14 +79,13 @@ pub trait Workload: Interface {
     const NAME: &'static str;
     /// One sentence of description for `rumormill list`.
     const ABOUT: &'static str;
-    /// Figures that `expect` may bound and that tables show, in the order of reports. Tables over many runs show the
-    /// [headline](Figure::headline) figures, or the first three if there are none.
+    /// Figures that reports show, in this order, and that a scenario's `expect` may bound. Tables of many runs show only the
+    /// [headline](Figure::headline) figures, or the first three if none is a headline.
     const METRICS: &'static [Figure] = &[];
-    /// Classes of faults that every protocol with this workload must tolerate: runs with these faults must get the strict verdict
-    /// "pass". By default all classes.
+    /// Classes of faults under which every protocol for this workload must still get the strict verdict "pass". By default all.
     const SURVIVES: &'static [FaultClass] = &FaultClass::ALL;
-    /// Number of messages that Maelstrom exchanges with each node before the load: `init` and its reply, and `topology` and its
-    /// reply if the workload sends one. Maelstrom counts these messages; the simulator does not send them.
+    /// Number of setup messages per node in Maelstrom: 2 for `init` and its reply, or 4 if the workload also sends `topology`.
+    /// Maelstrom counts these messages; the simulator does not send them.
     const GREETINGS: u64 = 2;
     /// Whether Maelstrom has this workload, so that reports can say what its verdict would be.
     #[doc(hidden)]
@@ -94,13 +93,13 @@ pub trait Workload: Interface {
     /// Whether Maelstrom's client treats every error as indeterminate. Maelstrom's statistics then count no operation as failed.
     #[doc(hidden)]
     const ERRORS_ARE_UNKNOWN: bool = false;
-    /// Figures that can only be computed from events of nodes, as full names or prefixes. External programs emit no events.
+    /// Names, or prefixes of names, of the figures that need events from the nodes. External programs emit no such events.
     const ANNOUNCED: &'static [&'static str] = &[];
     /// Settings in the scenario file: a [`Load`], or a type that contains one with `#[serde(flatten)]`.
     type Config: AsRef<Load> + Clone + fmt::Debug + Default + Serialize + DeserializeOwned + JsonSchema;
     /// Collector for the events that nodes emit during a run.
     type Witness: EventCollector<Self::Event>;
-    /// Figures of a judged run, under Maelstrom's names.
+    /// The workload's results for JSON output, with the keys that Maelstrom uses.
     type Figures: Serialize + fmt::Debug;
 
     /// Returns for how long clients send requests. The storm, which is the phase with faults, ends then.
@@ -108,8 +107,7 @@ pub trait Workload: Interface {
         config.as_ref().time_limit
     }
 
-    /// Returns the approximate number of operations that [`draw`](Workload::draw) would create. Check this number before a call of
-    /// `draw`: all operations must fit into memory.
+    /// Estimates how many operations [`draw`](Workload::draw) would create, so that callers can check first that they fit into memory.
     fn expected(config: &Self::Config) -> f64 {
         config.as_ref().expected_operation_count()
     }
@@ -124,8 +122,7 @@ pub trait Workload: Interface {
         Self::problem(config)
     }
 
-    /// Draws the operations of a run. The `clients` workers take turns. Worker i sends its requests to node i mod the number of
-    /// nodes.
+    /// Draws the operations of a run. `clients` is the number of clients. They take turns, and client i uses node i mod the node count.
     fn draw(
         config: &Self::Config,
         members: &Members,
@@ -138,13 +135,13 @@ pub trait Workload: Interface {
         None
     }
 
-    /// Returns whether the request only reads. A read without a response has certainly failed. By default only the final request reads.
+    /// Returns whether the request only reads, so that it counts as failed if unanswered. By default, if it has the final request's type.
     fn is_read(request: &Self::Request) -> bool {
         Self::final_request().is_some_and(|read| type_of(&read) == type_of(request))
     }
 
-    /// Returns whether the response has the type that belongs to the request. A response of another type does not count as an
-    /// answer. By default the type is that of the request, followed by `_ok`, as in Maelstrom's protocols.
+    /// Returns whether a response has the right type for a request; only then does it count as an answer.
+    /// By default `read` needs `read_ok` and so on, as in Maelstrom's protocols.
     fn answers(request: &Self::Request, response: &Self::Response) -> bool {
         type_of(request)
             .zip(type_of(response))
@@ -156,17 +153,15 @@ pub trait Workload: Interface {
         type_of(request).unwrap_or("request")
     }
 
-    /// Returns what Maelstrom ignores after a read or a write times out: only the late response (`true`), or all further output of the
-    /// node (`false`). Only tests of external programs use this.
+    /// Returns whether, after a timeout, Maelstrom ignores only the late response (`true`) or all further output of the node (`false`).
+    /// Only tests of external programs use this.
     ///
-    /// The result depends on whether the client disconnects after a timeout, which Maelstrom implements for each workload
-    /// separately (src/maelstrom/workload/*.clj). By default, a client disconnects unless the request only reads.
+    /// It is `false` if the workload's client disconnects after the timeout (src/maelstrom/workload/*.clj): by default, after a write.
     fn ignores_late_response(timed_out: ReadOrWrite) -> bool {
         timed_out == ReadOrWrite::Reads
     }
 
-    /// Returns whether a request is meant for one particular node, such as a request to leave. Such a request is never redirected to
-    /// another node to match the weights of node groups.
+    /// Returns whether a request must go to its own node, as a request to leave must. Others may be redirected by node groups' weights.
     #[doc(hidden)]
     fn is_about_its_node(_request: &Self::Request) -> bool {
         false
@@ -183,7 +178,7 @@ pub trait Workload: Interface {
         None
     }
 
-    /// Creates the witness for a cluster of these members.
+    /// Creates the witness: the collector of the events that these members emit.
     fn witness(members: &Members) -> Self::Witness;
 
     /// Judges a history.
@@ -193,8 +188,7 @@ pub trait Workload: Interface {
         run_context: &RunContext<'_>,
     ) -> Judged<Self::Figures>;
 
-    /// Judges a history. Workloads whose verdict depends on their settings override this method instead of
-    /// [`judge`](Workload::judge).
+    /// Judges a history. Override this instead of [`judge`](Workload::judge) if the verdict depends on the workload's settings.
     fn judge_by(
         _: &Self::Config,
         history: &[EntryOf<Self>],
@@ -204,8 +198,8 @@ pub trait Workload: Interface {
         Self::judge(history, collector, run_context)
     }
 
-    /// Like [`judge_by`](Workload::judge_by), but only the strict verdict, the problems and the named figures must be valid. An
-    /// override may skip everything else for speed, including Maelstrom's verdict.
+    /// Like [`judge_by`](Workload::judge_by), for a caller that needs only the strict verdict, the problems and the figures named in
+    /// `_figures`. An override may skip everything else for speed, including Maelstrom's verdict.
     fn judge_for(
         config: &Self::Config,
         history: &[EntryOf<Self>],
@@ -216,8 +210,7 @@ pub trait Workload: Interface {
         Self::judge_by(config, history, collector, run_context)
     }
 
-    /// Returns only the strict verdict of [`judge_by`](Workload::judge_by). Workloads override it where this is faster, for callers
-    /// that judge many runs.
+    /// Returns only the strict verdict of [`judge_by`](Workload::judge_by). An override can speed up callers that judge many runs.
     fn verdict(
         config: &Self::Config,
         history: &[EntryOf<Self>],
@@ -240,11 +233,10 @@ pub trait ClientSession<Q, A>: fmt::Debug {
     /// Processes a response. The client may send another request as part of the same operation.
     fn hear(&mut self, client: ClientId, request: &Q, response: A) -> ResponseAction<Q, A>;
 
-    /// Copies the state of the client `busy` to its `replacement`. A client is replaced while it still waits for a response.
+    /// Copies the state of the client `busy`, which still waits for a response, to the new client that takes over its next requests.
     fn stand_in(&mut self, busy: ClientId, replacement: ClientId);
 
-    /// Returns the delay after which the client repeats its final request, or `None` if the client is done. Called when an
-    /// operation of the final phase ends.
+    /// Returns the delay until the client repeats its final request, or `None` if it is done. Called when a final operation ends.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span>;
 }
 
@@ -333,8 +325,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Returns a problem that affects no particular value. `kind` is the same for all problems of this kind, and `text` says what happened
-    /// where.
+    /// Creates a problem that affects no particular value. `kind` is a short name such as "lost"; `text` says what happened and where.
     pub fn new(kind: impl Into<Cow<'static, str>>, text: impl Into<String>) -> Problem {
         Problem { kind: kind.into(), text: text.into(), value: None }
     }
@@ -355,7 +346,7 @@ impl<F: Default> Judged<F> {
         }
     }
 
-    /// Adds the value of a figure in [`Workload::METRICS`].
+    /// Adds the value of a figure. `figure` is one of the names in [`Workload::METRICS`].
     #[must_use]
     pub fn with(mut self, figure: &'static str, value: Metric) -> Judged<F> {
         self.metrics.push((figure, value));
@@ -385,11 +376,11 @@ pub struct Judged<F> {
     pub maelstrom: Verdict,
     /// Problems, worst first. Empty if the strict verdict is pass.
     pub problems: Vec<Problem>,
-    /// Figures under Maelstrom's names.
+    /// The workload's results for JSON output, with the keys that Maelstrom uses.
     pub figures: F,
-    /// Value of each figure in [`Workload::METRICS`], except the `..._within_` figures.
+    /// Value of each figure in [`Workload::METRICS`], except those with a deadline in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(&'static str, Metric)>,
-    /// Durations from which the `..._within_` figures are computed.
+    /// Durations from which figures with a deadline, such as `time_to_all_within_2s`, are computed.
     pub times: Vec<Times>,
     /// Lines of the text report, each with a label and a text.
     pub rows: Vec<(&'static str, String)>,

@@ -32,7 +32,7 @@ const TIMEOUT_FACTOR: u32 = 10;
 /// Number of events between two checks for cancellation.
 const EVENTS_PER_CHECK: u64 = 64;
 
-/// A function that turns a run into a page or an update.
+/// A function that renders a run, either as a whole page or as an update to an open page.
 type Render = fn(&RunView<'_>, &RunDescription<'_>, &Controls<'_>) -> String;
 
 /// A handle to the thread that runs scenarios.
@@ -52,7 +52,7 @@ struct Job {
 }
 
 impl Runner {
-    /// Starts the thread, and returns the page of the unchanged scenario. That run has no timeout.
+    /// Starts the thread, runs the unchanged scenario without a timeout, and returns its page.
     pub(super) fn start(settings: Arc<Settings>) -> Result<(Runner, String), Failure> {
         let scenario = settings.apply(&Changes::default()).map_err(Failure::internal)?;
         let (jobs, queue) = channel::<Job>();
@@ -93,9 +93,9 @@ impl Job {
                 return Err("a newer change has replaced this one".to_owned());
             }
             if now() - started_at > self.timeout {
-                let seconds = self.timeout.as_secs();
+                let secs = self.timeout.as_secs();
                 return Err(format!(
-                    "this run takes over {seconds} s; save the scenario, and run it in the terminal"
+                    "this run takes over {secs} s; save the scenario, and run it in the terminal"
                 ));
             }
             Ok(())
@@ -106,7 +106,7 @@ impl Job {
             let mut observer =
                 CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
             let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
-            // The simulator catches the unwind of a cancellation as if a node had panicked, so check again.
+            // A cancellation unwinds, which the simulator takes for a node's panic and returns normally. So check again.
             check_cancelled()?;
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
@@ -116,8 +116,8 @@ impl Job {
             report.unmet.clear();
             let recording = observer.recorder.finish();
             let controls = Controls::new(&settings.sliders, &scenario.faults);
-            Ok(RunPage::new(scenario, &recording, &report)
-                .render(&|view, about| (self.render)(view, about, &controls)))
+            let page = RunPage::new(scenario, &recording, &report);
+            Ok(page.render(&|view, description| (self.render)(view, description, &controls)))
         }));
         result.unwrap_or_else(|_| {
             check_cancelled().and(Err("internal error; the terminal has the details".to_owned()))
@@ -125,7 +125,7 @@ impl Job {
     }
 }
 
-/// A recorder that ends the run by unwinding once `check_cancelled` fails. So the simulator's event loop needs no check of its own.
+/// A recorder that aborts the run by unwinding once `check_cancelled` fails, so that the simulator needs no check of its own.
 struct CancellableRecorder<'a> {
     recorder: Recorder,
     event_count: u64,

@@ -78,17 +78,15 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
     let folder = Path::new(name);
+    let exists_text = format!("{name}: this file or folder exists already; choose another name");
     std::fs::create_dir(folder).map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => Failure {
-            exit: Exit::Io,
-            text: format!("{name}: this file or folder exists already; choose another name"),
-        },
+        ErrorKind::AlreadyExists => Failure { exit: Exit::Io, text: exists_text },
         _ => Failure::io(name, &error),
     })?;
     // Cargo rejects a crate below a workspace that does not list it as a member.
-    let is_below_cargo_project = folder
-        .canonicalize()
-        .is_ok_and(|folder| folder.ancestors().skip(1).any(|parent| parent.join("Cargo.toml").exists()));
+    let has_manifest = |parent: &Path| parent.join("Cargo.toml").exists();
+    let is_below_cargo_project =
+        folder.canonicalize().is_ok_and(|folder| folder.ancestors().skip(1).any(has_manifest));
     for (path, text) in SHARED_FILES.iter().chain(example.files()) {
         let path = folder.join(path);
         let text = rename_node_type(text, name, example);
@@ -97,9 +95,8 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         if path.ends_with("Cargo.toml") && is_below_cargo_project {
             text.push_str(OWN_WORKSPACE);
         }
-        let result =
-            path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(&path, text));
-        result.map_err(|error| {
+        let created_parent = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+        created_parent.and_then(|()| std::fs::write(&path, text)).map_err(|error| {
             // The folder is new, so an incomplete crate can be removed.
             _ = std::fs::remove_dir_all(folder);
             Failure::file(&path, &error)
@@ -111,8 +108,8 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
 /// Lines for the crate's `Cargo.toml` that make it a workspace of its own.
 const OWN_WORKSPACE: &str = "\n# This crate is not part of the workspace in the folder above.\n[workspace]\n";
 
-/// Renames the node's type after the crate, because tests derive the protocol's name from the type's name. If no such type name is
-/// possible, makes the tests set the protocol's name explicitly.
+/// Renames `MyNode` after the crate, such as `FooBar` for `foo-bar`, because tests derive the protocol's name from the type's name.
+/// If no type name yields the crate's name, or the type name is taken, makes the tests set the protocol's name explicitly.
 fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let capitalize = |part: &str| part[..1].to_uppercase() + &part[1..];
     let type_name: String = name.split(['-', '_']).filter(|part| !part.is_empty()).map(capitalize).collect();
@@ -127,7 +124,7 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
 
-/// The text in the template's manifest that says where cargo gets this library. The result of [`dependency_source`] replaces it.
+/// How the template's manifest refers to this library. New crates get the result of [`dependency_source`] instead.
 const PUBLISHED_SOURCE: &str = r#"version = "0.1""#;
 
 /// Returns the source of this library for the manifest of the new crate:
@@ -155,10 +152,10 @@ fn git_dependency(source: &Path) -> Option<String> {
     })?;
     let (commit, repository) = (checkout.file_name()?.to_str()?, checkout.parent()?);
     let database = repository.parent()?.with_file_name("db").join(repository.file_name()?);
-    // A line has a commit, a note and the source, which is "URL" or "branch 'NAME' of URL".
+    // A line has three tab-separated fields. The last is "URL" or "branch 'NAME' of URL".
     let fetch_head = std::fs::read_to_string(database.join("FETCH_HEAD")).ok()?;
-    let source = fetch_head.lines().next()?.split('\t').nth(2)?;
-    let url = source.rsplit_once(" of ").map_or(source, |(_, url)| url);
+    let origin = fetch_head.lines().next()?.split('\t').nth(2)?;
+    let url = origin.rsplit_once(" of ").map_or(origin, |(_, url)| url);
     Some(format!("git = {url:?}, rev = {commit:?}"))
 }
 

@@ -24,18 +24,18 @@ use crate::process::{Program, guard, read_clock};
 /// Maximum real time that a program may take to handle one input.
 pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum real time that a program may take to start. This limit is longer than [`STEP_TIMEOUT`], because many processes may start at the
-/// same time on a busy machine.
+/// Maximum real time that a program may take to start. It is generous, because many processes may start at once on a busy machine.
 pub(super) const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Interval between two checks of a process that starts.
+/// Real time between two checks whether a process has finished starting.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_micros(250);
 
 /// Maximum real time until a program answers its very first `init`, as in Maelstrom (init! in src/maelstrom/db.clj).
 pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum output of a program for one input, in bytes and in lines.
+/// Maximum number of bytes that a program may print for one input.
 pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
+/// Maximum number of lines that a program may print for one input.
 pub(super) const MAX_STEP_LINES: usize = 100_000;
 
 /// Maximum resident memory of a node, in KiB. The limit protects other programs on the machine from the OOM killer.
@@ -84,7 +84,7 @@ pub(super) struct TimerUpdates {
     pub(super) timers: Vec<(u64, f64)>,
     /// Ids of timers to cancel.
     pub(super) cancel: Vec<u64>,
-    /// Why the `done` message is invalid, as a sentence without its subject. An invalid message sets and cancels no timer.
+    /// What is wrong with the `done` message, phrased to follow a subject. If set, no timer is set or cancelled.
     pub(super) error: Option<String>,
 }
 
@@ -126,8 +126,7 @@ impl SteppedProcess {
 
     /// Pins the process to the processor that the simulator uses for this run.
     pub(super) fn pin_to(&mut self, processor: usize) {
-        let process = self.process();
-        if process.processor.replace(processor) == Some(processor) {
+        if self.process().processor.replace(processor) == Some(processor) {
             return;
         }
         match self {
@@ -167,7 +166,7 @@ pub(super) struct Process {
     pub(super) bytes_read: u64,
     /// The processor that the process is pinned to.
     processor: Option<usize>,
-    /// Number of calls of `check_memory`. Only some of them read the memory use.
+    /// Number of calls of `check_memory` so far.
     memory_checks: u32,
     pub(super) stderr: ChildStderr,
     pub(super) stderr_log: StderrLog,
@@ -182,7 +181,7 @@ impl Process {
 
     /// Creates a `Process` from a running process and the simulator's ends of its pipes.
     pub(super) fn new(handle: ProcessHandle, (stdin, stdout, stderr): Pipes) -> io::Result<Process> {
-        let (output, stderr_log) = (Vec::new(), StderrLog::default());
+        let (output, stderr_log, processor) = (Vec::new(), StderrLog::default(), None);
         // If a call below fails, dropping `process` kills it.
         let process = Process {
             handle,
@@ -191,7 +190,7 @@ impl Process {
             stderr,
             output,
             stderr_log,
-            processor: None,
+            processor,
             memory_checks: 0,
             bytes_read: 0,
         };

@@ -20,7 +20,7 @@ pub struct ReportSummary {
     pub sentence: String,
     /// The strict verdict.
     pub verdict: Verdict,
-    /// The remark after the verdict, such as " (as expected)"; often empty.
+    /// A remark that is printed after the verdict, such as " (as expected)"; often empty.
     pub expected: String,
     /// A sentence with the strict verdict and the one that Maelstrom would have given.
     pub verdicts: String,
@@ -35,7 +35,7 @@ pub struct ReportSummary {
     /// Notes that do not affect the exit code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// The figures as `run` prints them.
+    /// All figures as one block of text, as the command `run` prints them.
     pub text: String,
     /// Every figure.
     pub figures: Vec<ReportedFigure>,
@@ -47,7 +47,7 @@ pub struct ReportSummary {
 }
 
 impl ReportSummary {
-    /// Returns the verdict to display. A run that misses a bound is shown as failed, even if its judge found no problem.
+    /// Returns the verdict to display. A pass is shown as a failure if the run misses an expectation other than the expected verdict.
     pub fn displayed_verdict(&self) -> Verdict {
         let is_missed_bound = |text: &String| !text.starts_with("expected the verdict");
         match self.verdict {
@@ -90,13 +90,13 @@ impl Report<'_> {
         });
         let mut figures = Vec::new();
         for (key, metric) in self.summary.by_key(self.scenario, std::iter::empty()) {
-            let definition =
-                self.summary.metrics.iter().find(|(figure, _)| figure_key(figure.name, figure.unit) == key);
+            let mut definitions = self.summary.metrics.iter().map(|(figure, _)| figure);
+            let definition = definitions.find(|figure| figure_key(figure.name, figure.unit) == key);
             figures.push(ReportedFigure {
                 key,
                 value: serde_json::to_value(metric).expect("a figure can be written as JSON"),
                 text: metric.to_string(),
-                about: definition.map_or(String::new(), |(figure, _)| figure.about.to_owned()),
+                about: definition.map_or(String::new(), |figure| figure.about.to_owned()),
             });
         }
         let mut text = String::new();
@@ -118,7 +118,7 @@ impl Report<'_> {
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
         };
-        let nodes = self.scenario.members().present_count().into();
-        ReportSummary { sentence: describe_run(nodes, &self.fault_durations(), Some(&report)), ..report }
+        let node_count = self.scenario.members().present_count().into();
+        ReportSummary { sentence: describe_run(node_count, &self.fault_durations(), Some(&report)), ..report }
     }
 }

@@ -11,7 +11,7 @@ use crate::run::report::RawFields;
 /// Prefixes of the figures that are durations.
 const DURATION_PREFIXES: [&str; 2] = ["stable_latency_", "spread_to_"];
 
-/// Converts the line of a run to the current format. Returns `None` if the line is damaged or incomplete.
+/// Converts one JSON line of a sweep's results from format 1 to the current format. `None` if the line is damaged or incomplete.
 pub(super) fn upgrade_line(line: &str) -> Option<String> {
     let mut fields: RawFields<'_> = serde_json::from_str(line.strip_suffix('\n')?).ok()?;
     let figures: RawFields<'_> = serde_json::from_str(fields.get("figures")?.get()).ok()?;

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use crate::base::sort;
 
-/// Returns the canonical spelling of valid JSON text, or `None` if the text already has it.
+/// Returns the canonical spelling of valid JSON text, such as `100.0` for `1e2`. Returns `None` if the text is already canonical.
 pub(super) fn canonical(json: &str) -> Option<String> {
     let is_plain_string = json.starts_with('"') && !json.contains('\\');
     if is_plain_string || matches!(json, "null" | "true" | "false") {
@@ -48,8 +48,8 @@ impl<'a> Canonicalizer<'a> {
         self.input.chars().next()
     }
 
-    fn take(&mut self, count: usize) -> &'a str {
-        let (taken, unread) = self.input.split_at(count);
+    fn take(&mut self, byte_count: usize) -> &'a str {
+        let (taken, unread) = self.input.split_at(byte_count);
         self.input = unread;
         taken
     }
@@ -106,6 +106,7 @@ impl<'a> Canonicalizer<'a> {
             is_escaped = c == '\\' && !is_escaped;
             is_end
         });
+        // `end` does not count the two quotes.
         let string = self.take(end.map_or(self.input.len(), |end| end + 2));
         if string.contains('\\') { normalize_escapes(string) } else { string.to_owned() }
     }
@@ -127,7 +128,7 @@ fn normalize_escapes(string: &str) -> String {
             }
             continue;
         }
-        // `\u` is followed by four hex digits. A surrogate pair takes ten bytes: `d83d\ude00`.
+        // `unread` now starts with the four hex digits of a `\u` escape, or with the ten bytes of a surrogate pair such as `d83d\ude00`.
         let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
         let low_surrogate = || parse_hex(unread.get(4..)?.strip_prefix("\\u")?);
         let code_unit = parse_hex(unread).unwrap_or_default();
@@ -167,8 +168,8 @@ fn push_escaped(text: &mut String, c: char) {
 
 /// Returns the canonical spelling of a number. The words true, false and null are returned unchanged.
 fn canonical_number(token: &str) -> String {
-    let is_float =
-        token.starts_with(|c: char| c == '-' || c.is_ascii_digit()) && token.contains(['.', 'e', 'E']);
+    let is_number = token.starts_with(|c: char| c == '-' || c.is_ascii_digit());
+    let is_float = is_number && token.contains(['.', 'e', 'E']);
     match token.parse::<f64>() {
         _ if token == "-0" => "0".to_owned(),
         // The sign of a zero is dropped, because -0.0 and 0.0 are equal.
@@ -179,7 +180,7 @@ fn canonical_number(token: &str) -> String {
     }
 }
 
-/// Normalises a number that overflows `f64` to `<digits>e<exponent>`, without leading or trailing zeros in the digits.
+/// Normalises a number that overflows `f64` to `<digits>e<exponent>` with the fewest digits: `1.50e400` becomes `15e399`.
 fn canonical_huge_float(token: &str) -> String {
     let (digits, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
     let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
@@ -187,14 +188,9 @@ fn canonical_huge_float(token: &str) -> String {
     let significant = mantissa.trim_start_matches('0').trim_end_matches('0');
     let trailing_zeros = mantissa.len() - mantissa.trim_end_matches('0').len();
     let sign = if token.starts_with('-') { "-" } else { "" };
-    // A number whose exponent does not fit into 64 bits is returned unchanged.
-    match exponent.parse::<i64>() {
-        Ok(exponent) => {
-            let exponent = i128::from(exponent) - fraction.len() as i128 + trailing_zeros as i128;
-            format!("{sign}{significant}e{exponent}")
-        }
-        Err(_) => token.to_owned(),
-    }
+    let Ok(exponent) = exponent.parse::<i64>() else { return token.to_owned() };
+    let exponent = i128::from(exponent) - fraction.len() as i128 + trailing_zeros as i128;
+    format!("{sign}{significant}e{exponent}")
 }
 
 #[cfg(test)]

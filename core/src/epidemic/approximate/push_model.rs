@@ -42,12 +42,12 @@ impl PushModel {
         PushModel { ln_p_miss, ln_pair_ratio }
     }
 
-    /// Returns the probability that a given node is missed by this number of senders.
+    /// Returns the probability that `senders` senders all miss a given node.
     pub(super) fn p_missed_by(&self, senders: f64) -> f64 {
         libm::exp(senders * self.ln_p_miss)
     }
 
-    /// Returns the mean and variance after a round that starts with these numbers of nodes.
+    /// Returns the mean and variance of the node counts after a round, given the counts before it.
     ///
     /// Uses `expm1` for differences of numbers near 1, so that no digits are lost in clusters of 10^12 nodes.
     pub(super) fn after_round(&self, informed: f64, uninformed: f64) -> RoundMoments {

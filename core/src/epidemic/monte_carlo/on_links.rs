@@ -28,12 +28,11 @@ impl TrialRunner {
         stream: &mut Stream,
         stop: &AtomicBool,
     ) -> Result<u64, Interrupted> {
-        let nodes = links.len();
-        let fanout = self.fanout;
-        let mut infections: Vec<Option<Infection>> = vec![None; nodes];
+        let (node_count, fanout) = (links.len(), self.fanout);
+        let mut infections: Vec<Option<Infection>> = vec![None; node_count];
         let (mut informed_count, mut messages, mut round) = (0, 0, 0);
         self.waves.clear();
-        if nodes > 0 {
+        if node_count > 0 {
             infections[0] = Some(Infection { round: 0, sender: 0 });
             informed_count = 1;
             self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
@@ -42,11 +41,11 @@ impl TrialRunner {
             round += 1;
             check_stop(stop)?;
             let (mut deliveries, mut round_messages) = (Vec::new(), 0);
-            for node in 0..nodes {
+            for node in 0..node_count {
                 let infection = infections[node];
-                let copies = match (self.mode, infection) {
+                let contact_count = match (self.mode, infection) {
                     (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
-                    // Informed nodes also pull, because they cannot know that there is only one rumour. Their pulls only count as messages.
+                    // An informed node still pulls, since more rumours might exist. That costs messages, but changes nothing.
                     (Mode::Pull, Some(_)) => {
                         round_messages += fanout.min(links[node].len()) as u64;
                         continue;
@@ -66,7 +65,7 @@ impl TrialRunner {
                     peers.retain(|peer| peer.index() != infection.sender);
                 }
                 // A partial Fisher-Yates shuffle picks distinct peers.
-                for index in 0..copies.min(peers.len()) {
+                for index in 0..contact_count.min(peers.len()) {
                     let chosen = index + stream.below((peers.len() - index) as u64) as usize;
                     peers.swap(index, chosen);
                     let peer = peers[index].index();
@@ -95,7 +94,7 @@ impl TrialRunner {
             if informed_count > first_index {
                 self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
             }
-            // Without a number of rounds, the trial ends when no node has anything left to send.
+            // No node has anything left to send. Without a limit on rounds, only this ends the trial.
             if round_messages == 0 {
                 break;
             }

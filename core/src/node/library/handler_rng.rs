@@ -1,4 +1,4 @@
-//! A random number generator that a library can own, although each input of a node has its own random numbers.
+//! A random number generator that a library can store. It forwards to the generator of the current handler, which changes with each input.
 
 use std::cell::RefCell;
 use std::convert::Infallible;
@@ -54,7 +54,7 @@ impl TryRng for HandlerRng {
     }
 }
 
-/// Ignores the seed, for libraries that derive one generator from another.
+/// Lets libraries derive one generator from another. The seed is ignored.
 impl SeedableRng for HandlerRng {
     type Seed = [u8; 8];
     fn from_seed(_: [u8; 8]) -> HandlerRng {

@@ -1,7 +1,7 @@
 //! The client side of a CASPaxos node: submits client requests to the leader of their key, and returns the answers.
 //!
-//! Requests that arrive while a batch is in flight wait and form the next batch. All nodes choose the same leader as long as it answers. A
-//! node that gets no answer submits the batch to the next leader. After `patience`, clients get a timeout error.
+//! Requests that arrive while a batch is in flight form the next batch. All nodes choose the same leader as long as it answers. A node
+//! that gets no answer submits the batch to the next leader. After the configured `patience`, its clients get a timeout error.
 
 use super::register::{Answer, Ask, Batch, BatchId, null};
 use super::{CasPaxos, Message, Submitted, Timer};
@@ -34,8 +34,8 @@ impl CasPaxos {
         }
         requests.last_seq += 1;
         let (asks, calls) = std::mem::take(&mut requests.waiting).into_iter().unzip();
-        requests.in_flight =
-            Some((Batch { node: ctx.me(), life: self.incarnation, number: requests.last_seq, asks }, calls));
+        let batch = Batch { node: ctx.me(), life: self.incarnation, number: requests.last_seq, asks };
+        requests.in_flight = Some((batch, calls));
         ctx.set_timer(Timer::GiveUp(key_index as u32), ctx.config().patience);
         self.submit_to_leader(key_index, ctx);
     }
@@ -45,9 +45,8 @@ impl CasPaxos {
         let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
         let (batch, leader) = (batch.clone(), choose_leader(key, state.client_requests.leader_timeouts, ctx));
-        let timeout =
-            Span::from_nanos(ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES));
-        ctx.set_timer(Timer::Submit(key_index as u32), timeout);
+        let timeout_nanos = ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES);
+        ctx.set_timer(Timer::Submit(key_index as u32), Span::from_nanos(timeout_nanos));
         if leader == ctx.me() {
             return self.enqueue(key_index, batch, ctx);
         }
@@ -101,7 +100,7 @@ impl CasPaxos {
     }
 }
 
-/// The timeout for a leader's answer, as a multiple of `retry`. The leader may have to finish another proposal first.
+/// Timeout for a leader's answer, as a multiple of the setting `retry`. It is longer because the leader may finish another proposal first.
 const LEADER_TIMEOUT_IN_RETRIES: u64 = 3;
 
 /// Returns the leader of a key. The hash of the key selects the first leader, and each timeout moves on to the next node.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::stream::StreamId;
 
-/// The length of the prefix of each stream that a node has, indexed by [`StreamId`]. A missing entry means zero.
+/// For each stream, how many of its values a node has, counted from the start. Indexed by [`StreamId`]; a missing entry means zero.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct VersionVector(Arc<[u32]>);
 
@@ -63,10 +63,10 @@ impl VersionVector {
 
     /// Whether this vector has at least as many values of each stream as `other`.
     pub(super) fn covers(&self, other: &VersionVector) -> bool {
-        let overlap = self.0.len().min(other.0.len());
+        let beyond_ours = other.0.get(self.0.len()..).unwrap_or_default();
         Arc::ptr_eq(&self.0, &other.0)
             || self.0.iter().zip(&*other.0).all(|(ours, other)| ours >= other)
-                && other.0[overlap..].iter().all(|length| *length == 0)
+                && beyond_ours.iter().all(|length| *length == 0)
     }
 
     /// Returns (stream, length) for each stream that is longer in this vector than in all `others`.
@@ -74,20 +74,19 @@ impl VersionVector {
         &'a self,
         others: [&'a VersionVector; N],
     ) -> impl Iterator<Item = (StreamId, u64)> + 'a {
+        // A vector is never ahead of one that shares its storage.
         let shares_storage = others.iter().any(|other| Arc::ptr_eq(&self.0, &other.0));
         let lengths = if shares_storage { &[] } else { &*self.0 };
-        let longer = (0..)
-            .zip(lengths)
-            .filter(move |(index, length)| others.iter().all(|other| **length > other.len_at(*index)));
+        let is_ahead = move |index, length| others.iter().all(|other| length > other.len_at(index));
+        let longer = (0..).zip(lengths).filter(move |(index, length)| is_ahead(*index, **length));
         longer.map(|(index, length)| (StreamId::from(index), u64::from(*length)))
     }
 
-    /// Whether `min(self, other) > base` holds for any stream.
+    /// Returns whether some stream is longer in both `self` and `other` than in `base`.
     pub(super) fn both_exceed(&self, other: &VersionVector, base: &VersionVector) -> bool {
         let base_lengths = base.0.iter().copied().chain(std::iter::repeat(0));
-        let mut common_lengths =
-            self.0.iter().zip(&*other.0).map(|(ours, other)| *ours.min(other)).zip(base_lengths);
-        !Arc::ptr_eq(&self.0, &base.0) && common_lengths.any(|(common, base)| common > base)
+        let common_lengths = self.0.iter().zip(&*other.0).map(|(ours, other)| *ours.min(other));
+        !Arc::ptr_eq(&self.0, &base.0) && common_lengths.zip(base_lengths).any(|(common, base)| common > base)
     }
 
     /// Returns the total number of values of all streams, or `u64::MAX` if a peer reported an impossible number.
@@ -99,7 +98,6 @@ impl VersionVector {
         self.0.iter().fold(0, add)
     }
 
-    /// Sets the number of values of each stream to zero.
     pub(super) fn clear(&mut self) {
         *self = VersionVector::default();
     }

@@ -49,19 +49,19 @@ impl MemberEntry {
 /// The incarnation of a node that has started once.
 pub(super) const FIRST_INCARNATION: u32 = 1;
 
-/// Maximum size of a cluster whose tables have a dense index. The indexes of all nodes then take 2 MB.
+/// Maximum cluster size at which [`MemberTable::by_id`] is used. At this size, it takes 2 MB over all nodes.
 const MAX_INDEXED_NODES: u32 = 512;
 
 /// The state of all members that a node knows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MemberTable {
-    /// Whether nodes without an entry are alive in their first incarnation. Otherwise they are unknown.
+    /// Whether a node without an entry counts as alive in its first incarnation. If false, it counts as unknown.
     pub(super) assumes_alive: bool,
     /// Number of nodes in the cluster, known or not.
     pub(super) node_count: u32,
     /// Sorted by node.
     entries: Vec<(NodeId, MemberEntry)>,
-    /// A copy of `entries`, indexed by node; empty in large clusters. The copy saves a binary search with several cache misses for each update.
+    /// A copy of `entries`, indexed by node id, so that lookups need no binary search with its cache misses. Empty in large clusters.
     by_id: Vec<Option<MemberEntry>>,
     /// Number of members that are alive or suspected, without this node.
     peer_count: u32,
@@ -72,8 +72,8 @@ pub(super) struct MemberTable {
 impl MemberTable {
     pub(super) fn new(node_count: u32, assumes_alive: bool) -> MemberTable {
         let peer_count = if assumes_alive { node_count - 1 } else { 0 };
-        let by_id =
-            if node_count <= MAX_INDEXED_NODES { vec![None; node_count as usize] } else { Vec::new() };
+        let indexed_count = if node_count <= MAX_INDEXED_NODES { node_count } else { 0 };
+        let by_id = vec![None; indexed_count as usize];
         MemberTable { assumes_alive, node_count, entries: Vec::new(), by_id, peer_count, dead: Vec::new() }
     }
 
@@ -86,7 +86,7 @@ impl MemberTable {
 
     /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
     fn find(&self, node: NodeId) -> Result<usize, usize> {
-        // The index is the node's id minus at most `gaps`, the number of ids without an entry. In a nearly full table that range is tiny.
+        // Entries are sorted by id and only `gaps` ids are missing, so the index is from `id - gaps` to `id`. Search only there.
         let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
         let end = self.entries.len().min(node.index() + 1);
         let start = node.index().saturating_sub(gaps).min(end);
@@ -136,12 +136,12 @@ impl MemberTable {
         (0..self.node_count).map(NodeId).filter(|node| self.is_member(*node))
     }
 
-    /// Returns the entries that differ from the initial state.
+    /// Iterates over the stored entries, in ascending order. Members whose state was never set have none.
     pub(super) fn entries(&self) -> impl Iterator<Item = (NodeId, MemberEntry)> {
         self.entries.iter().copied()
     }
 
-    /// Iterates over the members that are alive as far as this node knows, and this node itself, in ascending order.
+    /// Iterates over the members with the status `Alive`, in ascending order. Always includes `me`.
     pub(super) fn alive(&self, me: NodeId) -> impl Iterator<Item = NodeId> {
         let mut entries = self.entries.iter().peekable();
         let mut is_alive = move |node: NodeId| match entries.next_if(|(other, _)| *other == node) {
@@ -151,7 +151,6 @@ impl MemberTable {
         (0..self.node_count).map(NodeId).filter(move |node| is_alive(*node) || *node == me)
     }
 
-    /// Iterates over the members that are suspected.
     pub(super) fn suspected(&self) -> impl Iterator<Item = NodeId> {
         self.entries.iter().filter(|(_, entry)| entry.status == Status::Suspect).map(|(node, _)| *node)
     }

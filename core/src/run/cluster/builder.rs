@@ -65,7 +65,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets a latency that each pair of nodes keeps for the whole run. It is added to the latency of each message.
+    /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message between them.
     pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
         self.scenario.network.pair_latency = latency.into();
         self
@@ -83,13 +83,13 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Adds a kind of nodes with their own bandwidth and their own part of the [load](Builder::load).
+    /// Adds a group of nodes with its own bandwidth and its own share of the [load](Builder::load).
     pub fn group(mut self, group: NodeGroup) -> Self {
         self.scenario.groups.push(group);
         self
     }
 
-    /// Sets the size that each value adds to a message: a size, or a distribution. Only broadcast and g-set have such values.
+    /// Sets the simulated bytes that each value adds to a message: a size, or a distribution. Only for broadcast and g-set.
     pub fn size(self, size: impl Into<Distribution<ByteSize>>) -> Self {
         self.with_workload_setting("size", serde_json::json!(size.into()))
     }
@@ -126,7 +126,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Adds links with other properties for the whole run.
+    /// Overrides the latency, loss or duplication of some links for the whole run.
     pub fn links(mut self, links: LinkOverride) -> Self {
         self.scenario.network.links.push(links);
         self
@@ -177,7 +177,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
-    /// Sets the name under which your program knows the protocol. By default it is derived from the type: `MyNode` becomes `my-node`.
+    /// Sets the protocol's name in scenario files. By default it is derived from the node's type: `MyNode` becomes `my-node`.
     pub fn protocol_name(mut self, name: &str) -> Self {
         self.scenario.protocol.name = name.to_owned();
         self

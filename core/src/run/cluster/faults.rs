@@ -10,7 +10,7 @@ use crate::sim::network::LinkOverride;
 use crate::workload::Workload;
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Takes a node down. Its disk stays.
+    /// Takes a node down. It keeps its disk.
     #[track_caller]
     pub fn crash(&mut self, node: u32) {
         self.begin(FaultKind::Crash(single_node(node)));
@@ -125,15 +125,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         });
     }
 
-    /// Begins any fault of the scenario format.
+    /// Begins a fault of any kind that scenario files support.
     ///
     /// # Panics
-    /// If the fault does not fit the cluster.
+    /// If the fault is invalid for this cluster, for example because it names an unknown node.
     #[track_caller]
     pub fn begin(&mut self, fault: FaultKind) {
-        let problem = Fault { at: Time::ZERO, lasts: None, fault: fault.clone() }
-            .validation_error(&self.scenario.members());
-        if let Some((_, text)) = problem {
+        let scheduled = Fault { at: Time::ZERO, lasts: None, fault: fault.clone() };
+        if let Some((_, text)) = scheduled.validation_error(&self.scenario.members()) {
             panic!("{}: {text}", fault.name());
         }
         let time = self.next_idle_instant();

@@ -8,7 +8,7 @@ use crate::scenario::regions::Regions;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Latency, LinkOverride, NetworkConfig};
 
-/// Returns the scenario with explicit operations and faults, and with a deterministic network.
+/// Returns the scenario with all its operations and faults listed instead of drawn, and with a deterministic network.
 ///
 /// The network loses and duplicates no messages, and each link has a constant latency. There are no deviations yet. Nodes still draw
 /// random numbers from the seed.
@@ -39,7 +39,7 @@ fn deterministic_link(change: &LinkOverride) -> Option<LinkOverride> {
     Some(LinkOverride { latency: Some(latency), loss: None, duplicate: None, ..change.clone() })
 }
 
-/// Removes the randomness from a link fault, or returns `None` if nothing else remains of it. Other faults are unchanged.
+/// Makes a link fault deterministic, or returns `None` if it only loses or duplicates messages. Other faults are unchanged.
 fn deterministic_fault(fault: Fault) -> Option<Fault> {
     match &fault.fault {
         FaultKind::Link(change) => {

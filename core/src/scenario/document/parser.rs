@@ -1,4 +1,4 @@
-//! Parses JSON text into items that know their positions.
+//! Parses JSON text into a tree of items, each with its byte offset for error messages.
 
 use std::fmt;
 
@@ -36,7 +36,7 @@ impl<'a> ItemParser<'a> {
                 let mut keys = IndexSet::default();
                 let mut previous_end = self.offset(json) + 1;
                 for (key, raw) in fields {
-                    // Only a comma and white space separate a value from the next key.
+                    // The key starts at the first quote after the previous value, since only a comma and white space lie between.
                     let key_offset = previous_end + self.text[previous_end..].find('"').unwrap_or_default();
                     let origin = ItemOrigin::Text(key_offset);
                     previous_end = self.offset(raw.get()) + raw.get().len();
@@ -54,10 +54,8 @@ impl<'a> ItemParser<'a> {
                 let elements: Vec<&'a RawValue> = serde_json::from_str(json).map_err(to_error)?;
                 let mut items = Vec::with_capacity(elements.len());
                 for (index, raw) in elements.iter().enumerate() {
-                    items.push(
-                        self.parse_item(raw, depth + 1)
-                            .map_err(|error| error.under_key(&index.to_string()))?,
-                    );
+                    let item = self.parse_item(raw, depth + 1);
+                    items.push(item.map_err(|error| error.under_key(&index.to_string()))?);
                 }
                 ItemKind::List(items)
             }

@@ -19,7 +19,7 @@ pub(crate) struct Disk<N: Node> {
     synced: N::Durable,
     /// Unfinished syncs with the times at which they finish, the next one first.
     pending: VecDeque<(Time, SyncRequest<N>)>,
-    /// The effects that the node requested after a blocking sync.
+    /// The effects that the node requested after a blocking sync. They wait here until the sync finishes.
     blocked_effects: Option<Box<Outbox<N>>>,
 }
 
@@ -32,7 +32,7 @@ impl<N: Node> Disk<N> {
         self.blocked_effects.is_some()
     }
 
-    /// Returns a copy, or `None` during a sync, because effects cannot be copied.
+    /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
     pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
         (self.pending.is_empty() && !self.blocks_node()).then(|| Disk::new(self.synced.clone()))
     }
@@ -60,7 +60,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Queues a sync behind the node's pending syncs, and schedules its completion.
     pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
         self.disks.counters.syncs += 1;
-        self.record_rare(TraceEvent::Sync { node: id, blocks: sync.timer.is_none() }, &());
+        let blocks = sync.timer.is_none();
+        self.record_rare(TraceEvent::Sync { node: id, blocks }, &());
         let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
         let start = disk.pending.back().map_or(self.now, |(due, _)| *due);
         let due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
@@ -68,9 +69,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::FinishSync(id).into());
     }
 
-    /// Finishes the node's oldest sync, and then fires its timer or unblocks the node. Does nothing if the node has crashed since the sync began.
+    /// Finishes the node's oldest sync. A background sync then fires its timer; a blocking sync lets the node continue.
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
+        // If no sync is due, this event belongs to a sync from before a crash.
         if disk.pending.front().is_none_or(|(due, _)| *due > self.now) {
             return;
         }
@@ -79,7 +81,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let (_, sync) = disk.pending.pop_front().expect("a sync is due");
         disk.synced = sync.state;
-        self.record_rare(TraceEvent::Synced { node: id, blocks: sync.timer.is_none() }, &());
+        let blocks = sync.timer.is_none();
+        self.record_rare(TraceEvent::Synced { node: id, blocks }, &());
         if let Some(timer) = sync.timer {
             self.set_timer(id, timer, Span::ZERO);
         } else if self.hosts[id.index()].pause_faults == 0 {
@@ -100,8 +103,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the state that survives if the node goes down now, and whether any writes are lost. Returns `None` if the node is already down or
-    /// loses its whole disk.
+    /// Returns the state that survives a crash now, and whether it lacks any writes. `None` if the node is down or loses its whole disk.
     pub(crate) fn surviving_state(&mut self, id: NodeId, loss: DataLoss) -> Option<(N::Durable, bool)> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
         let versions = disk.into_versions(self.node(id)?);

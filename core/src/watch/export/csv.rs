@@ -14,8 +14,7 @@ pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 /// Formats an event as a row with the columns of [`HEADER`].
 pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     let EventFields { kind, src, dst, dropped, body, .. } = EventFields::from_event(event);
-    let [src, dst] =
-        [src, dst].map(|endpoint| endpoint.map(|endpoint| endpoint.to_string()).unwrap_or_default());
+    let [src, dst] = [src, dst].map(|end| end.map(|end| end.to_string()).unwrap_or_default());
     let sent_ns = match event {
         TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
             envelope.sent.as_nanos().to_string()
@@ -29,7 +28,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         _ => dropped.map_or("", cause_name),
     };
     let body = body.map(Payload::body);
-    let tag = body.as_deref().map(body_type).unwrap_or_default().into_owned();
+    let type_name = body.as_deref().map(body_type).unwrap_or_default().into_owned();
     let body = match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
@@ -37,6 +36,6 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
         _ => body.unwrap_or_default(),
     };
-    let (tag, body) = (csv_field(&tag), csv_field(&body));
-    format!("{},{kind},{src},{dst},{sent_ns},{drop_cause},{tag},{body}\n", now.as_nanos())
+    let (type_name, body) = (csv_field(&type_name), csv_field(&body));
+    format!("{},{kind},{src},{dst},{sent_ns},{drop_cause},{type_name},{body}\n", now.as_nanos())
 }

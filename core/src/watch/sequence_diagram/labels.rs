@@ -1,4 +1,5 @@
-//! The label and the relevance of each message and response in a sequence diagram. Both depend on the values that the diagram follows.
+//! The label of each message and response in a sequence diagram, and its relevance, which decides whether the diagram shows it.
+//! Both depend on the *followed* values: those that the diagram is about, such as a lost value.
 
 use super::{MAX_LABEL_CHARS, Relevance, SequenceDiagram};
 use crate::base::text::{printable, truncate_chars};
@@ -9,13 +10,13 @@ use crate::watch::descriptions::{PacketKind, describe_payload, packet_kind, payl
 use crate::workload::ReadOrWrite;
 
 impl SequenceDiagram<'_> {
-    /// Returns the followed values that a payload mentions, as text.
+    /// Lists those of `self.values` that a payload mentions, such as "3, 7". Returns `None` if it mentions none.
     pub(super) fn followed_values_in(&self, payload: &dyn Payload) -> Option<String> {
         let values: Vec<&Value> = self.values.iter().filter(|value| payload.mentions(value)).collect();
         (!values.is_empty()).then(|| format_values(values))
     }
 
-    /// Returns a message's label and relevance: `Essential` if it carries a followed value, otherwise `default`.
+    /// Returns a message's label and relevance: `Essential` if it carries one of `self.values`, otherwise `default`.
     fn label_payload(&self, message: &dyn Payload, default: Relevance) -> (String, Relevance) {
         match self.followed_values_in(message) {
             Some(values) => (format!("{} {values}", payload_type(message)), Relevance::Essential),
@@ -24,7 +25,7 @@ impl SequenceDiagram<'_> {
         }
     }
 
-    /// Returns a message's label and relevance. After a message with a followed value, the next one in the opposite direction is a `Reply`.
+    /// Returns a message's label and relevance. If A sent B one of `self.values`, B's next message to A without one is a `Reply`.
     pub(super) fn label_message(
         &mut self,
         envelope: &Envelope,
@@ -47,7 +48,7 @@ impl SequenceDiagram<'_> {
         (label, relevance)
     }
 
-    /// Returns a delivered message's label and relevance, and tracks which nodes hold a followed value.
+    /// Returns a delivered message's label and relevance. If it carries one of `self.values`, adds its receiver to `holders`.
     pub(super) fn label_delivery(
         &mut self,
         envelope: &Envelope,
@@ -60,17 +61,14 @@ impl SequenceDiagram<'_> {
             return (label, relevance);
         }
         let is_readable = packet_kind(&message.body()).is_none_or(|kind| kind == PacketKind::Decoded);
-        if is_readable
-            && !self.values.is_empty()
-            && self.holders.contains(&src)
-            && !self.holders.contains(&dst)
-        {
+        let only_sender_has_value = self.holders.contains(&src) && !self.holders.contains(&dst);
+        if is_readable && !self.values.is_empty() && only_sender_has_value {
             return (format!("{label} without {}", format_values(self.values)), Relevance::CouldCarry);
         }
         (label, relevance)
     }
 
-    /// Returns a response's label and relevance. A read that lacks the followed values is `Essential`, too.
+    /// Returns a response's label and relevance. It is `Essential` if it has one of `self.values`, or is a read that lacks them all.
     pub(super) fn label_response(&self, response: &dyn Payload, access: ReadOrWrite) -> (String, Relevance) {
         match (self.followed_values_in(response), access) {
             (Some(values), _) => (format!("{} with {values}", payload_type(response)), Relevance::Essential),

@@ -39,7 +39,7 @@ const COUNTER_METRICS: &[Figure] = &[
     Figure::count("silent", "the nodes that did not answer their final read"),
 ];
 
-/// Figures of a counter run: Maelstrom's under its names and in its order, then our own.
+/// The results of a counter run: the fields that Maelstrom prints, in its order, and in `strict` the details of our strict verdict.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -86,8 +86,7 @@ struct Adds {
     /// Adds that a node rejected with a definite error, which means that they had no effect.
     rejected: Vec<i64>,
     forgiven: Vec<ForgivenAdd>,
-    /// For each acknowledged add, the time to reach all nodes as `(since acknowledgement, since request)`. Excludes forgiven adds and adds
-    /// of 0.
+    /// Time to reach all nodes, as `(since acknowledgement, since request)`, for each acknowledged add that is neither forgiven nor 0.
     to_all: Vec<(Option<Span>, Option<Span>)>,
     /// Time from acknowledgement until all nodes had the add, including downtime, for the same adds as `to_all`.
     elapsed: Vec<Option<Span>>,
@@ -119,9 +118,8 @@ impl Adds {
                     adds.acknowledged += 1;
                     adds.sum += i128::from(delta);
                     let interval = (op.invoked.at, op.completed.at);
-                    if ledger.is_lost(op.node, delta, interval, &wipes)
-                        || run_context.is_in_grace(&wipes, op.node, op.completed.at)
-                    {
+                    let is_lost = ledger.is_lost(op.node, delta, interval, &wipes);
+                    if is_lost || run_context.is_in_grace(&wipes, op.node, op.completed.at) {
                         adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {
                         adds.to_all.extend(ledger.time_to_all(op.node, delta, interval));
@@ -184,8 +182,7 @@ impl FinalReads {
 
     /// Formats the values like "3 at n0, 5 at n1".
     fn describe_values(&self) -> String {
-        let describe =
-            |FinalValue { value, nodes }: &FinalValue| format!("{value} at {}", abbreviate_nodes(nodes));
+        let describe = |read: &FinalValue| format!("{} at {}", read.value, abbreviate_nodes(&read.nodes));
         join_truncated(self.by_value.iter().map(describe).collect())
     }
 
@@ -204,8 +201,8 @@ pub(super) fn judge(
     let adds = Adds::from_history(history, ledger, run_context);
     let reads = FinalReads::from_history(history, &run_context.survivors());
     let (maelstrom_sums, strict_sums) = (adds.maelstrom_sums(), adds.strict_sums());
-    let (maelstrom_errors, strict_errors) =
-        (reads.values_outside(&maelstrom_sums), reads.values_outside(&strict_sums));
+    let maelstrom_errors = reads.values_outside(&maelstrom_sums);
+    let strict_errors = reads.values_outside(&strict_sums);
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
     let problems = problems(&adds, &reads, &strict_errors, &strict_sums);

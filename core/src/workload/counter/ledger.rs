@@ -1,5 +1,5 @@
 //! Log of which node accepted each add, and when other nodes learned of it. The judge uses it to decide whether a lost add is forgiven.
-//! An *extent* is the running sum of `|delta|` over the adds of a slot, and serves as the slot's version number.
+//! A *slot* holds the adds of one node. Its *extent* is the running sum of `|delta|` over these adds, and serves as its version number.
 
 use super::{Event, Slot};
 use crate::base::hash::IndexMap;
@@ -25,7 +25,7 @@ pub struct Ledger {
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
     adds: Vec<AcceptedAdd>,
-    /// Replication progress, as `(time, extent)`: each new highest extent that a node other than the slot's owner learned. Ascending in both.
+    /// The highest extent that any node other than the slot's owner has learned, as `(time, extent)` pairs, ascending in both.
     replicated: Vec<(Time, u64)>,
     /// For each other node, the length of the prefix of `adds` that it has learned.
     learned_counts: IndexMap<NodeId, usize>,
@@ -127,8 +127,7 @@ impl Ledger {
 
     /// Returns how long an add took to reach all nodes, as `(since acknowledged, since invoked)`.
     ///
-    /// Both durations are `None` if the add never reached all nodes. Returns `None` if `node` reported no add of `delta` between the two
-    /// times.
+    /// Both durations are `None` if the add never reached all nodes. The result is `None` if `node` reported no such add in that interval.
     pub fn time_to_all(
         &self,
         node: NodeId,
@@ -166,8 +165,7 @@ impl Ledger {
 
     /// Returns whether `node` lost its disk before an add of `delta` was replicated. `interval` is the add's `(invoked, acknowledged)`.
     ///
-    /// If the node accepted the same number twice in that time, losing either add counts. A wipe comes before all
-    /// other events of the same time, so an add that was accepted at the time of the wipe is not lost.
+    /// If the node accepted `delta` twice in that interval, losing either add counts. A wipe at the instant of an add does not lose it.
     pub fn was_wiped_before_replication(
         &self,
         node: NodeId,

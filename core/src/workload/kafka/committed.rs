@@ -11,19 +11,19 @@ use crate::workload::{Outcome, Problem};
 struct Commits {
     /// Maps each offset to the history index of the first attempt to commit it.
     offsets: IndexMap<i64, u64>,
-    /// Polls without a result, as `(history index, start offset)`. The client may have committed the start offset or any later one.
+    /// Unanswered polls, as `(history index, start offset)`. A poll includes a commit, which may cover any offset from the start on.
     unanswered_polls: Vec<(u64, i64)>,
 }
 
 impl Commits {
-    fn record_attempt(&mut self, invoked: u64, offset: i64) {
-        let first_invoked = self.offsets.entry(offset).or_insert(invoked);
-        *first_invoked = invoked.min(*first_invoked);
+    fn record_attempt(&mut self, invoked_index: u64, offset: i64) {
+        let first_index = self.offsets.entry(offset).or_insert(invoked_index);
+        *first_index = invoked_index.min(*first_index);
     }
 
     /// Returns whether a client may have committed `offset` before the history index `before_index`.
     ///
-    /// `is_in_log` says whether a message has this offset. An unanswered poll can have committed only such an offset.
+    /// `is_in_log` says whether some message has this offset. If none has, no unanswered poll can have committed it.
     fn may_have_committed(&self, offset: i64, before_index: u64, is_in_log: bool) -> bool {
         let may_cover = |(invoked, start): &(u64, i64)| *invoked < before_index && *start <= offset;
         self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index)
@@ -33,7 +33,8 @@ impl Commits {
 
 /// Returns a problem for each committed offset that a node returned although no client had committed it.
 pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
-    let (mut commits, no_commits, mut problems) = (None, Commits::default(), Vec::new());
+    let (mut commits, mut problems) = (None, Vec::new());
+    let no_commits = Commits::default();
     for op in history {
         let Outcome::Ok(Response::ListCommittedOffsetsOk { offsets }) = &op.outcome else { continue };
         for (key, offset) in offsets {
@@ -42,12 +43,11 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
             let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
             let (before_index, is_in_log) = (op.completed.index, logs.has_offset(key, *offset));
             if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
+                let (node, client, time) = (op.node, op.client, op.completed.at);
+                let hint = bug_hint(key_commits, *offset, before_index);
                 let text = format!(
-                    "{} answered {} at {} that offset {offset} of key {key:?} is committed, but no client had committed it{}",
-                    op.node,
-                    op.client,
-                    op.completed.at,
-                    bug_hint(key_commits, *offset, before_index)
+                    "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \
+                     committed it{hint}"
                 );
                 problems.push(Problem::new("invented commit", text));
             }

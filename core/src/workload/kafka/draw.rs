@@ -1,5 +1,5 @@
-//! Draws the requests of the kafka workload as Maelstrom does: half sends and half polls, sometimes a new choice of keys, and
-//! crashes of clients.
+//! Draws the requests of the kafka workload as Maelstrom does: sends and polls in equal parts, rare changes of the keys that a client
+//! polls, and crashes of clients.
 //!
 //! Each key in use occupies a slot of a pool. The last slot is drawn half of the time, the one before it a quarter of the time, and so on.
 //! When a key has its maximum number of messages, a new key takes over its slot.
@@ -18,10 +18,10 @@ use crate::workload::{Operation, ReadOrWrite, Workload as _};
 
 /// Id of the random stream for client crashes.
 const CRASH_STREAM: u64 = 2;
-/// Maximum time between two crashes if there is one client. With n clients, the maximum is divided by n.
+/// Maximum time between two client crashes, before it is divided by the number of clients.
 const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
 /// Maximum number of keys in use. Each key is drawn half as often as the next, so further keys would practically never be drawn.
-const MAX_ACTIVE_LOGS: u32 = 32;
+const MAX_ACTIVE_KEYS: u32 = 32;
 
 /// Settings of the load and of the logs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -92,8 +92,8 @@ impl KafkaConfig {
     /// Returns the first invalid setting, as its key and a description.
     pub(super) fn validation_error(&self) -> Option<(&'static str, String)> {
         let count = self.key_count;
-        if !(1..=MAX_ACTIVE_LOGS).contains(&count) {
-            let text = format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_LOGS}");
+        if !(1..=MAX_ACTIVE_KEYS).contains(&count) {
+            let text = format!("{count} logs are not possible; write a number from 1 to {MAX_ACTIVE_KEYS}");
             return Some(("key_count", text));
         }
         if self.max_writes_per_key == 0 {
@@ -124,30 +124,30 @@ pub(super) fn draw(
 /// Simulates client crashes at random times: the later operations of a crashed client get a fresh client id.
 ///
 /// Maelstrom also crashes a client at the start of the run. That crash has no effect, so it is left out.
-fn crash_clients(operations: &mut [Operation<Request>], clients: u32, stream: &mut Stream) {
-    let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(clients);
-    let mut incarnations = vec![0; clients as usize];
+fn crash_clients(operations: &mut [Operation<Request>], client_count: u32, stream: &mut Stream) {
+    let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(client_count);
+    let mut incarnations = vec![0; client_count as usize];
     let mut next_crash = Time::ZERO + Span::from_nanos(stream.below(max_interval));
     for operation in operations {
         while next_crash <= operation.at {
-            incarnations[stream.below(u64::from(clients)) as usize] += 1;
+            incarnations[stream.below(u64::from(client_count)) as usize] += 1;
             next_crash = next_crash + Span::from_nanos(stream.below(max_interval).max(1));
         }
         let ClientId(worker) = operation.client;
-        operation.client = ClientId(worker + incarnations[worker as usize] * clients);
+        operation.client = ClientId(worker + incarnations[worker as usize] * client_count);
     }
 }
 
 /// The keys that are in use.
 struct LogKeyPool {
-    slots: Vec<ActiveLog>,
+    slots: Vec<ActiveKey>,
     next_key: u32,
     max_writes: u32,
     /// Keys that were written to since a client last chose its keys.
     recent_keys: Vec<u32>,
 }
 
-struct ActiveLog {
+struct ActiveKey {
     key: u32,
     message_count: u32,
 }
@@ -155,7 +155,7 @@ struct ActiveLog {
 impl LogKeyPool {
     fn new(config: &KafkaConfig) -> LogKeyPool {
         let next_key = config.key_count;
-        let slots = (0..next_key).map(|key| ActiveLog { key, message_count: 0 }).collect();
+        let slots = (0..next_key).map(|key| ActiveKey { key, message_count: 0 }).collect();
         LogKeyPool { slots, next_key, max_writes: config.max_writes_per_key, recent_keys: Vec::new() }
     }
 
@@ -174,7 +174,7 @@ impl LogKeyPool {
         }
     }
 
-    /// Draws the keys that a client follows next: one random key and, with probability 1/3, all recently written keys.
+    /// Draws the keys that a client polls from now on: one random key and, with probability 1/3, all recently written keys.
     /// Maelstrom adds the keys with unseen messages instead, but those keys are not known before the run.
     fn draw_assign(&mut self, stream: &mut Stream) -> Request {
         let mut keys = vec![self.slots[self.draw_slot(stream)].key];
@@ -194,10 +194,10 @@ impl LogKeyPool {
             if self.slots[slot].message_count < self.max_writes {
                 break slot;
             }
-            self.slots[slot] = ActiveLog { key: self.next_key, message_count: 0 };
+            self.slots[slot] = ActiveKey { key: self.next_key, message_count: 0 };
             self.next_key += 1;
         };
-        let ActiveLog { key, message_count } = &mut self.slots[slot];
+        let ActiveKey { key, message_count } = &mut self.slots[slot];
         *message_count += 1;
         if !self.recent_keys.contains(key) {
             self.recent_keys.push(*key);

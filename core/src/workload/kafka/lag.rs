@@ -10,7 +10,7 @@ use crate::base::sort;
 use crate::base::time::{Span, Time};
 use crate::workload::Outcome;
 
-/// Staleness of a poll for one of its keys.
+/// How stale a poll was for one key: the age, when the poll began, of the first message that it did not return.
 pub(super) struct Lag<'a> {
     pub(super) polled_at: Time,
     pub(super) client: ClientId,
@@ -39,17 +39,12 @@ impl<'a> HighWatermarks<'a> {
         // Keep only the observations that raise the watermark.
         for observations in watermarks.values_mut() {
             sort::by(observations, Ord::cmp);
-            let mut max = None;
-            observations.retain(|(_, offset)| {
-                let is_new_max = max < Some(*offset);
-                max = max.max(Some(*offset));
-                is_new_max
-            });
+            observations.dedup_by(|(_, offset), (_, watermark)| offset <= watermark);
         }
         HighWatermarks(watermarks)
     }
 
-    /// Returns when the high-water mark of `key` first exceeded `offset`.
+    /// Returns the time at which any client first saw an offset of `key` above `offset`.
     fn time_exceeded(&self, key: &str, offset: i64) -> Option<Time> {
         let observations = self.0.get(key)?;
         let index = observations.partition_point(|(_, watermark)| *watermark <= offset);
@@ -62,9 +57,7 @@ pub(super) fn lags(history: &[Entry]) -> Vec<Lag<'_>> {
     let watermarks = HighWatermarks::from_history(history);
     let mut lags = Vec::new();
     for op in history {
-        let (Request::Poll { offsets }, Some(msgs)) = (&op.request, polled_messages(op)) else {
-            continue;
-        };
+        let (Request::Poll { offsets }, Some(msgs)) = (&op.request, polled_messages(op)) else { continue };
         for (key, start_offset) in offsets {
             let max_polled = msgs.get(key).and_then(max_offset);
             let last_seen = max_polled.unwrap_or(start_offset.saturating_sub(1));

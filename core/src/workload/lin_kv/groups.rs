@@ -1,7 +1,7 @@
 //! Draws the requests of the lin-kv workload. Clients form groups, and all clients of a group use the same key at different nodes.
 //!
-//! As in Maelstrom, a group has two clients for each node: a reader, and a writer that also sends compare-and-sets. Clients that do not
-//! fill a group send all kinds of requests, in the same proportions as a full group.
+//! As in Maelstrom, a group has two clients for each node: a reader, and a writer that also sends compare-and-sets. Left-over clients
+//! send all kinds of requests, in the same proportions as a full group.
 //!
 //! Maelstrom gives a group a new key when too many of its requests got no response. Here all requests are drawn before the run, so a group
 //! gets a new key after a fixed number of requests.
@@ -16,7 +16,7 @@ use crate::workload::{Operation, ReadOrWrite, Workload as _};
 /// Number of requests for one key before its group gets a new key.
 const REQUESTS_PER_KEY: usize = 100;
 
-/// Number of different values: 0 to 4.
+/// Number of distinct values that clients write.
 const VALUE_COUNT: u64 = 5;
 
 /// The kinds of requests that a client sends.
@@ -31,15 +31,16 @@ enum Role {
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let group_size = 2 * members.id_count();
     let group_count = (clients / group_size).max(1);
-    // Every operation takes three random draws, so that later draws do not depend on the role of the client.
+    // First draw only random numbers, equally many for each operation, so that later draws do not depend on a client's role.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
     let mut key_request_counts = vec![0; group_count as usize];
     let mut keys: Vec<i64> = (0..i64::from(group_count)).collect();
     let mut next_key = i64::from(group_count);
     let mut operations = Vec::with_capacity(drafts.len());
     for Operation { at, client, node, request: draws, phase, .. } in drafts {
+        // Left-over clients join the last group.
         let group = (client.0 / group_size).min(group_count - 1);
-        // The first half of a group reads, and the second half writes. Left-over clients join the last group.
+        // The first half of a group reads, and the second half writes.
         let role = match (client.0 - group * group_size) / members.id_count() {
             _ if clients < group_size => Role::Any,
             0 => Role::Reader,

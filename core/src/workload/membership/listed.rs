@@ -1,4 +1,4 @@
-//! Lists of members. Most lists of a cluster are nearly equal and have few gaps, so they are stored as ranges.
+//! Member lists. A node usually lists nearly the whole cluster, so a few ranges of ids store its list compactly.
 
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -17,16 +17,16 @@ impl FromIterator<NodeId> for Listed {
 }
 
 impl Listed {
-    fn from_ids(mut nodes: Vec<u32>) -> Listed {
-        if !nodes.is_sorted() {
-            nodes.sort_unstable();
+    fn from_ids(mut ids: Vec<u32>) -> Listed {
+        if !ids.is_sorted() {
+            ids.sort_unstable();
         }
         let mut ranges: Vec<(u32, u32)> = Vec::new();
-        for node in nodes {
+        for id in ids {
             match ranges.last_mut() {
-                Some((_, last)) if *last == node => {}
-                Some((_, last)) if *last + 1 == node => *last = node,
-                Some(_) | None => ranges.push((node, node)),
+                Some((_, last)) if *last == id => {}
+                Some((_, last)) if *last + 1 == id => *last = id,
+                Some(_) | None => ranges.push((id, id)),
             }
         }
         Listed(ranges)

@@ -45,7 +45,7 @@ pub(super) struct Observers<'a> {
     beliefs: &'a Beliefs,
     liveness: &'a NodeLiveness<'a>,
     live: StepFunction,
-    /// Number of live nodes that began with a list of all nodes.
+    /// Number of live nodes whose member list had all nodes when they last started.
     with_full_list: StepFunction,
 }
 
@@ -61,15 +61,14 @@ impl<'a> Observers<'a> {
     }
 
     /// Returns how many other live nodes have `node` in their member list, as a function of time.
-    /// The baseline is the number of nodes that started with a full list. Each time that an observer adds or removes `node` is a
-    /// correction.
+    /// It is stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let Observers { beliefs, liveness, .. } = *self;
         let (mut self_live, mut corrections) = (Vec::new(), Vec::new());
         add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
         // A node does not count as its own observer.
         add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);
-        // A correction lasts until the observer's next change or reset. Going backwards in time makes the next change known.
+        // A correction lasts until the observer changes its belief again or restarts. Go backwards in time to know that next change.
         let mut next_changes = IndexMap::default();
         for &BeliefChange { time, observer, belief } in beliefs.changes_about(node).iter().rev() {
             if belief == Belief::Suspected {
@@ -79,13 +78,8 @@ impl<'a> Observers<'a> {
             let (last_reset, next_reset) = beliefs.resets_around(observer, time);
             let is_in_baseline = last_reset.is_some_and(|reset| reset.is_full);
             let correction = i64::from(belief == Belief::Joined) - i64::from(is_in_baseline);
-            add_while_live(
-                &mut corrections,
-                correction,
-                liveness,
-                observer,
-                time..next_change.min(next_reset),
-            );
+            let period = time..next_change.min(next_reset);
+            add_while_live(&mut corrections, correction, liveness, observer, period);
         }
         let [self_live, corrections] = [self_live, corrections].map(StepFunction::from_increments);
         ObserverTimeline { observers: self, self_live, corrections }
@@ -105,7 +99,7 @@ fn add_while_live(
     }
 }
 
-/// Like [`add_while_live`], but only for the times at which the last reset of `node` gave it a list of all nodes.
+/// Like [`add_while_live`], but only for the periods that `node` started with all nodes in its member list.
 fn add_while_list_began_full(
     increments: &mut Vec<(Time, i64)>,
     amount: i64,

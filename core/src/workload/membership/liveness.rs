@@ -68,18 +68,16 @@ impl NodeLiveness<'_> {
                 absences.extend(nodes.iter().map(|&node| Absence { node, from, to, has_left: false }));
             }
         }
-        let outages = NodeLiveness {
-            members,
-            absences: merge_absences(absences.clone()),
-            maybe_left: Listed::default(),
-        };
+        let fault_absences = merge_absences(absences.clone());
+        let outages = NodeLiveness { members, absences: fault_absences, maybe_left: Listed::default() };
         // A node that is paused or busy at the end of its outage stays absent until it resumes.
         for absence in absences.iter_mut().filter(|absence| absence.to < Time::MAX) {
             absence.to = log.next_resume(absence.node, absence.to);
         }
-        // Decides whether a leave request without a response never reached its node.
-        let is_lost = |node: NodeId, sent_at: Time| {
-            // A node that still lists itself never got the request. This proof fails after a disk wipe, and for external programs.
+        // Returns whether an unanswered leave request never reached its node.
+        let is_request_lost = |node: NodeId, sent_at: Time| {
+            // A node that still lists itself never got the request, unless a disk wipe made it forget. The list proves nothing either if
+            // the log was derived from reads, as for external programs.
             let is_later_wipe = |fault: &FaultPeriod| {
                 fault.kind == "wipe" && fault.to > sent_at && fault.nodes.contains(&node)
             };
@@ -99,21 +97,18 @@ impl NodeLiveness<'_> {
                 Outcome::Fail(_) => false,
                 Outcome::Info(_) | Outcome::Open => {
                     maybe_left.push(node);
-                    !is_lost(node, sent_at)
+                    !is_request_lost(node, sent_at)
                 }
             };
             if has_left {
                 absences.push(Absence { node, from: sent_at, to: Time::MAX, has_left });
             }
         }
-        NodeLiveness {
-            members,
-            absences: merge_absences(absences),
-            maybe_left: Listed::from_iter(maybe_left),
-        }
+        let maybe_left = Listed::from_iter(maybe_left);
+        NodeLiveness { members, absences: merge_absences(absences), maybe_left }
     }
 
-    /// Returns one non-empty slice for each node with absences: its absences in order of time.
+    /// Returns the absences of each node in order of time. Skips nodes that were never absent.
     pub(super) fn absences_by_node(&self) -> impl Iterator<Item = &[Absence]> {
         self.absences.chunk_by(|a, b| a.node == b.node)
     }
@@ -123,7 +118,7 @@ impl NodeLiveness<'_> {
         &absences[..absences.partition_point(|absence| absence.node == node)]
     }
 
-    /// Returns when the node fails or leaves next, or [`Time::MAX`].
+    /// Returns the first time after `after` at which the node fails or leaves, or [`Time::MAX`].
     pub(super) fn next_absence(&self, node: NodeId, after: Time) -> Time {
         let next = self.absences_of(node).iter().find(|absence| absence.from > after);
         next.map_or(Time::MAX, |absence| absence.from)

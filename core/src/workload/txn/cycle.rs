@@ -45,8 +45,8 @@ pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> V
 /// Each shape requires one type of dependency. For each link of that type, a breadth-first search looks for a path from the link's target
 /// back to its source.
 ///
-/// The search visits *states*: see [`EdgeFilter::state`]. All searches share the same tables. Each table entry carries a search id, so the
-/// tables need no clearing.
+/// The search visits *states*: transactions, each possibly marked as reached by an anti-dependency ([`EdgeFilter::state`]).
+/// All searches share the same tables. Each entry carries a search id, so the tables need no clearing.
 struct CycleSearch<'g, 'a> {
     graph: &'g Graph<'a>,
     first_dependency: Dependency,
@@ -57,7 +57,7 @@ struct CycleSearch<'g, 'a> {
     component_sizes: Vec<usize>,
     /// The last visit of each state.
     visits: Vec<StateVisit<'a>>,
-    /// For each timeline, `(search id, index)`: the last search that entered the timeline has visited all transactions from this index on.
+    /// For each timeline, `(search id, index)`: that search has already visited the timeline's transactions from `index` on.
     visited_suffixes: Vec<(usize, usize)>,
     /// Id of the current search, from 1.
     search_id: usize,
@@ -144,15 +144,16 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         None
     }
 
-    /// Returns an allowed edge from `state` to the transaction `goal`, which closes the cycle. Prefers data dependencies.
-    fn closing_edge(&self, state: usize, goal: usize) -> Option<CycleEdge<'a>> {
+    /// Returns an allowed edge from `state` to the transaction `goal_txn`, which closes the cycle. Prefers data dependencies.
+    fn closing_edge(&self, state: usize, goal_txn: usize) -> Option<CycleEdge<'a>> {
         let txn = self.filter.txn(state);
         let is_closing = |link: &&TxnLink<'a>| {
+            // The closing edge is followed by the cycle's first link, which is an anti-dependency.
             let is_adjacent_rw = self.filter.forbids_adjacent_rw && link.dependency == Dependency::Rw;
-            link.to == goal && self.filter.allows(state, link.dependency) && !is_adjacent_rw
+            link.to == goal_txn && self.filter.allows(state, link.dependency) && !is_adjacent_rw
         };
         let link = self.graph.links[txn].iter().filter(is_closing).min_by_key(|link| link.dependency);
-        let is_before_goal = self.filter.uses_timelines && self.graph.timelines.is_before(txn, goal);
+        let is_before_goal = self.filter.uses_timelines && self.graph.timelines.is_before(txn, goal_txn);
         link.map(|link| CycleEdge::Link(*link)).or(is_before_goal.then_some(CycleEdge::Order))
     }
 
@@ -175,7 +176,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         let timelines = &self.graph.timelines;
         let Some(start) = timelines.first_successor(txn) else { return &[] };
         let line = &timelines.lines[start.line];
-        // A successor of the goal can lead back to the goal only through a cycle. If the goal is in no cycle, skip its successors.
+        // Transactions after the goal can lead back to it only if the goal is in a cycle. Otherwise skip them.
         let is_goal_in_cycle = self.component_sizes[self.components[self.goal]] > 1;
         let mut end = match timelines.first_successor(self.filter.txn(self.goal)) {
             Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
@@ -194,6 +195,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
 
     /// Queues the state `to`, if the state is new to this search and may lead to the goal.
     fn visit(&mut self, from: usize, edge: CycleEdge<'a>, to: usize, length: usize) {
+        // Edges never lead to a greater component number, so a state with a smaller one than the goal cannot reach it.
         if self.components[to] >= self.components[self.goal] && self.visits[to].search_id < self.search_id {
             self.visits[to] = StateVisit { search_id: self.search_id, length, from, edge };
             self.queue.push_back(to);
@@ -209,7 +211,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             state = from;
         }
         steps.reverse();
-        // If each transaction has two states, a path can pass a transaction twice. The edges between the two passes form a shorter cycle.
+        // With `forbids_adjacent_rw` a transaction has two states, so a path can pass it twice. It then contains a shorter cycle.
         let is_repeated = |txn: usize| steps.iter().filter(|(step_txn, _)| *step_txn == txn).count() > 1;
         (!steps.iter().any(|(txn, _)| is_repeated(*txn))).then_some(steps)
     }

@@ -22,8 +22,8 @@ pub struct Evidence<'a> {
 pub enum Rigour {
     /// As much as Elle infers.
     Elle,
-    /// More than Elle infers: an unanswered transaction counts as committed if one of its writes was read. The consistency model may also
-    /// allow a [`VersionOrder`].
+    /// More than Elle infers: an unanswered transaction counts as committed if one of its writes was read. If the consistency model
+    /// allows it, versions are also ordered by time or by client ([`VersionOrder`]).
     Strict,
 }
 
@@ -78,7 +78,7 @@ pub(super) struct TxnLink<'a> {
     pub(super) after: &'a Value,
     /// The transactions that prove the order of the two versions, if that order is known only from real time or session order.
     pub(super) proof: Option<OrderProof>,
-    /// Whether the version `after` was never read. An unread version must be newer than all versions that were read.
+    /// Whether no read shows `after`. The order of the versions then follows from this: unread versions are newer than read ones.
     pub(super) is_unread: bool,
 }
 
@@ -105,11 +105,11 @@ pub(super) struct OrderProof {
 /// Type of a dependency, in Adya's terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Dependency {
-    /// Write dependency: the second transaction wrote the version that follows the version of the first transaction.
+    /// Write dependency: the second transaction overwrote what the first wrote.
     Ww,
     /// Read dependency: the second transaction read what the first wrote.
     Wr,
-    /// Anti-dependency: the second transaction wrote the version that follows the version which the first transaction read.
+    /// Anti-dependency: the second transaction overwrote what the first read.
     Rw,
 }
 
@@ -124,7 +124,7 @@ impl<'a> Evidence<'a> {
         self.anomalies.push(Anomaly { kind, txns: txns.to_vec(), description: vec![text], in_elle });
     }
 
-    /// Adds a dependency, unless a transaction would depend on itself.
+    /// Adds a dependency. If it leads from a transaction to itself, only sets `has_self_link`.
     pub(super) fn add_link(&mut self, link: TxnLink<'a>) {
         match link.from == link.to {
             true => self.has_self_link = true,
@@ -132,7 +132,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Reports responses that contain other steps than their requests.
+    /// Reports responses whose steps do not match those of their requests.
     pub(super) fn check_response_steps(&mut self, txns: &[Transaction]) {
         for (index, txn) in txns.iter().enumerate().filter(|(_, txn)| txn.has_wrong_steps) {
             let text = format!("the response to {txn} contains other steps than the request");
@@ -142,8 +142,7 @@ impl<'a> Evidence<'a> {
 
     /// Reports a read of `value` that is invented, aborted (G1a), intermediate (G1b) or a future read.
     ///
-    /// `is_newest` says whether the read shows `value` as the key's latest write. `elle_if_invented` returns how Elle reacts if no client
-    /// wrote the value.
+    /// `is_newest` says whether the read shows `value` as the key's latest write. `elle_if_invented` is called only if no client wrote it.
     pub(super) fn check_read<S: Store>(
         &mut self,
         history: &History<'a, S>,
@@ -190,15 +189,11 @@ impl<'a> Evidence<'a> {
         }
         for (seen, updaters) in updaters_by_version.iter().filter(|(_, updaters)| updaters.len() > 1) {
             let version = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
-            let labels = describe_txns(txns, updaters);
+            let labels: Vec<String> = updaters.iter().map(|txn| txns[*txn].to_string()).collect();
+            let labels = labels.join("; ");
             let text =
                 format!("several transactions read key {key} as {version} and then wrote it: {labels}");
             self.report(Kind::LostUpdate, updaters, text);
         }
     }
-}
-
-/// Lists the transactions at `indexes`, separated by semicolons.
-fn describe_txns(txns: &[Transaction], indexes: &[usize]) -> String {
-    indexes.iter().map(|index| txns[*index].to_string()).collect::<Vec<_>>().join("; ")
 }

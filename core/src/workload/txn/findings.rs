@@ -63,20 +63,19 @@ impl TxnFindings {
     }
 }
 
-/// Returns whether Elle would report the cycle under its kind, or only as an unclassified cycle.
+/// Returns how Elle would report the cycle: under its kind, or only as an unclassified cycle.
 ///
-/// Elle leaves two kinds of real-time cycles unclassified: G0 cycles, and cycles with both an anti-dependency and a real-time edge that runs
-/// parallel to a data dependency. Elle ignores such parallel edges.
+/// Elle leaves a real-time cycle unclassified in two cases. Either it is a G0 cycle, or it has an anti-dependency and also a real-time
+/// edge that Elle ignores, because a data dependency connects the same two transactions.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
     let next_txns = cycle.steps.iter().cycle().skip(1).map(|(txn, _)| *txn);
     let has_parallel_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {
         matches!(edge, CycleEdge::Order) && graph.links[*txn].iter().any(|link| link.to == next)
     };
+    let has_ignored_edge = cycle.steps.iter().zip(next_txns).any(has_parallel_data_link);
     match cycle.kind {
         Kind::Cycle(TxnOrdering::Realtime, Shape::G0) => InElle::UnclassifiedCycle,
-        Kind::Cycle(TxnOrdering::Realtime, shape)
-            if shape.has_rw() && cycle.steps.iter().zip(next_txns).any(has_parallel_data_link) =>
-        {
+        Kind::Cycle(TxnOrdering::Realtime, shape) if shape.has_rw() && has_ignored_edge => {
             InElle::UnclassifiedCycle
         }
         _ => InElle::Reported,

@@ -1,5 +1,4 @@
-//! Indexes a history by transaction and by key: the outcome of each transaction, and the writes and reads of each key. It applies
-//! no rule.
+//! Indexes a history: the outcome of each transaction, and the writes and reads of each key. It looks for no anomalies.
 //!
 //! As in Maelstrom, the steps of the response replace those of the request. For an unanswered transaction only the writes are known, and
 //! they may or may not have taken effect.
@@ -21,7 +20,7 @@ pub(super) enum TxnStatus {
     Fail,
 }
 
-/// The client, times and outcome of a transaction. The steps are in [`History`], so that most of the judge is not generic.
+/// The client, times and outcome of a transaction. Its steps are in [`History`], so that this type need not be generic over the store.
 #[derive(Clone, Debug)]
 pub(super) struct Transaction {
     pub(super) client: ClientId,
@@ -30,7 +29,7 @@ pub(super) struct Transaction {
     /// When the client learned the outcome.
     pub(super) completed: HistoryIndex,
     pub(super) status: TxnStatus,
-    /// Whether the response contains other steps than the request.
+    /// Whether the steps in the response do not match those in the request.
     pub(super) has_wrong_steps: bool,
 }
 
@@ -135,12 +134,11 @@ impl Transaction {
 /// Identifies a transaction in reports by its client, node and time.
 impl fmt::Display for Transaction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Transaction { client, node, invoked, completed, status, .. } = self;
+        let Transaction { client, node, status, .. } = self;
+        let (start, end) = (self.invoked.at, self.completed.at);
         match status {
-            TxnStatus::Ok | TxnStatus::Fail => {
-                write!(f, "{client} at {node}, {} to {}", invoked.at, completed.at)
-            }
-            TxnStatus::Info => write!(f, "{client} at {node}, {}, unanswered", invoked.at),
+            TxnStatus::Ok | TxnStatus::Fail => write!(f, "{client} at {node}, {start} to {end}"),
+            TxnStatus::Info => write!(f, "{client} at {node}, {start}, unanswered"),
         }
     }
 }

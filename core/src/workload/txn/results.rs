@@ -19,7 +19,7 @@ const MAX_LISTED_ANOMALIES: usize = 8;
 /// Maelstrom's name for a history in which no order between transactions is known.
 const EMPTY_GRAPH: &str = "empty-transaction-graph";
 
-/// Maelstrom's results under its names, then our own.
+/// The results of a transaction workload: the fields that Maelstrom prints, and in `strict` the anomalies that fail our strict verdict.
 #[derive(Clone, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct Figures<S: Store> {
@@ -97,8 +97,8 @@ impl<S: Store> Figures<S> {
 
 /// Returns the name under which Elle reports an anomaly.
 ///
-/// Elle names an unclassified cycle after the model that the cycle violates. Returns `None` if Elle omits the cycle, because one of
-/// `all_anomalies` already violates that model.
+/// Elle names an unclassified cycle after the model that it violates, as in "PL-SS-cycle-exists". It omits such a cycle if another
+/// reported anomaly already violates that model; the result is then `None`.
 fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> {
     let Kind::Cycle(_, shape) = anomaly.kind else { return Some(anomaly.kind.to_string()) };
     let (name, model) = match (anomaly.in_elle, shape) {
@@ -114,7 +114,7 @@ fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> 
     (!all_anomalies.iter().any(violates_model)).then(|| format!("{name}-cycle-exists"))
 }
 
-/// Returns the number of anomalies of each kind.
+/// Returns the number of anomalies of each kind. Those of one kind must be adjacent.
 pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
     let mut counts = ByKind::default();
     for same_kind in anomalies.chunk_by(|a, b| a.kind == b.kind) {
@@ -123,15 +123,15 @@ pub(super) fn count_by_kind(anomalies: &[&Anomaly]) -> ByKind<usize> {
     counts
 }
 
-/// Returns the first few anomalies of each kind, keyed by `name`. Leaves out the kinds for which `name` returns `None`.
+/// Returns the first few anomalies of each kind, keyed by `name_of`. Leaves out the kinds for which `name_of` returns `None`.
 fn examples<S: Store>(
     history: &History<'_, S>,
     anomalies: &[&Anomaly],
-    name: &dyn Fn(&Anomaly) -> Option<String>,
+    name_of: &dyn Fn(&Anomaly) -> Option<String>,
 ) -> ByKind<Vec<AnomalyExample<S>>> {
     let mut examples_by_kind = ByKind::default();
     for same_kind in anomalies.chunk_by(|a, b| a.kind == b.kind) {
-        let Some(name) = name(same_kind[0]) else { continue };
+        let Some(name) = name_of(same_kind[0]) else { continue };
         let mut examples = Vec::new();
         for anomaly in same_kind.iter().take(MAX_LISTED_ANOMALIES) {
             let mut txns = Vec::new();

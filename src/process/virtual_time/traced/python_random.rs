@@ -1,7 +1,7 @@
 //! Reseeds Python's random number generators in processes that are [forked](super::fork_server) from a template.
 //!
-//! Python's module `random` seeds a generator on import, which happens early in most programs. A template that stopped there would save
-//! little time, so the template runs on. Each fork then overwrites the generator with the state for its own seed. This is correct as long as the
+//! Python's module `random` seeds a generator on import, early in most programs. Forking at that point would save little startup time.
+//! So the template runs on, and each fork overwrites the generator with the state for its own seed. This is correct as long as the
 //! template has not used the generator.
 //!
 //! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624 random words, and stores the
@@ -18,7 +18,7 @@ const STATE_WORDS: usize = 624;
 /// Number of random bytes with which Python seeds a generator.
 pub(super) const SEED_BYTES: u64 = 4 * STATE_WORDS as u64;
 
-/// Maximum number of bytes searched for a generator. If a program has more memory, its template stops before the seeding.
+/// Maximum number of bytes of memory searched for a generator. A larger program must be forked before Python seeds the generator.
 const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 /// A freshly seeded MT19937 in CPython's memory layout: the index of the next word, followed by the state.
@@ -48,6 +48,7 @@ impl Generator {
             }
         }
         state[0] = 1 << 31;
+        // The index of the next word starts at `STATE_WORDS`, which makes Python regenerate the state on first use.
         let mut generator = [STATE_WORDS as u32; STATE_WORDS + 1];
         generator[1..].copy_from_slice(&state);
         Generator(generator)
@@ -101,12 +102,9 @@ impl Generators {
     pub(super) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
         self.locate_newest(pid, memory);
         let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
-            // Python may have seeded the same generator again.
-            let is_replaced =
-                self.locations[index + 1..].iter().any(|(later_address, _)| later_address == address);
-            let expected_bytes = generator.to_bytes();
-            is_replaced
-                || memory.read(*address, expected_bytes.len()).is_ok_and(|bytes| bytes == expected_bytes)
+            let was_reseeded = self.locations[index + 1..].iter().any(|(later, _)| later == address);
+            let seeded = generator.to_bytes();
+            was_reseeded || memory.read(*address, seeded.len()).is_ok_and(|bytes| bytes == seeded)
         };
         !self.has_lost_generator && self.locations.iter().enumerate().all(is_unused)
     }

@@ -11,8 +11,8 @@ use super::memory::{Mapping, Memory, read_mappings};
 
 pub(super) const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so absolute deadlines do
-/// not expire on the kernel's real clock.
+/// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so the kernel
+/// sees a deadline that a program computes from this clock as far in the future.
 const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
 
 /// CLOCK_REALTIME at virtual time 0, in nanoseconds: 2037-01-01, which is in the future but still fits a 32-bit `time_t`.
@@ -21,7 +21,8 @@ const WALL_START: u64 = 2_114_380_800 * NANOS_PER_SECOND;
 /// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const NANOS_PER_CLOCK_READ: u32 = 2_000;
 
-/// Maximum number of clock reads by which a process may run ahead of its node. The reading thread then sleeps until the node catches up.
+/// Maximum number of clock reads between two `set` calls. Each read advances the clock, so the thread then sleeps until the node's
+/// time has caught up.
 const MAX_READS_AHEAD: u32 = 1_000;
 
 const ENOSYS: i64 = -38;
@@ -65,8 +66,7 @@ enum VdsoFunction {
     Gettimeofday,
     /// `time_t time(time_t *at)`
     Time,
-    /// `ssize_t vgetrandom(void *buffer, size_t length, ...)`: returns random numbers. The function is overwritten to return an error, so
-    /// that the C library makes a system call instead.
+    /// `ssize_t vgetrandom(void *buffer, size_t length, ...)`. The patch fails, so that the C library makes a system call instead.
     Getrandom,
 }
 
@@ -77,8 +77,7 @@ pub(super) struct VdsoClock {
     now_address: u64,
     /// Address of the counter of clock reads since the last `set`: the top eight bytes of the stack, which are otherwise unused.
     read_counter_address: u64,
-    /// Offset of this node's clock in nanoseconds. Clocks differ between nodes as between real machines, because some programs seed their
-    /// random numbers with the time.
+    /// Offset of this node's clock in nanoseconds. It differs between nodes, because some programs seed their random numbers with the time.
     skew_nanos: u64,
     /// The virtual time, in nanoseconds.
     now: u64,
@@ -92,16 +91,14 @@ impl VdsoClock {
     /// # Errors
     /// If the memory of the process cannot be accessed, or contains no functions that read the clock.
     pub(super) fn install(pid: i32, memory: &Memory, skew_nanos: u64) -> io::Result<VdsoClock> {
-        let not_found_error =
-            |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
+        let not_found = |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
         let mappings = read_mappings(pid)?;
         let find_mapping = |name: &str| mappings.iter().find(|mapping| mapping.name.ends_with(name));
-        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| not_found_error("vDSO"))?;
-        let stack_end = find_mapping("[stack]").ok_or_else(|| not_found_error("stack"))?.end;
+        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| not_found("vDSO"))?;
+        let stack_end = find_mapping("[stack]").ok_or_else(|| not_found("stack"))?.end;
         let vdso = ElfImage(memory.read(start, (end - start) as usize)?);
-        let clock_gettime = vdso
-            .find_function(VdsoFunction::SYMBOLS[0].0)
-            .ok_or_else(|| not_found_error("clock functions"))?;
+        let clock_gettime = vdso.find_function("__vdso_clock_gettime");
+        let clock_gettime = clock_gettime.ok_or_else(|| not_found("clock functions"))?;
         let read_counter_address = stack_end - 8;
         for (name, function) in VdsoFunction::SYMBOLS {
             let Some(offset) = vdso.find_function(name) else { continue };
@@ -153,7 +150,7 @@ impl VdsoClock {
         self.charged_reads = reads;
     }
 
-    /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
+    /// Moves `elapsed` nanoseconds from the virtual time into the skew, so that the process's clocks show the same as before.
     pub(super) fn rebase(&mut self, elapsed: u64) {
         self.skew_nanos += elapsed;
         self.now -= elapsed;
@@ -188,14 +185,13 @@ impl VdsoFunction {
 
     /// Assembles the machine code that replaces this function (System V x86-64 ABI: arguments in rdi and rsi, result in rax).
     ///
-    /// `read_counter_address` points to the counter of clock reads. `clock_gettime_offset` is the distance from this function to
-    /// `clock_gettime`.
-    fn machine_code(self, read_counter_address: u64, clock_gettime_offset: u64) -> Vec<u8> {
+    /// `clock_gettime_distance` is the number of bytes from this function to `clock_gettime`.
+    fn machine_code(self, read_counter_address: u64, clock_gettime_distance: u64) -> Vec<u8> {
         let mut code = Vec::with_capacity(128);
         let mut emit = |bytes: &[u8]| code.extend_from_slice(bytes);
         // Encodes `call clock_gettime` at byte `offset`. The displacement is relative to the end of the 5-byte instruction.
         let call = |offset: u32| {
-            let distance = (clock_gettime_offset as u32).wrapping_sub(offset + 5);
+            let distance = (clock_gettime_distance as u32).wrapping_sub(offset + 5);
             [&[0xe8][..], &distance.to_le_bytes()].concat()
         };
         match self {

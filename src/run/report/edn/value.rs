@@ -10,7 +10,7 @@ struct JsonToEdn<'a> {
     chars: std::iter::Peekable<std::str::Chars<'a>>,
 }
 
-/// Converts a JSON value. Lists become vectors, and objects maps with keywords, as in Maelstrom.
+/// Converts a JSON value as Maelstrom does: lists become vectors, and objects become maps with keywords as keys.
 pub(super) fn convert(json: &str) -> Edn {
     JsonToEdn { chars: json.chars().peekable() }.parse_value()
 }
@@ -68,7 +68,7 @@ impl JsonToEdn<'_> {
         self.chars.next()
     }
 
-    /// Returns whether another element follows before the closing bracket, and moves to it.
+    /// Skips to the next element, and returns whether there is one. If not, consumes the closing bracket.
     fn has_next_element(&mut self, close: char) -> bool {
         while self.chars.next_if(|c| c.is_ascii_whitespace() || *c == ',').is_some() {}
         self.chars.peek().is_some() && self.chars.next_if_eq(&close).is_none()
@@ -133,7 +133,7 @@ fn push_escaped(c: char, edn: &mut String) {
         '\r' => edn.push_str("\\r"),
         '\t' => edn.push_str("\\t"),
         ' '..='~' => edn.push(c),
-        // `Debug` escapes invisible characters. The leading `a` keeps `Debug` from escaping combining accents, too.
+        // Ask `Debug` whether `c` is invisible. Prepend `a`, because `Debug` would also escape a leading combining accent.
         c if format!("{:?}", format!("a{c}")).contains('\\') => {
             c.encode_utf16(&mut [0; 2]).iter().for_each(|unit| edn.push_str(&format!("\\u{unit:04x}")));
         }
@@ -147,7 +147,7 @@ fn convert_literal(json: String) -> String {
     match json.parse::<f64>() {
         _ if json == "null" => "nil".to_owned(),
         Ok(float) if is_float && float.is_finite() => format!("{float:?}"),
-        // EDN marks integers that need more than 64 bits.
+        // EDN marks integers that need more than 64 bits with the suffix `N`.
         Ok(_) if !is_float && json.parse::<i64>().is_err() => json + "N",
         _ => json,
     }

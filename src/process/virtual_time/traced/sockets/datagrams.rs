@@ -16,8 +16,9 @@ const MAX_BATCH_DATAGRAMS: u32 = 1_024;
 struct DatagramLayout {
     /// The address and the length of each buffer.
     buffers: Vec<[u64; 2]>,
-    /// The addresses of the peer's `struct sockaddr`, and of its length.
+    /// The address of the peer's `struct sockaddr`.
     peer: u64,
+    /// For a receive call, the address at which it stores the length of that `sockaddr`.
     peer_length: u64,
     /// The address of the `struct msghdr`.
     header: u64,
@@ -71,12 +72,13 @@ impl SocketTable {
             caller.write_address(layout.peer, layout.peer_length, from)?;
             if layout.header != 0 {
                 let result_flags = if unread_data.is_empty() { 0 } else { libc::MSG_TRUNC };
+                // Report that there are no control messages, and whether the datagram was truncated.
                 caller.write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &[0; 8])?;
                 let flags_address = layout.header + offset_of!(msghdr, msg_flags) as u64;
                 caller.write(flags_address, &result_flags.to_le_bytes())?;
             }
-            let length =
-                if flags & libc::MSG_TRUNC == 0 { data.len() - unread_data.len() } else { data.len() };
+            let copied_length = data.len() - unread_data.len();
+            let length = if flags & libc::MSG_TRUNC == 0 { copied_length } else { data.len() };
             result = Some(caller.record_length(index, &layout, length)?);
         }
         result.map_or_else(|| socket.wait_for_queue(caller), |result| Ok(SocketOutcome::Returns(result)))
@@ -102,13 +104,14 @@ impl Caller<'_> {
 
     /// Decodes the call's pointers for one datagram. `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
     fn decode_layout(&self, index: u64) -> io::Result<DatagramLayout> {
-        let (memory, [_, address, length, _, peer, peer_length]) =
-            (&self.environment.memory, self.call.arguments);
+        let memory = &self.environment.memory;
+        let [_, address, length, _, peer, peer_length] = self.call.arguments;
         let plain = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
         match self.call.number {
             libc::SYS_read => Ok(plain),
             libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..plain }),
             libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..plain }),
+            // The remaining reads take a file offset, which a socket does not have.
             _ if self.call.is_read() => fail(libc::ESPIPE),
             _ => {
                 let header = address + index * size_of::<mmsghdr>() as u64;
@@ -122,8 +125,7 @@ impl Caller<'_> {
         }
     }
 
-    /// Returns the call's result after a datagram of `length` bytes. A batch call stores `length` in `msg_len`, and returns the number of
-    /// datagrams so far.
+    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams. A batch stores `length` in `msg_len`.
     fn record_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
         if !self.is_batch() {
             return Ok(length as i64);
