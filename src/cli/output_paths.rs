@@ -10,14 +10,10 @@ pub(super) type ReservedFile<'a> = (&'a str, PathBuf);
 
 /// Returns the files of the sweeps or explorations in these folders.
 pub(super) fn stored_files<'a>(description: &'a str, folders: &[&Path]) -> Vec<ReservedFile<'a>> {
-    let mut files = Vec::new();
-    for folder in folders {
-        files.extend(FILES.map(|name| (description, folder.join(name))));
-    }
-    files
+    folders.iter().flat_map(|folder| FILES.map(|name| (description, folder.join(name)))).collect()
 }
 
-/// Returns an error if an output would overwrite a `reserved` file or another output. Each output is an option with its path, if given.
+/// Returns an error if an output would overwrite a `reserved` file or another output. An output is a pair such as `("--trace", path)`.
 pub(super) fn check_conflicts(
     reserved: &[ReservedFile<'_>],
     outputs: &[(&str, Option<&Path>)],

@@ -17,8 +17,8 @@ pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
-/// Saves a failing scenario in `failures/`, and returns its path. If a different scenario has the same name and seed, the file name gets a
-/// number.
+/// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path. If that file holds a different scenario, tries
+/// `NAME-seed-7-2.json`, and so on.
 pub(super) fn save_failing_scenario(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -41,7 +41,6 @@ pub(super) fn save_failing_scenario(
     Ok(path)
 }
 
-/// Serializes a scenario with all random choices written out.
 fn explicit_json(protocol: &dyn Protocol, scenario: &Scenario) -> Result<String, Failure> {
     let mut explicit = explicit(protocol, scenario);
     explicit.about = tested_program::about_with_program(&scenario.about, protocol, scenario);

@@ -18,16 +18,17 @@ use crate::workload::membership::Event;
 
 /// Maximum number of rows. If there are more members, those that were removed by the most nodes are shown.
 const MAX_BELIEF_ROWS: usize = 60;
-/// Height of a row, and of the space for the names of faults, in pixels.
+/// Height of a member's row, in pixels.
 const ROW_HEIGHT: u32 = 12;
+/// Height of the space for the names of faults, in pixels.
 const HEADER_HEIGHT: u32 = 16;
-/// Minimum width of a bar, in horizontal units.
+/// Minimum width of a bar, in the units of the drawing's x axis.
 const MIN_BAR_WIDTH: u32 = 8;
-/// Maximum number of crosses, which mark false removals of live members.
+/// Maximum number of crosses. A cross marks the removal of a member that is alive.
 const MAX_BELIEF_CROSSES: usize = 200;
 /// Crosses are labelled only if there are at most this many.
 const MAX_LABELLED_CROSSES: usize = 8;
-/// Classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
+/// CSS classes for the share of nodes that have removed a member: up to a third, up to two thirds, more.
 const REMOVED_CLASSES: [&str; 3] = ["removed1", "removed2", "removed3"];
 
 /// What one node believes about another.
@@ -55,11 +56,8 @@ impl BeliefTracker {
     /// Records what `observer` now believes about `peer`. `None` means that `peer` is believed to be alive.
     fn set(&mut self, time: Time, observer: NodeId, peer: NodeId, new: Option<Belief>) {
         // An external program can report node ids that do not exist.
-        let (Some(beliefs), Some(history)) =
-            (self.beliefs.get_mut(observer.index()), self.counts.get_mut(peer.index()))
-        else {
-            return;
-        };
+        let Some(beliefs) = self.beliefs.get_mut(observer.index()) else { return };
+        let Some(history) = self.counts.get_mut(peer.index()) else { return };
         let old = match new {
             Some(belief) => beliefs.insert(peer, belief),
             None => beliefs.swap_remove(&peer),
@@ -86,7 +84,7 @@ impl BeliefTracker {
     }
 }
 
-/// Replays the membership events. Returns the counts of each member after each change, by node index.
+/// Replays the membership events. Returns for each member, by node index, how the counts of beliefs about it changed over time.
 fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
     let nodes = view.members.id_count() as usize;
     let beliefs = (0..nodes).map(|_| IndexMap::default()).collect();
@@ -208,12 +206,8 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
                 let tooltip =
                     format!("{node} is alive, but {count} of {peer_count} others have removed it at {from}");
                 let label = format!("removed by {count} of {peer_count}");
-                crosses.push((
-                    view.stretch.x(from),
-                    HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1,
-                    tooltip,
-                    label,
-                ));
+                let y = HEADER_HEIGHT + top + ROW_HEIGHT / 2 - 1;
+                crosses.push((view.stretch.x(from), y, tooltip, label));
             }
         }
         outages.iter().for_each(|outage| down.add(view, outage, top + ROW_HEIGHT - 3));

@@ -1,4 +1,4 @@
-//! The periods in which something was wrong with a node: it lacked old values, was down or paused, or others suspected or had removed it.
+//! The periods in which something was wrong with a node: it lagged behind, was down or paused, or others suspected or had removed it.
 
 use super::RunView;
 use super::beliefs::belief_periods;
@@ -13,7 +13,7 @@ use crate::watch::recording::Outcome;
 /// The state of a node during a period. The page's scripts depend on these discriminants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum PeriodKind {
-    /// The node lacked old values.
+    /// The node lacked values that were acknowledged longer ago than `Spread::patience`.
     Stale = 0,
     /// The node was down.
     Down = 1,
@@ -64,13 +64,13 @@ pub(super) fn group_by_node(view: &RunView<'_>, periods: Vec<Period>) -> Vec<Vec
     by_node
 }
 
-/// Returns when nodes lacked old values.
+/// Returns the periods in which nodes lacked values that were acknowledged long before.
 pub(super) fn stale_periods(view: &RunView<'_>) -> Vec<Period> {
     let to_period = |from, until, node| Period { from, until, node, kind: PeriodKind::Stale, count: 1 };
     view.spread.stale.iter().map(|stale| to_period(stale.from, stale.until, stale.node)).collect()
 }
 
-/// Returns the number of nodes that lack old values over time, as a step function.
+/// Returns the number of [stale](PeriodKind::Stale) nodes over time, as a step function.
 pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, i64)> {
     let mut counts = Vec::new();
     for period in periods.iter().filter(|period| period.kind == PeriodKind::Stale) {
@@ -83,17 +83,16 @@ pub(super) fn stale_counts(periods: &[Period]) -> Vec<(Time, i64)> {
 /// Turns unordered (time, delta) pairs into a step function: one (time, running total) pair for each distinct time.
 pub(super) fn accumulate(steps: &mut Vec<(Time, i64)>) {
     steps.sort_by_key(|(time, _)| *time);
-    steps.dedup_by(|(time, delta), (previous_time, total)| {
-        let is_same_time = time == previous_time;
-        match is_same_time {
-            true => *total += *delta,
-            false => *delta += *total,
-        }
-        is_same_time
-    });
+    for index in 1..steps.len() {
+        steps[index].1 += steps[index - 1].1;
+    }
+    // Of several steps at one time, only the last total remains.
+    steps.reverse();
+    steps.dedup_by_key(|(time, _)| *time);
+    steps.reverse();
 }
 
-/// Returns when nodes were paused or waited for a sync. A crash ends both.
+/// Returns the periods in which nodes were paused or waited for a sync. A crash ends both.
 pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
     let periods =
         |kind, begin, end| lifecycle_periods(view, kind, &[begin], &[end, Starts, Crashes, IsWiped], &[]);
@@ -101,22 +100,22 @@ pub(super) fn pauses(view: &RunView<'_>) -> Vec<Period> {
         .concat()
 }
 
-/// Returns when nodes were down. The nodes in `leaves` count as down from the given time on.
+/// Returns the periods in which nodes were down. A node in `leaves` counts as down from the time at which it left.
 pub(super) fn downtimes(view: &RunView<'_>, leaves: &[(Time, NodeId)]) -> Vec<Period> {
     lifecycle_periods(view, PeriodKind::Down, &[Crashes, IsWiped], &[Starts], leaves)
 }
 
 /// Returns the invocation time and the node of each successful `leave` request.
 pub(super) fn leaves(view: &RunView<'_>) -> Vec<(Time, NodeId)> {
-    let leave = view.run.functions.iter().position(|function| function == "leave");
+    let leave_id = view.run.functions.iter().position(|function| function == "leave");
     let operations = view.run.operations.iter();
-    let leaves = operations.filter(|op| Some(usize::from(op.function)) == leave && op.outcome == Outcome::Ok);
-    leaves.map(|op| (op.asked, op.node)).collect()
+    let leaves = operations.filter(|op| Some(usize::from(op.function)) == leave_id);
+    leaves.filter(|op| op.outcome == Outcome::Ok).map(|op| (op.asked, op.node)).collect()
 }
 
 /// Returns the periods from an event in `begins` to the node's next event in `ends`, or to the end of the run.
 ///
-/// Each of `leaves` begins a period that lasts to the end of the run, unless the node already has one. Each node's periods are in order.
+/// A node in `leaves` gets a last period from the time at which it left, unless a period is still open. Each node's periods are in order.
 fn lifecycle_periods(
     view: &RunView<'_>,
     kind: PeriodKind,

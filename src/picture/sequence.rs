@@ -18,15 +18,15 @@ use crate::workload::ReadOrWrite;
 
 const MAX_SEQUENCE_NODES: usize = 8;
 const MAX_SEQUENCE_EVENTS: usize = 32;
-/// Height of a message, and of any other event, in pixels.
+/// Height of a message's row, in pixels.
 const MESSAGE_HEIGHT: u32 = 30;
+/// Height of any other row, in pixels.
 const NOTE_HEIGHT: u32 = 18;
 /// Minimum idle time that gets a "... s later" row.
 const MIN_GAP: Span = Span::from_millis(500);
 /// Maximum length of a line of text, in characters. It fits the width of a phone.
 const MAX_EVENT_CHARS: usize = 54;
 
-/// An event of the diagram.
 struct Event {
     time: Time,
     text: String,
@@ -146,15 +146,14 @@ fn message_events(view: &RunView<'_>, value: Option<u32>) -> Option<Vec<Event>> 
     Some(events)
 }
 
-/// Adds the writes of `value`. Without a value, adds all requests, but omits the reads if there are many requests.
+/// Adds the requests that write `value`. If there is no `value`, adds all requests, or only the writes if all would be too many.
 fn add_requests(events: &mut Vec<Event>, view: &RunView<'_>, value: Option<u32>) {
     let functions: Vec<&str> = view.run.functions.iter().collect();
     let omits_reads = value.is_some() || view.run.operations.len() > MAX_SEQUENCE_EVENTS;
     let argument = value.map_or(String::new(), |value| format!(" {}", value_label(view, value)));
     for operation @ Operation { client, node, .. } in &view.run.operations {
-        if (omits_reads && operation.effects == ReadOrWrite::Reads)
-            || (value.is_some() && operation.value != value)
-        {
+        let is_about_other_value = value.is_some() && operation.value != value;
+        if is_about_other_value || (omits_reads && operation.effects == ReadOrWrite::Reads) {
             continue;
         }
         let function = functions.get(usize::from(operation.function)).copied().unwrap_or("request");
@@ -214,7 +213,7 @@ fn add_faults(events: &mut Vec<Event>, view: &RunView<'_>) {
     }
 }
 
-/// Returns the index of the likely reply to a message: the next message in the opposite direction that was sent after its arrival.
+/// Returns the index of the likely reply to a message: the first message that its receiver sent back after receiving it.
 fn find_reply(view: &RunView<'_>, index: usize) -> Option<usize> {
     let message = view.run.messages.get(index).filter(|message| message.dropped.is_none())?;
     let (src, dst) = (message.passage.src, message.passage.dst);
@@ -225,7 +224,6 @@ fn find_reply(view: &RunView<'_>, index: usize) -> Option<usize> {
     Some(index + 1 + offset)
 }
 
-/// Returns whether a node has a value at a time.
 fn node_has_value(view: &RunView<'_>, node: NodeId, value: u32, time: Time) -> bool {
     let updates = view.run.news.iter().filter(|update| update.node == node && update.value == value);
     let mut changes = updates.filter(|update| update.how.is_new() || update.how == UpdateKind::Gone);

@@ -8,13 +8,13 @@ use std::sync::OnceLock;
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Number of open files that are reserved for the rest of the program.
+/// Number of open files that are set aside for everything but nodes.
 const RESERVED_FILES: u64 = 64;
 
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
 pub(super) const FILES_PER_NODE: u64 = 3;
 
-/// A number of files above any limit. Reserving this many files excludes all other runs.
+/// More files than any limit allows. A run reserves this many in order to run alone.
 pub(super) const ALL_FILES: u64 = 1 << 40;
 
 /// The soft RLIMIT_NOFILE before [`raise_to_hard_limit`]. Holds `None` if it was unlimited or could not be raised.

@@ -1,4 +1,4 @@
-//! A handle for a process and its children, which kills them when it is dropped. It does not know the process's input or output.
+//! A handle that kills a process and its children when it is dropped. It does not read or write the process's pipes.
 
 use std::io;
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
@@ -48,7 +48,7 @@ impl ProcessHandle {
         Ok((ProcessHandle::Child { child, is_guarded }, (stdin, stdout, stderr)))
     }
 
-    /// Sends a signal to the process and its children: SIGSTOP, SIGCONT or SIGKILL. If the process is a fork, its children get no signal.
+    /// Sends SIGSTOP, SIGCONT or SIGKILL to the process and its children. For a `Fork`, only the process itself gets the signal.
     pub(super) fn signal(&self, signal: Signal) -> io::Result<()> {
         let result = match self {
             ProcessHandle::Child { child, is_guarded: true } => {

@@ -1,6 +1,6 @@
 //! Figures: the named numbers in a run's report, each with a unit and a one-sentence description.
 //!
-//! One list of figures serves the checks of `expect`, the tables and the glossary. This module knows nothing about runs.
+//! The same definitions serve `expect`, the tables and the glossary. This module knows nothing about runs.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ pub struct Figure {
     pub name: &'static str,
     /// Unit of the value.
     pub unit: Unit,
-    /// What the figure measures, and over which items. This text completes the sentence "it is ...".
+    /// What the figure measures, as a noun phrase such as "messages lost at random".
     pub about: &'static str,
     /// Whether tables over many runs show the figure by default.
     pub place: Prominence,
@@ -89,7 +89,7 @@ impl Figure {
         Figure { place: Prominence::Headline, ..self }
     }
 
-    /// Returns the figure with this name. The name of a [`Unit::Within`] figure includes its limit.
+    /// Returns the figure with this name. For example, `time_to_all_within_2s` finds the [`Unit::Within`] figure `time_to_all_within_`.
     pub fn find<'a>(figures: impl IntoIterator<Item = &'a Figure>, name: &str) -> Option<&'a Figure> {
         figures.into_iter().find(|figure| match figure.unit {
             Unit::Within => parse_limit(figure.name, name).is_some(),
@@ -130,7 +130,7 @@ fn parse_limit(prefix: &str, name: &str) -> Option<Span> {
     name.strip_prefix(prefix)?.parse().ok()
 }
 
-/// Returns the JSON key or column head for a figure. Durations get the suffix `_ns`.
+/// Returns the JSON key or column heading for a figure. Durations get the suffix `_ns`.
 pub fn key(name: &str, unit: Unit) -> String {
     match unit {
         Unit::Span => format!("{name}_ns"),
@@ -181,7 +181,7 @@ impl fmt::Display for Metric {
 /// The word for a duration that had not ended when the run ended.
 pub const NEVER: &str = "never";
 
-/// How long each of several items took, including items that never finished.
+/// A distribution of durations, such as the time that each value took to reach all nodes. Some items may never have finished.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Times {
     /// Prefix of the figures' names: `time_to_all` in `time_to_all_p99`.
@@ -230,12 +230,8 @@ impl Times {
 
     /// Returns the fraction of items that finished within `limit`.
     pub fn within(&self, limit: Span) -> Metric {
-        match self.count() {
-            0 => Metric::None,
-            count => {
-                Metric::Number(self.finished.partition_point(|span| *span <= limit) as f64 / count as f64)
-            }
-        }
+        let in_time = self.finished.partition_point(|span| *span <= limit);
+        if self.count() == 0 { Metric::None } else { Metric::Number(in_time as f64 / self.count() as f64) }
     }
 
     /// Returns the value of a figure whose name ends with a limit, such as `time_to_all_within_400ms`.

@@ -12,7 +12,7 @@ mod serialized;
 
 pub use serialized::{absorb, stable_hash};
 
-/// Folded multiply: XORs the two halves of the 128-bit product of `word` and a constant. The mixing step of all hashes and keys.
+/// Folded multiply: XORs the two halves of the 128-bit product of `word` and a constant. All hashes and random keys are built on it.
 #[inline]
 pub const fn fold(word: u64) -> u64 {
     let product = (word as u128) * 0xA076_1D64_78BD_642F_u128;

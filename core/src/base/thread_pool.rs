@@ -11,8 +11,7 @@ type Task<'a> = Box<dyn FnOnce() + Send + 'a>;
 
 /// Runs `work` for each item on a thread of its own, and returns the results in order. The calling thread takes the first item.
 ///
-/// If a thread cannot be created, the remaining items are skipped. So `work` should take its tasks from a shared queue, instead of relying on its
-/// item.
+/// If a thread cannot be spawned, the remaining items are skipped. So work that must be done belongs in a shared queue, not in the items.
 ///
 /// # Panics
 /// Panics if `work` panics.

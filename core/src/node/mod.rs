@@ -2,8 +2,8 @@
 //!
 //! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the context it requests [`Effect`]s,
 //! and the host applies them after the handler has returned. So the same node runs in virtual time ([`sim`](crate::sim)), on stdin and
-//! stdout ([`stdio`]), and step by step in a test ([`solo`]). `examples/own_node.rs` is a complete example. This
-//! module knows none of these hosts.
+//! stdout ([`stdio`]), and step by step in a test ([`solo`]). `examples/own_node.rs` is a complete example.
+//! This module knows none of these hosts.
 //!
 //! The host applies effects in the order of the calls, except that replies to clients go first.
 //!
@@ -118,8 +118,7 @@ pub trait Node: Sized + 'static {
     /// Handles a change of the node's neighbours.
     fn on_topology(&mut self, _ctx: &mut Context<'_, Self>) {}
 
-    /// Handles a service's answer to a [request](Context::ask) of this incarnation. `question` is the number that the node gave to the
-    /// request.
+    /// Handles a service's answer. `question` is the id that the node passed to [`Context::ask`] since its last start.
     fn on_answer(
         &mut self,
         _question: u64,
@@ -138,10 +137,9 @@ pub trait Node: Sized + 'static {
         self.durable().clone()
     }
 
-    /// Returns a copy of the node, if the type offers one: `Some(self.clone())`. It must not share state with this node.
+    /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes cannot be copied.
     ///
-    /// `rumormill why` then continues from a copy of the cluster, instead of repeating the whole run again and again. The results are the
-    /// same.
+    /// With copies, `rumormill why` resumes from a saved cluster instead of rerunning from the start. That is faster, with equal results.
     fn snapshot(&self) -> Option<Self> {
         None
     }
@@ -160,7 +158,7 @@ pub trait Node: Sized + 'static {
         Invariants::new()
     }
 
-    /// Returns whether a timer is only a periodic check. Such a timer is neither shown as an event nor part of the digest.
+    /// Returns whether a timer only wakes the node to check its own deadlines. Such timers are left out of traces and digests.
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {
         false

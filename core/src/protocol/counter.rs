@@ -22,7 +22,7 @@ use super::knobs::{set_timer_with_jitter, start_exchange};
 /// The totals of one slot: the part of the counter that a single node updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Tally {
-    /// The slot.
+    /// The slot to which the totals belong.
     pub slot: Slot,
     /// Sum of all increments.
     pub up: u64,
@@ -51,8 +51,7 @@ impl Tallies {
     /// Merges totals from another node. Returns the new totals of the slot if they changed.
     fn merge(&mut self, theirs: Tally) -> Option<Tally> {
         let ours = self.get(theirs.slot);
-        let merged =
-            Tally { slot: theirs.slot, up: ours.up.max(theirs.up), down: ours.down.max(theirs.down) };
+        let merged = Tally { up: ours.up.max(theirs.up), down: ours.down.max(theirs.down), ..ours };
         if merged == ours {
             return None;
         }

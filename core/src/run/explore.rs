@@ -56,7 +56,7 @@ use candidates::possible_deviations;
 /// A run's part depends only on the scenario and the bounds, so different machines can explore different parts.
 pub const PARTS: u64 = 256;
 
-/// Failure fingerprint for nondeterministic nodes.
+/// Identifies the failure of a run whose nodes are not deterministic.
 const NOT_DETERMINISTIC: &str =
     "not deterministic: an event of one run did not occur when the run was repeated";
 
@@ -198,7 +198,7 @@ pub struct Explorer<'a> {
     bounds: Bounds,
     window: Range<Time>,
     storm_end: Time,
-    /// All deviations that are possible in the run without deviations.
+    /// The first level of the search tree: every deviation that can be added to the undisturbed run.
     roots: Vec<Candidate>,
 }
 
@@ -241,13 +241,13 @@ impl<'a> Explorer<'a> {
         self.roots.len()
     }
 
-    /// Performs one [part](PARTS) of the runs with this number of deviations. Stops once `keep_going`, which is called before each run, returns
-    /// `false`.
+    /// Performs one [part](PARTS) of the runs with this number of deviations. Calls `keep_going` before each run, and stops on `false`.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`] does.
     pub fn part(&self, deviations: u32, part: u64, keep_going: &dyn Fn() -> bool) -> Part {
-        // The first half of the parts has the runs that only target state changes. Within each half, the roots are assigned round-robin.
+        // Runs whose deviations all hit a change of durable state go to the first half of the parts, the other runs to the second half.
+        // Within a half, the first deviation decides the part, round-robin.
         let half = PARTS / 2;
         let mut search = SearchState {
             reruns: None,
@@ -280,11 +280,12 @@ impl<'a> Explorer<'a> {
     ) {
         let all_change_state =
             all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
-        // Skip the sets that belong to a part in the other half, and all sets once the search was stopped.
-        if !search.results.is_complete()
-            || (search.only_state_changes && !all_change_state)
-            || (remaining == 0 && search.only_state_changes != all_change_state)
-        {
+        let belongs_to_other_half = match search.only_state_changes {
+            true => !all_change_state,
+            false => all_change_state && remaining == 0,
+        };
+        let was_stopped = !search.results.is_complete();
+        if was_stopped || belongs_to_other_half {
             return;
         }
         search.chosen.push(next.deviation);
@@ -299,7 +300,7 @@ impl<'a> Explorer<'a> {
         search.chosen.pop();
     }
 
-    /// Returns the deviations that can follow `chosen`, by running the scenario with `chosen`.
+    /// Runs the scenario with the `chosen` deviations, and returns the deviations that could be added after them.
     fn candidates(&self, reruns: &mut dyn RepeatedRuns, chosen: &[Deviation]) -> Vec<Candidate> {
         possible_deviations(&reruns.decisions(chosen, &self.window), &self.bounds, self.storm_end)
     }
@@ -324,16 +325,13 @@ impl<'a> Explorer<'a> {
         search.results.add(failure);
     }
 
-    /// Classifies a failing run: whether a better protocol could have passed it.
+    /// Classifies a failing run by whether a better protocol could have passed it.
     fn classify(&self, judgement: &Judgement, chosen: &[Deviation]) -> Class {
         let scenario = || Scenario { deviations: chosen.to_vec(), ..self.scenario.clone() };
+        let has_lost_all_copies = || no_disk_left(self.protocol, &scenario(), &judgement.values);
         match judgement.verdict {
             Verdict::Unknown => Class::Unknown,
-            Verdict::Fail
-                if judgement.wipes > 0 && no_disk_left(self.protocol, &scenario(), &judgement.values) =>
-            {
-                Class::NoDiskLeft
-            }
+            Verdict::Fail if judgement.wipes > 0 && has_lost_all_copies() => Class::NoDiskLeft,
             // A run with the verdict `pass` counts as failing only if it missed a bound in `expect`.
             Verdict::Pass | Verdict::Fail => Class::Broken,
         }

@@ -13,7 +13,6 @@ use crate::{
     watch::traffic::Traffic,
 };
 
-/// Computes a figure from the counters and the operation statistics.
 type MetricFn = fn(&Counters, &Stats) -> Metric;
 
 /// The figures that every run measures.
@@ -108,7 +107,6 @@ const FIGURES: [(Figure, MetricFn); 24] = [
     }),
 ];
 
-/// Selects a figure from the measured traffic.
 type ByteMetricFn = fn(&ByteRates) -> Option<f64>;
 
 /// The figures that have values only if an observer measured the traffic.
@@ -144,7 +142,7 @@ const BYTE_FIGURES: [(Figure, ByteMetricFn); 4] = [
     ),
 ];
 
-/// The number of warnings of the kinds that the first release had. It is computed last, because warnings depend on the scenario.
+/// Counts only the kinds of warnings that the first release had. Computed last, because warnings depend on the scenario.
 pub(super) const WARNINGS: Figure = Figure::count(
     "warnings",
     "warnings of the report about faults and deviations without effect, and about few results",
@@ -156,15 +154,16 @@ pub(super) const ALL_WARNINGS: Figure = Figure::count(
     "all warnings in the report: reasons why a passing verdict proves little. A later version may know more reasons",
 );
 
-/// All figures of every run, in addition to those of its workload.
+/// The figures that every run has, whatever its workload.
 pub const METRICS: &[Figure] = &{
-    let (mut figures, mut index) = ([WARNINGS; FIGURES.len() + BYTE_FIGURES.len() + 2], 0);
-    while index < FIGURES.len() + BYTE_FIGURES.len() {
-        figures[index] =
-            if index < FIGURES.len() { FIGURES[index].0 } else { BYTE_FIGURES[index - FIGURES.len()].0 };
-        index += 1;
+    const MEASURED: usize = FIGURES.len() + BYTE_FIGURES.len();
+    // The last two entries are `WARNINGS` and `ALL_WARNINGS`. The loop overwrites all others.
+    let (mut figures, mut i) = ([WARNINGS; MEASURED + 2], 0);
+    while i < MEASURED {
+        figures[i] = if i < FIGURES.len() { FIGURES[i].0 } else { BYTE_FIGURES[i - FIGURES.len()].0 };
+        i += 1;
     }
-    figures[index + 1] = ALL_WARNINGS;
+    figures[MEASURED + 1] = ALL_WARNINGS;
     figures
 };
 
@@ -187,15 +186,11 @@ impl Summary {
     #[cfg(all(unix, feature = "cli"))]
     pub fn with_traffic(self, traffic: Option<Traffic<'_>>, scenario: &Scenario) -> Summary {
         let regions = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
-        match traffic {
-            Some(traffic) => self.with_bytes(traffic.finish(), &regions),
-            None => self,
-        }
+        let Some(traffic) = traffic else { return self };
+        self.with_bytes(traffic.finish(), &regions)
     }
 
-    /// Sets the byte metrics, and adds a row to the report.
-    ///
-    /// `regions` are the names of the regions, if there are any.
+    /// Sets the byte metrics, and adds a row to the report. `regions` has the names of the regions, and may be empty.
     pub(super) fn with_bytes(mut self, bytes: ByteTotals, regions: &[&str]) -> Summary {
         let seconds = self.ended.since(Time::ZERO).as_secs_f64().max(1e-9);
         let rates = ByteRates {
@@ -205,9 +200,7 @@ impl Summary {
             between_regions: (!regions.is_empty()).then(|| bytes.between_regions as f64 / seconds),
         };
         for (figure, metric) in &mut self.metrics {
-            if let Some((_, select)) =
-                BYTE_FIGURES.iter().find(|(byte_figure, _)| byte_figure.name == figure.name)
-            {
+            if let Some((_, select)) = BYTE_FIGURES.iter().find(|(known, _)| known.name == figure.name) {
                 *metric = select(&rates).map_or(Metric::None, Metric::Number);
             }
         }

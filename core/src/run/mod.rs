@@ -59,7 +59,7 @@ pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario,
     protocol.in_full(&Scenario::read(&document)?, &document)
 }
 
-/// Runs and judges a scenario. If values were lost, runs it a second time to reconstruct the histories of the first ones.
+/// Runs and judges a scenario. If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
 pub fn run_with_stories(
     protocol: &dyn Protocol,
     scenario: &Scenario,

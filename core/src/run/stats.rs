@@ -11,7 +11,7 @@ use crate::workload::{Entry, EntryOf, Outcome, Phase, Reason, Verdict, Workload}
 /// Number of operations by outcome, as in Jepsen's stats checker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Tallies {
-    /// Whether any operation was ok. In the total over all kinds: whether some operation of each kind was ok.
+    /// Whether at least one operation was ok. In `Stats::all`, whether that holds for every kind of operation.
     valid: bool,
     count: u64,
     ok_count: u64,
@@ -46,12 +46,12 @@ pub struct Stats {
     /// Number of definite failures, including those that Maelstrom counts as indeterminate.
     #[serde(skip)]
     failed: u64,
-    /// How many operations of the load had a result. Reads are counted only if the load has no writes.
+    /// How many of the writes during the storm got a result. Counts reads instead if there were no writes.
     #[serde(skip)]
     pub(super) load_responses: ResponseCounts,
 }
 
-/// Number of operations, and how many of them had a result.
+/// Number of operations, and how many of them got a result: a success, or a rejection that reveals state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ResponseCounts {
     pub(super) invoked: u64,

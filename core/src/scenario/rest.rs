@@ -1,5 +1,4 @@
-//! Replaces the word "rest" by node names in faults and links that have the keys `from` and `to`. In one of these keys, "rest" means all
-//! nodes that the other key does not name.
+//! Expands "rest" in the `from` or `to` of a fault or link. With three nodes, `"from": "n0", "to": "rest"` means to n1 and n2.
 //!
 //! The word is replaced before the document is parsed as a scenario, so no other code needs to know this word. "rest" in partitions is not
 //! replaced here, because partitions can have more than two groups.
@@ -9,19 +8,14 @@ use std::borrow::Cow;
 use super::document::{Document, Item};
 use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 
-/// Replaces "rest" in `from` and `to` by all nodes that the opposite key does not name. If there are none, "rest" stays, and parsing reports an
-/// error.
+/// Replaces "rest" in `from` or `to` by all nodes that the other key does not name. If there are none, "rest" stays and fails to parse.
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     let exists = |path: &String| document.root().find(path).is_some();
     let mut link_paths = Vec::new();
     for fault in (0..).map(|index| format!("faults.{index}")).take_while(exists) {
-        for kind in ["cut", "hold", "link"] {
-            link_paths.push(format!("{fault}.fault.{kind}"));
-        }
+        link_paths.extend(["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
     }
-    for link in (0..).map(|index| format!("network.links.{index}")).take_while(exists) {
-        link_paths.push(link);
-    }
+    link_paths.extend((0..).map(|index| format!("network.links.{index}")).take_while(exists));
     let mut edits = Vec::new();
     for link in &link_paths {
         for (key, opposite_key) in [("from", "to"), ("to", "from")] {

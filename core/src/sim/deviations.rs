@@ -127,7 +127,7 @@ pub enum Side {
 /// The source of a node's input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum InputSource {
-    /// A message from this node.
+    /// A message from the given peer.
     Peer(NodeId),
     /// A request from a client.
     Request,
@@ -253,7 +253,7 @@ pub struct InjectionPointId {
     pub at: Time,
     /// The message or the input.
     pub what: InjectionTarget,
-    /// Number of the message or input among those with the same `what` at the same instant, counted from 1.
+    /// Tells apart points with equal `at` and `what`: 1 for the first, 2 for the second, and so on.
     pub nth: u32,
 }
 
@@ -315,13 +315,13 @@ impl Deviation {
         std::iter::once(first).chain(second)
     }
 
-    /// Checks the deviation for a cluster. Returns the path of the invalid key, relative to the deviation, and a description.
+    /// Checks the deviation for a cluster. If it is invalid, returns the key's path, such as "lose.from", and a description.
     pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
         if self.injection_point().nth == 0 {
             return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
         }
-        let key_naming = |node: NodeId| match self.injection_point().what {
+        let key_of = |node: NodeId| match self.injection_point().what {
             InjectionTarget::Message { from, .. } if from == node => "from",
             InjectionTarget::Message { .. } => "to",
             InjectionTarget::Input { node: target, .. } if target == node => "node",
@@ -329,10 +329,8 @@ impl Deviation {
         };
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
             let max_id = members.id_count() - 1;
-            return error(
-                key_naming(node),
-                format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones"),
-            );
+            let text = format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones");
+            return error(key_of(node), text);
         }
         match self {
             Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage)
@@ -344,7 +342,7 @@ impl Deviation {
         }
     }
 
-    /// Converts a crash, wipe or pause into a [`Fault`], and says on which side of the input it begins. Returns `None` for a deviation of a message.
+    /// Returns a crash, wipe or pause as a [`Fault`], and whether it begins before or after the input. `None` for other deviations.
     pub(super) fn to_node_fault(self) -> Option<(Side, Fault)> {
         let (outage, kind): (&NodeOutage, fn(NodeSet) -> FaultKind) = match &self {
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) => return None,

@@ -60,7 +60,7 @@ pub struct DiskCounters {
 /// What a node loses when it goes down, besides its memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DataLoss {
-    /// Only the process ends, so the operating system keeps its writes.
+    /// Only the process is killed. The operating system still writes its unsynced data to disk.
     Nothing,
     SomeUnsynced,
     AllUnsynced,
@@ -112,7 +112,7 @@ impl Disks {
         self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
     }
 
-    /// Draws the duration of a sync. `queued` is the number of pending syncs; it gives each sync of one instant its own random draw.
+    /// Draws the duration of a sync. `queued`, the number of pending syncs, is part of the key, so that simultaneous syncs differ.
     fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
         let latency = self.faults_of(node).find_map(|(_, fault)| fault.sync).unwrap_or(self.config.sync);
         latency.draw(&mut self.key(node, now).with(queued as u64).stream())

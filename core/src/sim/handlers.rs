@@ -23,7 +23,7 @@ pub(super) struct NodeEnvironment {
     pub(super) value_sizes: ValueSizes,
     /// Keys of the nodes' random draws.
     pub(super) keys: DomainKeys,
-    /// Counts equal inputs of one instant, so that each gets other random numbers.
+    /// Counts the inputs with the same node, source and instant, so that each gets different random numbers.
     pub(super) inputs: OccurrenceCounter,
     pub(super) clocks: Clocks,
 }
@@ -33,23 +33,16 @@ impl NodeEnvironment {
     fn for_handler(&mut self, me: NodeId, incarnation: u32, source: Source, now: Time) -> HandlerEnv<'_> {
         let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks } = self;
         let rng = RngScope { run: keys, incarnation, source, earlier: EarlierInputs::Lazy(inputs) };
-        HandlerEnv {
-            me,
-            host_time: now,
-            now: clocks.local_time(me, now),
-            members,
-            adjacency,
-            value_sizes,
-            rng,
-        }
+        let local_time = clocks.local_time(me, now);
+        HandlerEnv { me, host_time: now, now: local_time, members, adjacency, value_sizes, rng }
     }
 }
 
-/// Panic message for a missing outbox, which the running handler has taken.
+/// Why `Sim::outbox` is present when a handler begins: only a running handler takes it.
 const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Gives a node an input. Not inlined, because most inputs are messages that take [`dispatch_message`](Sim::dispatch_message).
+    /// Gives a node an input. Not inlined, because it is rarely called: most inputs go through [`dispatch_message`](Sim::dispatch_message).
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
         self.begin_input(id, source);
@@ -62,7 +55,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, outbox);
     }
 
-    /// Registers an input with the per-instant occurrence counters, so that identical inputs and sends get distinct random keys.
+    /// Counts an input, so that identical inputs and sends at the same instant get different random numbers.
     #[inline(always)]
     fn begin_input(&mut self, id: NodeId, source: Source) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
@@ -117,7 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, effects);
     }
 
-    /// The one copy of [`apply_effects`](Sim::apply_effects) for all callers outside the fast path.
+    /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path share one copy of its code.
     #[inline(never)]
     fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
         self.apply_effects(id, outbox);
@@ -135,14 +128,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Applies all effects in the outbox. It is passed by value, so that its messages can be borrowed while the simulator changes.
+    /// Applies all effects, and puts the empty outbox back. Owning it allows borrowing its messages while `self` is mutated.
     #[inline(always)]
     fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {
                 QueuedEffect::SendToMany(count, message) => {
-                    // The receivers are distinct, so one check for earlier sends at this instant covers the whole batch.
+                    // The receivers are distinct, so these sends cannot repeat each other, and one check serves them all.
                     let may_repeat = self.network.may_repeat();
                     let batch;
                     (batch, receivers) = receivers.split_at(*count as usize);

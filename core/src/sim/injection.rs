@@ -1,12 +1,12 @@
 //! Injects deviations during a run, and records injection points.
 //!
-//! An injection point is a sent message or a node's input; [`deviations`](super::deviations) defines its id. Runs that neither inject nor record skip
-//! this module.
+//! An injection point is a sent message or a node's input. Runs that neither inject nor record skip this module.
 
 use std::ops::Range;
 
 use super::deviations::{Deviation, InjectionPointId, InjectionTarget, InputSource, Side};
-use super::fault::{self, FaultTransition};
+use super::fault::TransitionKind::{Begin, End};
+use super::fault::{FaultTransition, insert_transition};
 use super::host::NodeState;
 use super::network::Delivery;
 use super::{Envelope, RunOutcome, Sim, TraceEvent};
@@ -34,7 +34,7 @@ pub(super) struct FaultInjector {
     was_injected: Vec<bool>,
     /// Number of deviations that have not been injected yet.
     remaining: usize,
-    /// Injection points in this range are recorded, once all deviations have been injected.
+    /// The time range in which injection points are recorded. Recording begins only after the last deviation was injected.
     recorded_range: Range<Time>,
     recorded: Vec<InjectionPoint>,
     /// The instant to which `counts` refers.
@@ -48,9 +48,8 @@ pub(super) struct FaultInjector {
 /// What happens at an injection point.
 #[derive(Clone, Copy, Debug)]
 enum InjectionResult {
-    /// No fault is injected.
     NotInjected,
-    /// No fault is injected. The injection point was recorded in the list `recorded` at this index.
+    /// No fault is injected, and the point is now `FaultInjector::recorded[index]`.
     Recorded(usize),
     /// The deviation with this index is injected.
     Injected(usize, Deviation),
@@ -78,16 +77,14 @@ impl FaultInjector {
     /// Looks for a deviation at this injection point, and otherwise records the point. `due` is `None` if the message is lost anyway.
     fn inject_or_record(&mut self, now: Time, target: InjectionTarget, due: Option<Time>) -> InjectionResult {
         let is_recording = self.recorded_range.contains(&now);
-        let has_deviation = self.remaining > 0
+        let has_deviation_now = self.remaining > 0
             && self.deviations.iter().any(|deviation| deviation.injection_point().at == now);
-        if !is_recording && !has_deviation {
+        if !is_recording && !has_deviation_now {
             return InjectionResult::NotInjected;
         }
         let id = InjectionPointId { at: now, what: target, nth: self.count_occurrence(now, target) };
-        if has_deviation
-            && let Some(index) =
-                self.deviations.iter().position(|deviation| deviation.injection_point() == id)
-        {
+        let is_here = |deviation: &Deviation| deviation.injection_point() == id;
+        if has_deviation_now && let Some(index) = self.deviations.iter().position(is_here) {
             self.remaining -= usize::from(!self.was_injected[index]);
             self.was_injected[index] = true;
             return InjectionResult::Injected(index, self.deviations[index]);
@@ -115,7 +112,7 @@ impl FaultInjector {
         1
     }
 
-    /// Sets `bears` ("changed the durable state") on the recorded input at `index`, and on the message that caused this input.
+    /// Notes that the recorded input at `index` changed the durable state. If the input is a message, also marks the point of its sending.
     fn mark_state_changed(&mut self, index: usize) {
         self.recorded[index].bears = true;
         let InjectionPointId { at, what, .. } = self.recorded[index].decided;
@@ -140,11 +137,6 @@ impl FaultInjector {
             message.due = new;
         }
     }
-
-    /// Returns the indices of the deviations that were not injected.
-    fn missed(&self) -> Vec<usize> {
-        (0..self.was_injected.len()).filter(|index| !self.was_injected[*index]).collect()
-    }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
@@ -157,11 +149,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self
     }
 
-    /// Runs until the end of the recorded time range.
+    /// Runs until the end of the range that was given to [`record_points_in`](Sim::record_points_in).
     pub fn run_recording(&mut self) -> RunOutcome {
         self.bounds.stops_at =
             self.fault_injector.as_ref().map_or(Time::ZERO, |injector| injector.recorded_range.end);
-        // This function shares the loop of `run`, because a second copy of the loop makes each event about 7% slower.
+        // Reuses `run`: with a second copy of the event loop in the binary, each event is about 7% slower.
         self.run()
     }
 
@@ -173,7 +165,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the indices of the deviations that were not injected, because their message or input did not occur.
     pub fn missed_deviations(&self) -> Vec<usize> {
-        self.fault_injector.as_ref().map_or_else(Vec::new, |injector| injector.missed())
+        let Some(injector) = &self.fault_injector else { return Vec::new() };
+        (0..injector.deviations.len()).filter(|index| !injector.was_injected[*index]).collect()
     }
 
     /// Applies the matching deviation, if any, to the planned `delivery` of a message that is sent now.
@@ -182,8 +175,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn inject_message_fault(&mut self, from: NodeId, to: NodeId, delivery: Delivery) -> Delivery {
         self.detect_state_change();
         let Some(injector) = &mut self.fault_injector else { return delivery };
-        match injector.inject_or_record(self.now, InjectionTarget::Message { from, to }, delivery.first_due())
-        {
+        let target = InjectionTarget::Message { from, to };
+        match injector.inject_or_record(self.now, target, delivery.first_due()) {
             InjectionResult::NotInjected | InjectionResult::Recorded(_) => delivery,
             InjectionResult::Injected(index, deviation) => {
                 self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
@@ -232,32 +225,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record_rare(TraceEvent::Deviates(index, deviation), deviation);
         let Some((side, fault)) = deviation.to_node_fault() else { return };
-        // No fault lasts longer than the storm.
-        let end =
-            fault.lasts.map_or(self.faults.storm_end, |lasts| self.now + lasts).min(self.faults.storm_end);
+        let storm_end = self.faults.storm_end;
+        let end = fault.lasts.map_or(storm_end, |lasts| self.now + lasts).min(storm_end);
         if self.now >= end {
             return;
         }
         let fault = self.faults.push(fault);
         self.faults.from_deviations.push(fault);
-        fault::insert_transition(
-            &mut self.faults.transitions,
-            FaultTransition { at: end, kind: fault::TransitionKind::End, fault },
-        );
+        let transition = |at, kind| FaultTransition { at, kind, fault };
+        insert_transition(&mut self.faults.transitions, transition(end, End));
         match side {
             Side::Before => self.begin_fault(fault),
             // The fault begins after this input and before all other events of this instant.
-            Side::After => {
-                fault::insert_transition(
-                    &mut self.faults.transitions,
-                    FaultTransition { at: self.now, kind: fault::TransitionKind::Begin, fault },
-                );
-            }
+            Side::After => insert_transition(&mut self.faults.transitions, transition(self.now, Begin)),
         }
         self.update_next_check();
     }
 
-    /// Marks the last recorded input if it has changed its node's durable state.
+    /// Marks the last recorded input if its handler, which has run by now, changed the node's durable state.
     fn detect_state_change(&mut self) {
         let Some(injector) = &mut self.fault_injector else { return };
         let Some((index, old_hash)) = injector.last_input.take() else { return };

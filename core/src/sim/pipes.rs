@@ -14,7 +14,7 @@ use crate::base::time::{Span, Time};
 const MIN_PIPE_DELAY: Span = Span::from_nanos(10_000);
 /// Maximum number of times that [`MIN_PIPE_DELAY`] is doubled. This limits the delay in an empty pipe to about 5 ms.
 const MAX_DOUBLINGS: u32 = 8;
-/// Maximum gap between two messages of a node that leave one after the other.
+/// Maximum gap between two messages of a node when the second one has to wait for the first.
 const MAX_PIPE_GAP: Span = Span::from_nanos(10_000);
 /// Maximum delay caused by earlier messages in the pipe. Once this delay is reached, messages leave without gaps.
 const MAX_QUEUE_DELAY: Span = Span::from_millis(10);
@@ -31,11 +31,11 @@ pub(super) struct Pipes {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Pipe {
-    /// Time at which the last message leaves.
+    /// Time at which the most recently printed message leaves the pipe.
     leaves_at: Time,
-    /// Time of the last handler that printed a message.
+    /// Time at which the node last printed a message.
     printed_at: Time,
-    /// Number of messages that the last handler has printed.
+    /// Number of messages printed at that instant.
     lines: u64,
 }
 
@@ -63,6 +63,7 @@ impl Pipes {
         pipe.lines += 1;
         let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
+        // A random word has n trailing zeros with probability 2^-(n+1).
         let doublings = rng.next_word().trailing_zeros().min(MAX_DOUBLINGS);
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
         let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));

@@ -9,11 +9,11 @@ use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether the nodes send messages without end. Continues the run without timers and clients, for at most `event_budget` events. Read
-    /// the run's results first, because this call changes them.
+    /// Returns whether the nodes keep sending messages when the run continues without timers and clients.
+    /// Gives up with `false` after `event_budget` events. This changes the run's results, so read them first.
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
         self.observer = None;
-        // More hops than any chain in which each node forwards a message once.
+        // If each node forwards a message only once, every chain of messages is shorter than this.
         let max_hops = 2 * self.env.members.present_count() + 20;
         for _ in 0..max_hops {
             // One hop: deliver every message that was sent up to now.
@@ -47,9 +47,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 | ScheduledEvent::FinishSync(_)
                 | ScheduledEvent::ServiceRequest(_)
                 | ScheduledEvent::ServiceResponse(_)),
-            ) => {
-                self.process_event(event);
-            }
+            ) => self.process_event(event),
             Err(
                 ScheduledEvent::WaveEnd
                 | ScheduledEvent::Alarm(_)

@@ -26,7 +26,7 @@ pub enum RunOutcome {
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of all events so far, of everything that is in flight, and of the counters.
     pub fn digest(&self) -> Digest {
-        // Use `self.counters` without the clients' statistics, which differ when the same requests are replayed from an explicit schedule.
+        // Not `self.counters()`: it adds the clients' statistics, which change when a run is replayed from an explicit schedule.
         let parts = [self.hash_of_in_flight(), hash_of_counters(&self.counters)];
         Digest(parts.into_iter().fold(self.digest.events, fold_digest))
     }
@@ -84,7 +84,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         &self.faults.kills
     }
 
-    /// Returns for each fault, in the order of the schedule, the number of messages that were dropped because the fault cut their links.
+    /// Returns how many messages each fault dropped by cutting links, in the order of the fault schedule.
     pub fn drops_by_fault(&self) -> &[u64] {
         &self.faults.drops_by_fault
     }

@@ -1,6 +1,6 @@
 //! Tracks which disks hold given values, to detect when a wipe destroys the last durable copy.
 //!
-//! Counter increments have no identity, so they are tracked by how much of each counter slot a node knows.
+//! The increments of a counter cannot be told apart, so for counters it tracks how much of each node's total the other nodes know.
 //!
 //! This module knows no protocol. It uses the events in which nodes report their values. Without such events, it assumes that a node holds
 //! every value that it received in a message or request.
@@ -23,11 +23,11 @@ pub struct DurableCopies<'a> {
     ///
     /// A slot holds the increments that one node accepted. Its extent is the sum of their absolute values, so it only grows.
     slots: IndexMap<Slot, IndexMap<NodeId, u64>>,
-    /// Whether an increment was lost with the last disk that held it.
+    /// Whether a wipe destroyed the last copy of some increment.
     has_lost_increment: bool,
 }
 
-/// The nodes that hold a value, tracked in two ways.
+/// The nodes that hold a value, according to their own events and according to the messages that they received.
 #[derive(Debug)]
 struct ValueCopies<'a> {
     value: &'a Value,
@@ -40,13 +40,14 @@ struct ValueCopies<'a> {
 #[derive(Debug, Default)]
 struct Holders {
     nodes: IndexSet<NodeId>,
-    /// Whether at some time the last holder lost its disk.
+    /// Whether a wipe has ever left `nodes` empty.
     was_lost: bool,
 }
 
 impl Holders {
     fn wipe(&mut self, node: NodeId) {
-        self.was_lost |= self.nodes.swap_remove(&node) && self.nodes.is_empty();
+        let was_holder = self.nodes.swap_remove(&node);
+        self.was_lost |= was_holder && self.nodes.is_empty();
     }
 }
 

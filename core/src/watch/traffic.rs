@@ -1,4 +1,4 @@
-//! Measures messages in bytes: the length of each line that `serve` would write, plus the simulated sizes of its values.
+//! Measures messages in bytes: the length of the JSON line that a real node would print, plus the simulated sizes of the values in it.
 //!
 //! This is an observer, so a run that does not measure bytes pays nothing.
 
@@ -14,19 +14,24 @@ use crate::sim::regions::RegionLinks;
 use crate::sim::{Envelope, Observer, TraceEvent};
 use crate::watch::recording::body_type;
 
-/// Counts the bytes of messages between nodes, and passes all events on.
+/// An observer that counts the bytes of messages between nodes, and forwards all events to the next observer.
 pub struct Traffic<'a> {
     next: Option<&'a mut dyn Observer>,
     regions: Option<Arc<RegionLinks>>,
     value_sizes: ValueSizes,
-    /// Bytes that each node sent and received, indexed by node.
-    nodes: Vec<(u64, u64)>,
+    nodes: Vec<NodeBytes>,
     /// (message count, total bytes) for each message type.
     kinds: IndexMap<String, (u64, u64)>,
     /// Bytes sent, keyed by the indices of (source region, destination region).
     between_regions: IndexMap<(usize, usize), u64>,
     /// Reusable buffer for serializing a message.
     body: Vec<u8>,
+}
+
+#[derive(Clone, Default)]
+struct NodeBytes {
+    sent: u64,
+    received: u64,
 }
 
 /// The traffic of a run in bytes.
@@ -50,7 +55,7 @@ impl<'a> Traffic<'a> {
         regions: Option<Arc<RegionLinks>>,
         next: Option<&'a mut dyn Observer>,
     ) -> Traffic<'a> {
-        let nodes = vec![(0, 0); nodes as usize];
+        let nodes = vec![NodeBytes::default(); nodes as usize];
         let kinds = IndexMap::default();
         let (value_sizes, between_regions) = (ValueSizes::NONE, IndexMap::default());
         Traffic { next, regions, value_sizes, nodes, kinds, between_regions, body: Vec::new() }
@@ -62,15 +67,11 @@ impl<'a> Traffic<'a> {
         Traffic { value_sizes, ..self }
     }
 
-    fn count_message(
-        &mut self,
-        Envelope { src, dst, .. }: Envelope,
-        message: &dyn Payload,
-        is_delivered: bool,
-    ) {
+    fn count_message(&mut self, envelope: Envelope, message: &dyn Payload, is_delivered: bool) {
+        let Envelope { src, dst, .. } = envelope;
         let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
-        self.nodes[src.index()].0 += bytes;
-        self.nodes[dst.index()].1 += if is_delivered { bytes } else { 0 };
+        self.nodes[src.index()].sent += bytes;
+        self.nodes[dst.index()].received += if is_delivered { bytes } else { 0 };
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = body_type(body);
         let (kind_count, kind_bytes) = match self.kinds.get_mut(&*kind) {
@@ -88,10 +89,10 @@ impl<'a> Traffic<'a> {
     pub fn finish(self) -> ByteTotals {
         let mut kinds: Vec<_> =
             self.kinds.into_iter().map(|(kind, (count, bytes))| (kind, count, bytes)).collect();
-        sort::by(&mut kinds, |a, b| (b.2, &a.0).cmp(&(a.2, &b.0)));
+        sort::by(&mut kinds, |(a, _, a_bytes), (b, _, b_bytes)| b_bytes.cmp(a_bytes).then(a.cmp(b)));
         ByteTotals {
-            sent: self.nodes.iter().map(|(sent, _)| sent).sum(),
-            busiest: self.nodes.iter().map(|(sent, received)| sent + received).max().unwrap_or(0),
+            sent: self.nodes.iter().map(|node| node.sent).sum(),
+            busiest: self.nodes.iter().map(|node| node.sent + node.received).max().unwrap_or(0),
             between_regions: self.between_regions.values().sum(),
             busiest_regions: self.between_regions.into_iter().max_by_key(|&(link, bytes)| (bytes, link)),
             kinds,

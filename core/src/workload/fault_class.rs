@@ -9,10 +9,9 @@ pub enum FaultClass {
     Partition,
     /// Hosts go down, and nodes restart from their disks.
     Crash,
-    /// A host goes down and loses its disk. Values that no other node had by then are forgiven.
+    /// A host goes down and loses its disk. Judges excuse the loss of values that only this node had.
     ///
-    /// If all nodes that have a value lose their disks before they can pass it on, no protocol can keep the value. Such a loss needs
-    /// wipes together with another class of faults.
+    /// Together with other faults, wipes can destroy every copy of a value before it is passed on. No protocol can prevent that.
     Wipe,
     /// Hosts are paused. After the pause they process everything that arrived in the meantime.
     Pause,

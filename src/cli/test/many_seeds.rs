@@ -40,13 +40,13 @@ pub(super) fn test(
         Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
     };
     let requested_runs = seeds.end - seeds.start;
-    let counts = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
-    let first_failing = counts.first.as_ref().map(|(seed, _)| with_seed(*seed));
+    let stats = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
+    let first_failing = stats.first.as_ref().map(|(seed, _)| with_seed(*seed));
     let save_result = first_failing.as_ref().map(|failing| save::save_failing_scenario(protocol, failing));
     let save_result = save_result.transpose();
     let path = save_result.as_ref().ok().and_then(Option::as_deref);
-    print_summary(args.json, base, &counts, columns, requested_runs, path, out)?;
-    if let Err(interrupted) = check_complete(&counts, requested_runs) {
+    print_summary(args.json, base, &stats, columns, requested_runs, path, out)?;
+    if let Err(interrupted) = check_complete(&stats, requested_runs) {
         return save_result.and(Err(interrupted));
     }
     if let (Some(failing), Some(path)) = (&first_failing, path) {
@@ -56,11 +56,11 @@ pub(super) fn test(
         shrink_if_requested(built_in, args, loaded, failing, path, interrupt, out)?;
     }
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
-    let unknown = counts.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
+    let unknown = stats.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
     let scenario = first_failing.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
     let replay = replay_command(scenario.seed);
     rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
-    save_result.map(|_| counts.exit_code())
+    save_result.map(|_| stats.exit_code())
 }
 
 /// Returns the names of all figures that the outcome of a seed depends on.
@@ -80,30 +80,30 @@ pub(super) fn run_seeds(
     interrupt: &Interrupt,
     run_seed: &(dyn Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync),
 ) -> Result<SeedStats, Failure> {
-    let (mut counts, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
+    let (mut stats, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
     let jobs = jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     sweep(seeds, jobs, interrupt.flag(), run_seed, |outcome| {
-        outcome.iter().for_each(|outcome| counts.add(outcome));
-        bar.show(counts.runs, Some(counts.failures));
+        outcome.iter().for_each(|outcome| stats.add(outcome));
+        bar.show(stats.runs, Some(stats.failures));
         Ok(())
     })?;
-    Ok(counts)
+    Ok(stats)
 }
 
 /// Prints the summary, unless no seed was run.
 pub(super) fn print_summary(
     as_json: bool,
     scenario: &Scenario,
-    counts: &SeedStats,
+    stats: &SeedStats,
     columns: &[Column],
     requested_runs: u64,
     saved_path: Option<&Path>,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    match (counts.runs, as_json) {
+    match (stats.runs, as_json) {
         (0, _) => Ok(()),
-        (_, true) => print(out, &format_json(scenario, counts, columns, requested_runs)),
-        (_, false) => print(out, &format_summary(scenario, counts, columns, requested_runs, saved_path)),
+        (_, true) => print(out, &format_json(scenario, stats, columns, requested_runs)),
+        (_, false) => print(out, &format_summary(scenario, stats, columns, requested_runs, saved_path)),
     }
 }
 
@@ -117,9 +117,9 @@ pub(super) fn check_complete(
 }
 
 /// Returns the result of all seeds in a sentence.
-fn format_conclusion(counts: &SeedStats, requested_runs: u64) -> String {
-    let SeedStats { runs, failures, unknown, .. } = counts;
-    match &counts.first {
+fn format_conclusion(stats: &SeedStats, requested_runs: u64) -> String {
+    let SeedStats { runs, failures, unknown, .. } = stats;
+    match &stats.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
         None if *runs < requested_runs => {
             format!("The test is not complete: {runs} of {requested_runs} runs were made.")
@@ -132,88 +132,87 @@ fn format_conclusion(counts: &SeedStats, requested_runs: u64) -> String {
 /// Returns the summary as text.
 fn format_summary(
     scenario: &Scenario,
-    counts: &SeedStats,
+    stats: &SeedStats,
     columns: &[Column],
     requested_runs: u64,
     saved_path: Option<&Path>,
 ) -> String {
-    let verdict = match counts.exit_code() {
-        0 if counts.runs == requested_runs => "PASS",
+    let verdict = match stats.exit_code() {
+        0 if stats.runs == requested_runs => "PASS",
         1 => "FAIL",
         _ => "UNKNOWN",
     };
     let workload = &scenario.workload;
     let nodes = format_count(scenario.members().present_count().into(), "node");
-    let counts_line = format!(
+    let totals_line = format!(
         "      {} under {}, {nodes}: {} of {} seeds failed{}",
         scenario.protocol_or_program(),
         workload.name,
-        counts.failures,
-        counts.runs,
-        if counts.unknown > 0 { format!(", {} unknown", counts.unknown) } else { String::new() }
+        stats.failures,
+        stats.runs,
+        if stats.unknown > 0 { format!(", {} unknown", stats.unknown) } else { String::new() }
     );
-    let heading = [format!("{verdict}  {}", format_conclusion(counts, requested_runs)), counts_line];
+    let heading = [format!("{verdict}  {}", format_conclusion(stats, requested_runs)), totals_line];
     let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
-    if let (count, Some(warning)) = &counts.warned {
-        let line = format!("WARN in {count} of {} seeds, first: {}", counts.runs, printable(warning));
+    if let (count, Some(warning)) = &stats.warned {
+        let line = format!("WARN in {count} of {} seeds, first: {}", stats.runs, printable(warning));
         _ = writeln!(text, "{}\n", wrapped(&line, 5));
     }
     let mut row = |label: &str, value: String| {
         _ = writeln!(text, "{}", wrapped(&format!("{label:<15} {value}"), 16));
     };
-    row("failure rate", counts.failure_rate().to_string());
+    row("failure rate", stats.failure_rate().to_string());
     if scenario.shares_random_graph() {
         row("", SHARED_GRAPH.to_owned());
     }
     // Repairs cannot be counted for an external program, because its messages are opaque.
     let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";
-    let events = FAULT_EVENTS.iter().zip(counts.acted).filter(|((_, figure), _)| is_measurable(figure));
+    let events = FAULT_EVENTS.iter().zip(stats.acted).filter(|((_, figure), _)| is_measurable(figure));
     let events = events.map(|((name, _), count)| format!("{name}: {count}"));
-    let reached = counts.reached.iter().map(|(name, count)| format!("{name}: {count}"));
+    let reached = stats.reached.iter().map(|(name, count)| format!("{name}: {count}"));
     row("seeds in which", events.chain(reached).collect::<Vec<_>>().join("; "));
-    for (name, _) in counts.reached.iter().filter(|(_, count)| *count == 0) {
+    for (name, _) in stats.reached.iter().filter(|(_, count)| *count == 0) {
         let warning = "held in no seed, so the test never reaches the state that this condition describes";
         row("WARN", format!("\"{name}\" {warning}"));
     }
-    if let Some((seed, reason)) = &counts.first {
+    if let Some((seed, reason)) = &stats.first {
         row("first failure", format!("seed {seed}: {}", printable(reason)));
         // Paths and commands are not wrapped, so that users can copy them.
         saved_path.into_iter().for_each(|path| text += &format_row("saved", &path.display().to_string()));
         text += &format_row("replay", &replay_command(*seed));
-    } else if let Some((seed, reason)) = &counts.first_unknown {
+    } else if let Some((seed, reason)) = &stats.first_unknown {
         row("first unknown", format!("seed {seed}: {}", printable(reason)));
         text += &format_row("replay", &replay_command(*seed));
     }
-    let table =
-        distributions(columns, &counts.values, &format!("over {}", format_count(counts.runs, "seed")));
+    let table = distributions(columns, &stats.values, &format!("over {}", format_count(stats.runs, "seed")));
     if table.is_empty() { text } else { format!("{text}\n{table}") }
 }
 
-fn format_json(scenario: &Scenario, counts: &SeedStats, columns: &[Column], requested_runs: u64) -> String {
-    let Rate { estimate, low, high } = counts.failure_rate();
+fn format_json(scenario: &Scenario, stats: &SeedStats, columns: &[Column], requested_runs: u64) -> String {
+    let Rate { estimate, low, high } = stats.failure_rate();
     let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
     let mut json = json!({
         "format": crate::run::report::FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
         "protocol": scenario.protocol_or_program(),
         "workload": scenario.workload.name,
-        "runs": counts.runs,
-        "complete": counts.runs == requested_runs,
-        "failures": counts.failures,
-        "unknown": counts.unknown,
+        "runs": stats.runs,
+        "complete": stats.runs == requested_runs,
+        "failures": stats.failures,
+        "unknown": stats.unknown,
         "failure_rate": { "estimate": estimate, "low": low, "high": high },
         "shared_graph": scenario.shares_random_graph(),
-        "first_failure": counts.first.as_ref().map(to_json),
-        "first_unknown": counts.first_unknown.as_ref().map(to_json),
+        "first_failure": stats.first.as_ref().map(to_json),
+        "first_unknown": stats.first_unknown.as_ref().map(to_json),
         "figures": {}, "reached": {}, "seeds_in_which": {},
     });
-    for (column, values) in columns.iter().zip(&counts.values) {
+    for (column, values) in columns.iter().zip(&stats.values) {
         json["figures"][column.key()] = in_json(Quantiles::of(column, values));
     }
-    for (name, count) in &counts.reached {
+    for (name, count) in &stats.reached {
         json["reached"][name] = (*count).into();
     }
-    for ((_, name), count) in FAULT_EVENTS.iter().zip(counts.acted) {
+    for ((_, name), count) in FAULT_EVENTS.iter().zip(stats.acted) {
         json["seeds_in_which"][name] = count.into();
     }
     format!("{json:#}\n")

@@ -27,14 +27,15 @@ use crate::process::read_clock;
 /// Time within which a killed process usually exits.
 const USUAL_EXIT_TIME: Duration = Duration::from_millis(3);
 
-/// Maximum time for which a supervisor tries to kill processes. A limit is needed, because processes of another user cannot be killed.
+/// How long a supervisor keeps trying to kill processes. It must give up eventually, because it cannot kill those of another user.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Exit status of a supervisor whose node could not be started, or whose runner has ended.
 const EXIT_NO_NODE: u8 = 1;
 
-/// Values of `target_state`: whether the runner wants the node's processes to run or to be stopped.
+/// The runner wants the node's processes to run.
 const RUNNING: usize = 0;
+/// The runner wants the node's processes to be stopped.
 const STOPPED: usize = 1;
 
 /// Spawns and supervises a node. When the node or the runner (the parent process) exits, kills the node and its descendants.
@@ -61,7 +62,7 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner_pid) {
         return Ok(EXIT_NO_NODE);
     }
-    let node = match node.process_group(0).spawn() {
+    let node_pid = match node.process_group(0).spawn() {
         Ok(node) => Pid::from_child(&node),
         Err(error) => {
             report_spawn_error(&error, out)?;
@@ -73,20 +74,20 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     let mut state = RUNNING;
     while !should_exit.load(Ordering::Relaxed) {
         while let Ok(Some((pid, status))) = wait(WaitOptions::NOHANG) {
-            if pid == node {
-                kill_all(node);
+            if pid == node_pid {
+                kill_all(node_pid);
                 return Ok(exit_with_status(status));
             }
         }
         let target_state = target_state.load(Ordering::Relaxed);
         if state != target_state {
             state = target_state;
-            signal_all(node, if target_state == STOPPED { Signal::STOP } else { Signal::CONT });
+            signal_all(node_pid, if state == STOPPED { Signal::STOP } else { Signal::CONT });
         }
         // Each signal handler writes to this pipe, so this read returns when a signal arrives.
         _ = wakeups.read(&mut [0; 64]);
     }
-    kill_all(node);
+    kill_all(node_pid);
     Ok(EXIT_NO_NODE)
 }
 
@@ -135,7 +136,7 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
 /// a run would depend on the variables of the user's shell.
 fn pad_environment(node: &mut Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
-    /// The total length is rounded up to a multiple of this.
+    /// The total size in bytes is rounded up to a multiple of this.
     const ALIGNMENT: usize = 1 << 14;
     let mut variables: IndexMap<OsString, OsString> = std::env::vars_os().collect();
     for (name, value) in node.get_envs() {
@@ -163,8 +164,7 @@ fn close_pipes() -> io::Result<()> {
     let dev_null = File::options().read(true).write(true).open("/dev/null")?;
     stdio::dup2_stdin(&dev_null)?;
     stdio::dup2_stdout(&dev_null)?;
-    stdio::dup2_stderr(&dev_null)?;
-    Ok(())
+    Ok(stdio::dup2_stderr(&dev_null)?)
 }
 
 /// Kills the node and all its descendants, and waits for their exit.
@@ -198,23 +198,23 @@ fn signal_all(node_pid: Pid, signal: Signal) {
 fn list_descendants() -> Vec<Pid> {
     let read_pid_and_parent = |pid: i32| {
         let stat = std::fs::read(format!("/proc/{pid}/stat")).ok()?;
-        // In `/proc/<pid>/stat`, the name may contain any character and ends at the last parenthesis. The state and the parent's id follow.
+        // The format is `pid (name) state ppid ...`. The name may contain any character, so skip to the last parenthesis.
         let fields = stat.rsplit(|byte| *byte == b')').next()?;
         let parent = std::str::from_utf8(fields).ok()?.split_whitespace().nth(1)?.parse().ok()?;
         Some((Pid::from_raw(pid)?, Pid::from_raw(parent)?))
     };
     let pids = list_ids("/proc").unwrap_or_default();
-    let parents_by_pid: Vec<(Pid, Pid)> = pids.iter().filter_map(|pid| read_pid_and_parent(*pid)).collect();
+    let parent_links: Vec<(Pid, Pid)> = pids.iter().filter_map(|pid| read_pid_and_parent(*pid)).collect();
     let mut tree = vec![process::getpid()];
     let mut index = 0;
     while let Some(parent) = tree.get(index).copied() {
         index += 1;
-        tree.extend(parents_by_pid.iter().filter(|(_, ppid)| *ppid == parent).map(|(child, _)| *child));
+        tree.extend(parent_links.iter().filter(|(_, ppid)| *ppid == parent).map(|(child, _)| *child));
     }
     tree.split_off(1)
 }
 
-/// Ends this process in the same way as the node ended: by the same signal, or with the same exit status.
+/// Returns the node's exit code. If a signal ended the node, raises the same signal in this process instead.
 fn exit_with_status(status: WaitStatus) -> u8 {
     if let Some(signal) = status.terminating_signal() {
         // The supervisor writes no core dump, because only the node's core dump is useful.

@@ -23,7 +23,7 @@ pub struct ComparedRuns {
 }
 
 impl ComparedRuns {
-    /// Adds a run.
+    /// Adds a run at a grid point, and keeps its values for `columns`.
     pub fn add(&mut self, point: &str, run: &RunLine, columns: &[Column]) {
         let figures =
             columns.iter().map(|column| run.figures.get(&column.key()).copied().flatten()).collect();
@@ -98,7 +98,7 @@ impl Comparison {
         comparison
     }
 
-    /// Returns whether significantly more runs fail in the second sweep. A single new failure is enough if no run was fixed.
+    /// Returns whether more runs fail in the second sweep. If some runs were fixed, the difference must be statistically significant.
     pub fn fails_more(&self) -> bool {
         let (broken, fixed) = (self.broken.iter().map(|(_, count, _)| count).sum(), self.mended);
         broken > fixed && (fixed == 0 || sign_test(broken, fixed) <= SIGNIFICANCE_LEVEL)
@@ -123,7 +123,7 @@ impl Comparison {
 }
 
 impl Change {
-    /// Returns the relative change of the median. Positive means worse, negative means better.
+    /// Returns the relative change of the median: 0.1 means 10 % worse, and -0.1 means 10 % better.
     pub fn worse_by(&self, column: &Column) -> f64 {
         let (before, after) = (self.before.p50, self.after.p50);
         let change = match (before.is_finite(), after.is_finite()) {
@@ -169,7 +169,7 @@ fn compare_column(
     })
 }
 
-/// Returns the two-sided p-value of a sign test for two counts. Pairs without a difference must not be counted.
+/// Returns the two-sided p-value of a sign test in which `a` pairs changed in one direction and `b` in the other. Ties do not count.
 pub fn sign_test(a: u64, b: u64) -> f64 {
     let (n, min) = (a + b, a.min(b));
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.

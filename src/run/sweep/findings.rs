@@ -21,23 +21,23 @@ use crate::sim::ENGINE;
 
 /// Format version of the JSON summary.
 pub const FORMAT: u32 = 2;
-/// Name of the figure that measures cost. Among the grid points without a failed run, the cheapest one minimizes this figure.
+/// Name of the figure by which grid points are ranked to find the cheapest one.
 pub const COST: &str = "msgs_per_value";
 /// Like [`COST`], but in bytes. Only used if bytes were measured.
 pub(super) const BYTES_COST: &str = "bytes_per_value";
-/// Figure that the latency limit applies to.
+/// Name of the figure that [`Findings::within`] limits.
 pub const LATENCY: &str = "time_to_all_p99";
 /// Maximum number of failure kinds in the text output. The JSON summary lists all kinds.
 const MAX_PRINTED_KINDS: usize = 10;
 
-/// The results of a sweep together with what was run.
+/// The results of a sweep, with its scenario and its grid of settings.
 #[derive(Debug)]
 pub struct Findings<'a> {
     /// The scenario without the varied settings.
     pub scenario: &'a Scenario,
     /// Description of the sweep.
     pub manifest: &'a Manifest,
-    /// Points of the grid.
+    /// Points of the grid: one for each combination of the varied settings.
     pub points: &'a [Point],
     /// Statistics over the runs.
     pub survey: &'a SweepSummary,
@@ -63,7 +63,7 @@ pub enum SaveOutcome {
     },
     /// The scenario could not be saved.
     Unsaved {
-        /// Reason.
+        /// Why saving failed.
         why: String,
     },
 }
@@ -157,9 +157,7 @@ impl Findings<'_> {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");
         }
         for (index, cheapest) in self.cheapest().iter().enumerate() {
-            if index == 0 {
-                text.push('\n');
-            }
+            text += if index == 0 { "\n" } else { "" };
             write_row(&mut text, if index == 0 { "cheapest" } else { "" }, cheapest);
         }
         if let Some(fewest) = self.describe_fewest_bytes() {
@@ -195,7 +193,8 @@ impl Findings<'_> {
         self.environments().iter().filter_map(cheapest).collect()
     }
 
-    /// Describes the passing grid point with the fewest bytes per value. Needs a complete sweep with a single environment.
+    /// Describes the passing grid point with the fewest bytes per value. `None` if the sweep is incomplete, or varies settings other
+    /// than protocol and topology.
     fn describe_fewest_bytes(&self) -> Option<String> {
         if self.manifest.vary.is_empty() || !self.is_complete() {
             return None;
@@ -206,7 +205,7 @@ impl Findings<'_> {
         Some(format!("{}: {bytes:.0} {BYTES_COST}", self.points[index]))
     }
 
-    /// Describes the cheapest passing grid point of `environment`, or says that none passes. `indices` index into `self.points`.
+    /// Describes the cheapest passing point among `indices`, or says that none passes. `environment` has the settings that they share.
     fn describe_cheapest(&self, environment: &Point, indices: &[usize]) -> Option<String> {
         let Findings { points, survey, within, .. } = self;
         let has_passing_point = indices.iter().any(|index| self.meets_requirements(&survey.points[*index]));
@@ -288,9 +287,8 @@ impl Findings<'_> {
     fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
         let is_unique = |segment: &str| keys().filter(|key| last_segment(key) == segment).count() == 1;
-        keys()
-            .map(|key| if is_unique(last_segment(key)) { last_segment(key) } else { key }.to_owned())
-            .collect()
+        let heading = |key| Some(last_segment(key)).filter(|segment| is_unique(segment)).unwrap_or(key);
+        keys().map(|key| heading(key).to_owned()).collect()
     }
 
     /// Builds the human-readable table, with one row per point and the median and the worst value of each figure.

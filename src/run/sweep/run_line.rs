@@ -30,11 +30,10 @@ pub struct RunLine {
     pub reason: Option<String>,
     /// Digest of the trace.
     pub digest: String,
-    /// Figures by key. `None` if the run has no value for the figure, infinity if the measured event never happened.
+    /// Figures by JSON key. A value is `None` if there was nothing to measure, and infinite if the measured event never happened.
     pub figures: IndexMap<String, Option<f64>>,
 }
 
-/// JSON fields of a line, for writing.
 #[derive(Serialize)]
 struct LineToWrite<'a> {
     seed: u64,
@@ -48,7 +47,6 @@ struct LineToWrite<'a> {
     figures: &'a IndexMap<String, Metric>,
 }
 
-/// JSON fields of a line, for reading.
 #[derive(Deserialize)]
 struct ParsedRunLine<'a> {
     seed: u64,
@@ -119,7 +117,7 @@ impl Line for RunLine {
     }
 }
 
-/// Describes a failure without a reported problem: a missed bound, or an unknown verdict.
+/// Describes a failure for which no judge reported a problem: a missed bound, or an unknown verdict.
 fn describe_failure(fingerprint: &str, summary: &Summary) -> String {
     match fingerprint.strip_prefix("bound: ") {
         Some(name) => {

@@ -5,7 +5,7 @@ use crate::base::text::{WIDTH, csv_field};
 /// A table with a heading row and rows of equal length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// Headings that span several columns, each with its number of columns. Columns without such a heading have an empty string.
+    /// The upper heading row, as (heading, number of columns that it spans). Columns outside any group have an empty heading.
     pub groups: Vec<(String, usize)>,
     /// Number of leading columns that identify a row. They are repeated when a wide table is split.
     pub keys: usize,

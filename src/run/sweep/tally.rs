@@ -23,7 +23,7 @@ pub struct SeedOutcome {
     pub reached: Vec<(&'static str, bool)>,
     /// The first warning of the report.
     pub warning: Option<String>,
-    /// Value for each column.
+    /// The run's value for each column of the table; `None` if it has none.
     pub figures: Vec<Option<f64>>,
 }
 
@@ -121,7 +121,7 @@ impl SeedStats {
         Rate::from_counts(self.failures, self.runs - self.unknown)
     }
 
-    /// Returns the exit code of the command: 0 if all seeds pass, 1 if one fails, 2 if none fails but a verdict is unknown.
+    /// Returns the exit code of the command: 0 if all seeds pass, 1 if any fails, 2 if none fails but a verdict is unknown.
     pub fn exit_code(&self) -> u8 {
         match (self.failures, self.unknown) {
             (0, 0) => 0,

@@ -32,7 +32,6 @@ const UNSERIALIZABLE: u64 = 0x0BAD_5E1A_1121_AB1E;
 /// Hashed in place of a skipped field, so that `{a: 1}` and `{b: 1}` get different hashes.
 const SKIPPED: u64 = 0x1EF7_0007;
 
-/// A serde `Serializer` that writes to a hasher.
 struct HashSerializer<'a, C>(&'a mut Words<C>);
 
 /// Hashes the elements of a sequence or map, then their count. The count comes last because serde may not know it in advance.
@@ -175,7 +174,7 @@ impl<'a, C: HashState> Serializer for HashSerializer<'a, C> {
         self.0.write_u32(variant);
         Ok(self)
     }
-    /// Equivalent to serde's default, which generates more code for each type of sequence.
+    /// Does the same as serde's default method, but compiles to less code for each type of sequence.
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> HashResult {
         let mut hasher = SeqHasher { hasher: self.0, count: 0 };
         for element in elements {

@@ -15,12 +15,12 @@ use crate::node::{
     RequestOf, RngScope, Source,
 };
 
-/// An effect that the host must apply, with JSON bodies. Timers and events are handled in this module.
+/// An effect that the host must apply, with its body as JSON. Timers and events never reach the host.
 pub(super) enum WireEffect {
     Send(NodeId, String),
     Reply(u64, String),
     Reject(u64, Rejection),
-    /// A request to a service. The second field is the number that the node gave to the request, the third is the JSON body.
+    /// A request to a service, as (service, the node's id for the request, body).
     Ask(Service, u64, String),
     /// Stop serving the node, because one of its messages cannot be sent as JSON.
     Abort(NotSerializable),
@@ -31,7 +31,7 @@ pub(super) trait ErasedNode {
     /// Starts the node. The effects of the start are applied only at the next input, because peers may not have started yet.
     fn start(&mut self, me: NodeId, members: Members, now: Time);
 
-    /// Returns whether a message type is a request of clients or of Maelstrom.
+    /// Returns whether a message with the `type` `tag` is a client's request or Maelstrom's `topology`, and so not from a peer.
     fn is_request(&self, tag: &str, body: &str) -> bool;
 
     /// Passes a peer's message to the node.
@@ -53,7 +53,6 @@ pub(super) trait ErasedNode {
         now: Time,
     ) -> Result<(), DecodeError>;
 
-    /// Sets the node's neighbours.
     fn on_topology(&mut self, neighbours: Vec<NodeId>, now: Time);
 
     /// Passes a service's answer to the node. `request_id` is the number that the node gave to the request.
@@ -61,7 +60,7 @@ pub(super) trait ErasedNode {
 
     fn fire_timers(&mut self, now: Time);
 
-    /// Returns when the next timer is due.
+    /// Returns the time at which the next timer is due.
     fn next_timer(&self) -> Option<Time>;
 
     /// Returns the effects that the node has requested since the last call of this function.
@@ -76,7 +75,7 @@ pub(super) struct HostedNode<N: Node> {
     node: Option<N>,
     config: N::Config,
     env: NodeEnvironment,
-    inputs: OccurrenceCounter,
+    input_counts: OccurrenceCounter,
     /// Effects that the node requested when it started. They are applied at the next input.
     start_effects: Vec<EffectOf<N>>,
     timers: StdioTimers<N::Timer>,
@@ -112,7 +111,7 @@ impl<N: Node> HostedNode<N> {
                 members: Members::all(1),
                 adjacency: Adjacency::default(),
             },
-            inputs: OccurrenceCounter::default(),
+            input_counts: OccurrenceCounter::default(),
             start_effects: Vec::new(),
             timers: StdioTimers::new(),
             effects: Vec::new(),
@@ -130,7 +129,7 @@ impl<N: Node> HostedNode<N> {
     /// Calls the node's handler for an input, and returns its effects.
     fn run_handler(&mut self, input: InputOf<N>, source: Source, now: Time) -> Vec<EffectOf<N>> {
         let earlier_inputs =
-            self.inputs.count_and_record(now, (u64::from(self.env.me.0), source.to_seed_word()));
+            self.input_counts.count_and_record(now, (u64::from(self.env.me.0), source.to_seed_word()));
         let env = self.env.for_handler(source, earlier_inputs, now);
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
         let mut outbox = Outbox::new();
@@ -181,7 +180,6 @@ impl<N: Node> ErasedNode for HostedNode<N> {
 
     fn on_message(&mut self, from: NodeId, tag: &str, body: &str, now: Time) -> Result<(), DecodeError> {
         let message = decode::<N::Message>(tag, body)?;
-        // A message that contains an unknown node id is malformed.
         if let Some(node) = max_node_id(&message).filter(|node| node.0 >= self.env.members.id_count()) {
             return Err(DecodeError::Malformed(format!("there is no node number {}", node.0)));
         }

@@ -1,23 +1,23 @@
-//! A serializer for message bodies. It writes an enum value as a flat JSON object with `type` first. If a Rust type does not fit into this
-//! format, the error message says how to fix the type.
+//! Serializes an enum value as a flat JSON object: `Tell { value: 1 }` becomes `{"type": "Tell", "value": 1}`.
+//! If a Rust type does not fit this format, the error message says how to fix the type.
 
 use std::io;
 
 use serde::ser::{Impossible, SerializeStruct, SerializeStructVariant};
 use serde::{Serialize, Serializer};
 
-/// Serializes a payload as a flat body with its `type`, without the rest of the line.
+/// Serializes a payload as a message body, such as `{"type": "Tell", "value": 1}`.
 ///
 /// # Errors
-/// If the payload is not an enum, or if the fields of its variant have no names. A variant may also have no fields, or wrap a struct.
-pub fn encoded(payload: &impl Serialize) -> Result<String, serde_json::Error> {
+/// If the payload is not an enum, or its variant has unnamed fields. A variant that wraps a single struct is allowed.
+pub fn encoded(payload: &impl Serialize) -> serde_json::Result<String> {
     let mut text = Vec::new();
     encode(payload, &mut text)?;
     Ok(String::from_utf8(text).expect("JSON is UTF-8"))
 }
 
 /// Appends the flat body of a payload to a text. After an error, the text may end with an incomplete body.
-pub(super) fn encode(payload: &impl Serialize, text: &mut Vec<u8>) -> Result<(), serde_json::Error> {
+pub(super) fn encode(payload: &impl Serialize, text: &mut Vec<u8>) -> serde_json::Result<()> {
     payload.serialize(FlatSerializer { text, tag: None })
 }
 
@@ -43,7 +43,7 @@ impl serde_json::ser::Formatter for SpacedFormatter {
     }
 }
 
-/// The serializer for an enum value. `tag` is set inside a newtype variant.
+/// The serializer for an enum value. While it serializes the content of a variant such as `Tell(Fields)`, `tag` is the variant's name.
 struct FlatSerializer<'a> {
     text: &'a mut Vec<u8>,
     tag: Option<&'static str>,
@@ -72,19 +72,6 @@ fn write_name(text: &mut Vec<u8>, name: &str) {
     }
 }
 
-impl FlatFields<'_> {
-    fn write_field(&mut self, key: &str, value: &(impl ?Sized + Serialize)) -> Result<(), serde_json::Error> {
-        self.0.extend_from_slice(b", ");
-        write_name(self.0, key);
-        self.0.extend_from_slice(b": ");
-        value.serialize(&mut serde_json::Serializer::with_formatter(&mut *self.0, SpacedFormatter))
-    }
-
-    fn close(self) {
-        self.0.push(b'}');
-    }
-}
-
 macro_rules! impl_serialize_fields {
     ($trait:ident) => {
         impl $trait for FlatFields<'_> {
@@ -94,11 +81,14 @@ macro_rules! impl_serialize_fields {
                 &mut self,
                 key: &'static str,
                 value: &T,
-            ) -> Result<(), serde_json::Error> {
-                self.write_field(key, value)
+            ) -> serde_json::Result<()> {
+                self.0.extend_from_slice(b", ");
+                write_name(self.0, key);
+                self.0.extend_from_slice(b": ");
+                value.serialize(&mut serde_json::Serializer::with_formatter(&mut *self.0, SpacedFormatter))
             }
-            fn end(self) -> Result<(), serde_json::Error> {
-                self.close();
+            fn end(self) -> serde_json::Result<()> {
+                self.0.push(b'}');
                 Ok(())
             }
         }
@@ -111,9 +101,8 @@ impl_serialize_fields!(SerializeStructVariant);
 const MAP_FORM: &str = "a map";
 
 impl FlatSerializer<'_> {
-    /// Returns the error for a type that does not fit into a flat body. `form` names the form in which serde serializes the type, such as
-    /// "a list".
-    fn unsupported<T>(&self, form: &str) -> Result<T, serde_json::Error> {
+    /// Returns the error for a type that does not fit a flat body. `form` says what serde makes of the type, such as "a list".
+    fn unsupported<T>(&self, form: &str) -> serde_json::Result<T> {
         Err(serde::ser::Error::custom(match self.tag {
             None => format!(
                 "it is serialized as {form}, but a message must be an enum: one variant for each type of message, with named \
@@ -130,8 +119,8 @@ impl FlatSerializer<'_> {
 }
 
 macro_rules! unsupported {
-    ($($method:ident($type:ty) $what:literal)*) => {
-        $(fn $method(self, _: $type) -> Result<(), serde_json::Error> { self.unsupported($what) })*
+    ($($method:ident($type:ty) $form:literal)*) => {
+        $(fn $method(self, _: $type) -> serde_json::Result<()> { self.unsupported($form) })*
     };
 }
 
@@ -146,17 +135,9 @@ impl<'a> Serializer for FlatSerializer<'a> {
     type SerializeStruct = FlatFields<'a>;
     type SerializeStructVariant = FlatFields<'a>;
 
-    fn serialize_unit_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        tag: &'static str,
-    ) -> Result<(), serde_json::Error> {
+    fn serialize_unit_variant(self, _: &'static str, _: u32, tag: &'static str) -> serde_json::Result<()> {
         match self.tag {
-            None => {
-                self.begin_body(tag).close();
-                Ok(())
-            }
+            None => SerializeStruct::end(self.begin_body(tag)),
             Some(_) => self.unsupported("an enum"),
         }
     }
@@ -167,7 +148,7 @@ impl<'a> Serializer for FlatSerializer<'a> {
         _: u32,
         tag: &'static str,
         value: &T,
-    ) -> Result<(), serde_json::Error> {
+    ) -> serde_json::Result<()> {
         match self.tag {
             None => value.serialize(FlatSerializer { tag: Some(tag), ..self }),
             Some(_) => self.unsupported("an enum"),
@@ -180,7 +161,7 @@ impl<'a> Serializer for FlatSerializer<'a> {
         _: u32,
         tag: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeStructVariant, serde_json::Error> {
+    ) -> serde_json::Result<Self::SerializeStructVariant> {
         match self.tag {
             None => Ok(self.begin_body(tag)),
             Some(_) => self.unsupported("an enum"),
@@ -188,7 +169,7 @@ impl<'a> Serializer for FlatSerializer<'a> {
     }
 
     /// Serializes the struct inside a newtype variant.
-    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Self::SerializeStruct, serde_json::Error> {
+    fn serialize_struct(self, _: &'static str, _: usize) -> serde_json::Result<Self::SerializeStruct> {
         match self.tag {
             Some(tag) => Ok(self.begin_body(tag)),
             None => self.unsupported("a struct"),
@@ -204,33 +185,33 @@ impl<'a> Serializer for FlatSerializer<'a> {
         serialize_unit_struct(&'static str) "a struct"
     }
 
-    fn serialize_none(self) -> Result<(), serde_json::Error> {
+    fn serialize_none(self) -> serde_json::Result<()> {
         self.unsupported("an option")
     }
-    fn serialize_some<T: ?Sized + Serialize>(self, _: &T) -> Result<(), serde_json::Error> {
+    fn serialize_some<T: ?Sized + Serialize>(self, _: &T) -> serde_json::Result<()> {
         self.unsupported("an option")
     }
-    fn serialize_unit(self) -> Result<(), serde_json::Error> {
+    fn serialize_unit(self) -> serde_json::Result<()> {
         self.unsupported("nothing")
     }
     fn serialize_newtype_struct<T: ?Sized + Serialize>(
         self,
         _: &'static str,
         _: &T,
-    ) -> Result<(), serde_json::Error> {
+    ) -> serde_json::Result<()> {
         self.unsupported("a struct")
     }
-    fn serialize_seq(self, _: Option<usize>) -> Result<Self::SerializeSeq, serde_json::Error> {
+    fn serialize_seq(self, _: Option<usize>) -> serde_json::Result<Self::SerializeSeq> {
         self.unsupported("a list")
     }
-    fn serialize_tuple(self, _: usize) -> Result<Self::SerializeTuple, serde_json::Error> {
+    fn serialize_tuple(self, _: usize) -> serde_json::Result<Self::SerializeTuple> {
         self.unsupported("a tuple")
     }
     fn serialize_tuple_struct(
         self,
         _: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeTupleStruct, serde_json::Error> {
+    ) -> serde_json::Result<Self::SerializeTupleStruct> {
         self.unsupported("a tuple")
     }
     fn serialize_tuple_variant(
@@ -239,12 +220,12 @@ impl<'a> Serializer for FlatSerializer<'a> {
         _: u32,
         _: &'static str,
         _: usize,
-    ) -> Result<Self::SerializeTupleVariant, serde_json::Error> {
+    ) -> serde_json::Result<Self::SerializeTupleVariant> {
         Err(serde::ser::Error::custom(
             "its fields have no names; give them names, as in `Tell { value: u64, hops: u32 }`",
         ))
     }
-    fn serialize_map(self, _: Option<usize>) -> Result<Self::SerializeMap, serde_json::Error> {
+    fn serialize_map(self, _: Option<usize>) -> serde_json::Result<Self::SerializeMap> {
         self.unsupported(MAP_FORM)
     }
 }

@@ -23,13 +23,13 @@ pub struct JsonBody {
 const METADATA: [&str; 3] = ["type", "msg_id", "in_reply_to"];
 
 impl JsonBody {
-    /// Creates a body that no program has printed.
+    /// Creates a body from its JSON text alone, without `sender` and `line_length`.
     pub fn new(text: String) -> JsonBody {
         JsonBody { text, sender: None, line_length: None }
     }
 }
 
-/// Hashes the text of the body and each value in it, so that `mentions` finds values in a JSON body, too.
+/// Hashes the text and also each value in it, because `Payload::mentions` finds a value by watching what a message hashes.
 impl Hash for JsonBody {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);

@@ -29,6 +29,17 @@ macro_rules! without_variant {
     };
 }
 
+/// Generates the `Serializer` methods for enum variants. The listed parameters are those after the variant's name.
+macro_rules! with_variant {
+    ($($serialize:ident $(<$content:ident>)? ($($argument:ty)?) -> $result:ty;)*) => {$(
+        fn $serialize $(<$content: Serialize + ?Sized>)? (
+            self, _: &'static str, _: u32, name: &'static str, $(_: $argument)?
+        ) -> Result<$result, VariantName> {
+            Err(VariantName(Some(name)))
+        }
+    )*};
+}
+
 impl Serializer for VariantNameFinder {
     type Ok = ();
     type Error = VariantName;
@@ -75,35 +86,12 @@ impl Serializer for VariantNameFinder {
     ) -> Result<(), VariantName> {
         value.serialize(self)
     }
-    fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), VariantName> {
-        Err(VariantName(Some(name)))
-    }
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(
-        self,
-        _: &'static str,
-        _: u32,
-        name: &'static str,
-        _: &T,
-    ) -> Result<(), VariantName> {
-        Err(VariantName(Some(name)))
-    }
-    fn serialize_tuple_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        name: &'static str,
-        _: usize,
-    ) -> Result<Impossible<(), VariantName>, VariantName> {
-        Err(VariantName(Some(name)))
-    }
-    fn serialize_struct_variant(
-        self,
-        _: &'static str,
-        _: u32,
-        name: &'static str,
-        _: usize,
-    ) -> Result<Impossible<(), VariantName>, VariantName> {
-        Err(VariantName(Some(name)))
+
+    with_variant! {
+        serialize_unit_variant() -> ();
+        serialize_newtype_variant<T>(&T) -> ();
+        serialize_tuple_variant(usize) -> Impossible<(), VariantName>;
+        serialize_struct_variant(usize) -> Impossible<(), VariantName>;
     }
 }
 

@@ -92,7 +92,7 @@ impl Register {
         if index.is_some_and(|index| self.served[index].number >= batch.number) {
             return;
         }
-        let answers = batch.asks.iter().map(|operation| self.apply(operation)).collect();
+        let answers = batch.asks.iter().map(|request| self.apply(request)).collect();
         let served = Served { node: batch.node, life: batch.life, number: batch.number, answers };
         match index {
             Some(index) => self.served[index] = served,
@@ -100,8 +100,8 @@ impl Register {
         }
     }
 
-    fn apply(&mut self, operation: &Ask) -> Answer {
-        match operation {
+    fn apply(&mut self, request: &Ask) -> Answer {
+        match request {
             Ask::Read => Answer::Holds(self.value.clone()),
             Ask::Cas(from, _) if *from != self.value => Answer::Differs(self.value.clone()),
             Ask::Write(value) | Ask::Cas(_, value) => {
@@ -111,7 +111,7 @@ impl Register {
         }
     }
 
-    /// Returns the stored answers to a batch, or `None` if it is not the last one served for its incarnation.
+    /// Returns the stored answers to a batch of `node`, or `None` unless it is the last batch served for that incarnation of the node.
     pub(super) fn answers(&self, node: NodeId, BatchId { incarnation, seq }: BatchId) -> Option<&[Answer]> {
         let is_match = |last: &&Served| (last.node, last.life, last.number) == (node, incarnation, seq);
         self.served.iter().find(is_match).map(|served| &served.answers[..])

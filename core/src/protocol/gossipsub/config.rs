@@ -73,7 +73,7 @@ impl Default for Config {
 
 impl Config {
     /// Returns an error message if settings contradict each other.
-    fn problem(&self) -> Option<String> {
+    fn validation_error(&self) -> Option<String> {
         let Config { d, d_high, windows, gossip_windows, heartbeat, .. } = self;
         if d > d_high {
             return Some(format!(
@@ -93,10 +93,10 @@ impl Config {
 }
 
 impl<'de> Deserialize<'de> for Config {
-    /// Calls the derived function, which `remote = "Self"` makes inherent, and checks its result.
+    /// Parses and validates the settings. This is no recursion: `remote = "Self"` turns the derived code into an inherent function.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Config, D::Error> {
         let config = Config::deserialize(deserializer)?;
-        config.problem().map_or(Ok(config), |text| Err(de::Error::custom(text)))
+        config.validation_error().map_or(Ok(config), |text| Err(de::Error::custom(text)))
     }
 }
 

@@ -17,7 +17,7 @@ pub struct Durable {
     /// All known streams.
     #[serde(rename = "roster")]
     interner: StreamInterner,
-    /// For each stream, the length of the prefix that is on this disk.
+    /// How many values of each stream are on this disk. They are always the stream's first values.
     #[serde(rename = "here")]
     lengths: VersionVector,
     chains: WriteChains,
@@ -36,12 +36,12 @@ struct WriteChains {
     previous: Vec<u32>,
     /// The last write to each stream, by stream index.
     last: Vec<u32>,
-    /// Writes of values that another stream already had, as (write number, position of the value).
+    /// The writes whose value was already in the list of all values, as (write number, position in that list).
     #[serde(rename = "again")]
     duplicates: Vec<(u32, u32)>,
 }
 
-/// Means that a stream has no earlier write.
+/// Ends a linked list in [`WriteChains`]: the stream has no earlier write.
 const NO_WRITE: u32 = u32::MAX;
 
 impl WriteChains {
@@ -66,13 +66,12 @@ impl WriteChains {
         let writes = std::iter::successors(last, move |write| to_option(self.previous[*write as usize]));
         writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
             Ok(index) => self.duplicates[index].1,
-            // Every write except a duplicate adds one value to the list of all values.
+            // Each write adds one value to the list, unless it is a duplicate. So positions lag by the number of earlier duplicates.
             Err(earlier_duplicates) => write - earlier_duplicates as u32,
         })
     }
 }
 
-/// Whether a value was already known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Novelty {
     New,
@@ -89,7 +88,7 @@ impl Durable {
         &self.lengths
     }
 
-    /// Interns a stream: returns its id, assigning the next free one if the stream is new.
+    /// Returns the id of a stream. A new stream gets the next free id.
     pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
         self.interner.intern(stream)
     }
@@ -99,7 +98,7 @@ impl Durable {
         self.interner.iter()
     }
 
-    /// Sorts (stream id, length) pairs by stream, which gives the same order on every node. Adds the stream to each pair.
+    /// Returns each `(id, length)` as `(stream, id, length)`, sorted by stream. Unlike ids, streams sort the same on every node.
     pub(super) fn sort_by_stream(
         &self,
         mut lengths: Vec<(StreamId, u64)>,
@@ -115,7 +114,6 @@ impl Durable {
         reversed.into_iter().rev().filter_map(|index| self.values.nth(index))
     }
 
-    /// Appends a value to a stream.
     pub(super) fn append(&mut self, id: StreamId, value: &Value) -> Novelty {
         self.lengths.raise(id, self.lengths.len_of(id) + 1);
         let (index, is_new) = self.values.insert_cloned(value);

@@ -23,7 +23,7 @@ impl Relay {
             DiskChange::Same => {}
             DiskChange::Replaced => self.needs_flush = true,
             DiskChange::Lost => {
-                // The message comes from a disk that seems lost, so ignore everything but its values. A query shows whether the disk exists.
+                // The sender seems to have lost this disk since, so the message may be stale. Keep only its values, and query the sender.
                 let should_query =
                     peer.open_query.is_none() && self.config.without != Some(Safeguard::AskAfterDisks);
                 self.merge_batches(&stream_ids, message.data, ctx);
@@ -70,7 +70,7 @@ impl Relay {
         self.probe_early(from, ctx);
     }
 
-    /// Returns the sender's stream lengths, as far as a message reveals them. `stream_ids` has the stream of each batch in the message.
+    /// Returns how many values the sender has of each stream that `message` mentions. `stream_ids[i]` is the stream of batch `i`.
     fn sender_lengths(&mut self, message: &Relayed, stream_ids: &[StreamId]) -> Vec<(StreamId, u64)> {
         let mut lengths = Vec::with_capacity(message.have.len() + stream_ids.len());
         for &(node, disk, length) in message.have.iter().filter(|(.., length)| *length > 0) {
@@ -80,7 +80,7 @@ impl Relay {
         lengths
     }
 
-    /// Records what a message says about its sender, and updates the timeouts for it. `stream_ids` has the stream of each batch.
+    /// Records what a message reveals about its sender, and updates the sender's timeouts. `stream_ids[i]` is the stream of batch `i`.
     fn update_peer_state(
         &mut self,
         from: NodeId,
@@ -111,7 +111,7 @@ impl Relay {
         }
     }
 
-    /// Adds each batch to its stream, followed by the buffered batches that were waiting for it. `stream_ids` has the stream of each batch.
+    /// Appends each batch to its stream, `stream_ids[i]` for batch `i`. A batch that would leave a gap is buffered until the gap is filled.
     fn merge_batches(&mut self, stream_ids: &[StreamId], batches: Vec<Batch>, ctx: &mut Context<'_, Relay>) {
         for (&id, batch) in stream_ids.iter().zip(batches) {
             let (stream, hops) = (batch.stream(), batch.hops);

@@ -1,4 +1,4 @@
-//! Number of runs with a given number of deviations, before they are made: counted if that is quick, and otherwise estimated.
+//! Predicts how many runs an exploration needs for n deviations. Small numbers are counted, large ones are estimated.
 //!
 //! Sets of deviations form a tree. The product of the branching factors along a random path is an unbiased estimate of the number of sets at that
 //! depth (Knuth, "Estimating the efficiency of backtrack programs", 1975). The number of sets at the previous depth is known, so the paths are
@@ -12,11 +12,11 @@ use crate::base::text::format_thousands;
 use crate::run::RepeatedRuns;
 use crate::sim::deviations::Deviation;
 
-/// Maximum number of runs with n - 1 deviations for which the runs with n deviations are counted instead of estimated.
+/// The runs with n deviations are counted exactly if there are at most this many runs with n - 1 deviations.
 const MAX_COUNTED_SETS: u64 = 300;
 /// Number of random paths for an estimate.
 const SAMPLED_PATHS: u64 = 100;
-/// 2^64 divided by the golden ratio. Its multiples form a low-discrepancy sequence, which spreads the sampled paths evenly over the roots.
+/// 2^64 divided by the golden ratio. Its consecutive multiples are spread evenly over the range of `u64`.
 const GOLDEN_GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// A number of runs.
@@ -93,8 +93,7 @@ impl Explorer<'_> {
         Some(count)
     }
 
-    /// Takes one sample of Knuth's tree-size estimator: the product of the branching factors along a random path. Returns the estimated numbers of
-    /// sets with `depth` and with `depth + 1` deviations.
+    /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path (Knuth's estimator).
     fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
         // Maps a random 64-bit word to `0..branches` by multiplying and shifting.
         let pick_index =
@@ -110,7 +109,7 @@ impl Explorer<'_> {
             level_sizes = [level_sizes[1], level_sizes[1] * children.len() as f64];
             match children.get(pick_index(children.len(), rng.next_word())) {
                 Some(candidate) => set.push(candidate.deviation),
-                // The path ends above `depth`, so it contributes to neither level.
+                // The path ends too early, so it finds no set of either size.
                 None if step < depth => return [0.0; 2],
                 None => {}
             }

@@ -1,4 +1,4 @@
-//! Checks whether a candidate fails for the same reason as the original scenario.
+//! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as the original.
 
 use super::solvable::{dead_links, is_connected};
 use super::without_faults;
@@ -7,7 +7,7 @@ use crate::run::{Protocol, Summary, no_disk_left};
 use crate::scenario::Scenario;
 use crate::workload::Metric;
 
-/// Maximum number of events of a candidate, as a multiple of the events in the original run. It stops candidates that never end.
+/// A candidate may run this many times as many events as the original run. The limit stops candidates that never end.
 const MAX_EVENTS_FACTOR: u64 = 4;
 
 /// Why a scenario fails.
@@ -18,7 +18,7 @@ pub struct Reason {
     needs_faults: bool,
     /// Whether any request was acknowledged.
     has_acknowledgements: bool,
-    /// Whether every disk that held a lost value was wiped. That is a different reason from a bug in the protocol.
+    /// Whether wipes destroyed every copy of the lost values. Then the faults are to blame, and not the protocol.
     no_disk_left: bool,
     /// Whether the topology is a connected graph.
     is_connected: bool,
@@ -29,8 +29,7 @@ pub struct Reason {
 const ACKNOWLEDGED: &str = "acknowledged";
 
 impl Reason {
-    /// Runs a scenario and returns the reason for its failure, with the summary of the run. Returns `None` if it passes. The scenario must
-    /// list its operations and faults explicitly.
+    /// Runs a scenario with explicit operations and faults. Returns why it fails, and the run's summary; `None` if it passes.
     pub fn from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
         let fingerprint = summary.fingerprint(scenario)?;
@@ -72,7 +71,7 @@ impl Reason {
         self.is_connected && !self.needs_faults
     }
 
-    /// Returns the judge and the kind of failure.
+    /// Returns a short text that names the failing judge and the kind of failure.
     pub fn fingerprint(&self) -> &str {
         &self.fingerprint
     }

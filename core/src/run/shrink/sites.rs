@@ -28,13 +28,13 @@ pub(super) enum Setting {
     AllTimes,
     /// All times, moved earlier by the same amount.
     Shift,
-    /// The duration of a fault.
+    /// The duration of the fault with this index.
     FaultDuration(usize),
-    /// The nodes of a fault.
+    /// The nodes of the fault with this index.
     FaultTargets(usize),
-    /// The start time of a fault.
+    /// The start time of the fault with this index.
     FaultStart(usize),
-    /// The time of an operation.
+    /// The time of the operation with this index.
     Operation(usize),
     /// The end of the storm.
     TimeLimit,
@@ -172,14 +172,13 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
     spans.into_iter().map(Latency::Constant).collect()
 }
 
-/// Returns candidates that each drop one thing: trailing absent nodes, edges, the topology's seed, a group, the sizes of values, regions,
-/// client ids above their node's id, or `concurrency`.
+/// Returns copies of the scenario that each lack one feature of the cluster, such as its regions, its edges or one of its groups.
 fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
     let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
     if last_id + 1 < scenario.nodes {
         let absent = NodeSet::from_nodes(scenario.absent.iter().filter(|node| node.0 <= last_id));
-        // Faults and links can name nodes that were absent from the start.
+        // Faults and links may name the absent nodes that are cut off here, so these references must go too.
         let removed = NodeSet::from_nodes((last_id + 1..scenario.nodes).map(NodeId));
         candidates.push(Scenario { nodes: last_id + 1, absent, ..without_references(scenario, &removed) });
     }
@@ -191,7 +190,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     }
     for index in 0..scenario.groups.len() {
         let mut groups = without_range(&scenario.groups, index..index + 1);
-        // Explicit operations need no weights, and the remaining weights alone may be invalid.
+        // Drop the groups' client weights too: the remaining ones may be invalid on their own, and explicit operations do not use them.
         groups.iter_mut().for_each(|group| group.clients = None);
         candidates.push(Scenario { groups, ..scenario.clone() });
     }
@@ -292,16 +291,15 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
             continue;
         }
         for index in 0..nodes.len() {
-            let mut smaller = kind.clone();
-            *targets_mut(&mut smaller)[set_index] =
-                NodeSet::from_nodes(without_range(&nodes, index..index + 1));
+            let (mut smaller, remaining) = (kind.clone(), without_range(&nodes, index..index + 1));
+            *targets_mut(&mut smaller)[set_index] = NodeSet::from_nodes(remaining);
             candidates.push(smaller);
         }
     }
     candidates
 }
 
-/// Returns shorter lengths of the storm, the shortest first. With each of them, all operations, faults and deviations still start.
+/// Returns shorter durations for the storm, the shortest first. All of them end after the last operation, fault or deviation begins.
 fn shorter_time_limits(scenario: &Scenario) -> Vec<Span> {
     let Some(limit) = time_limit(&scenario.workload) else { return Vec::new() };
     let last_start = event_times(scenario).into_iter().max().unwrap_or_default() - Time::ZERO;

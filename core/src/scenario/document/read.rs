@@ -1,7 +1,6 @@
 //! Deserializes any type from a value in a document. Errors carry the position of the invalid value.
 //!
-//! A value of an enum is written as the name of its variant, or as an object with this name as its only key. A value without content can
-//! be written as `{}`.
+//! An enum is written as `"variant"` or as `{ "variant": content }`. A type without fields can be written as `{}`.
 //!
 //! The generic methods are compiled once for each type that is read, so they leave as much as they can to non-generic functions.
 
@@ -15,11 +14,13 @@ use serde_json::value::RawValue;
 use super::{Item, ItemKind, ItemOrigin, ScenarioError};
 use crate::base::distribution;
 
+type ReadResult<T> = Result<T, ScenarioError>;
+
 /// JSON text whose type is not known yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Raw(pub String);
 
-/// Newtype name by which [`Raw`] asks the deserializer for the JSON text of a value.
+/// A marker. When [`Raw`] passes this name to `deserialize_newtype_struct`, the deserializer returns the JSON text of the value.
 const RAW_TYPE_NAME: &str = "$rumormill::raw";
 
 impl<'de> Deserialize<'de> for Raw {
@@ -46,7 +47,7 @@ impl Serialize for Raw {
 
 macro_rules! forward_to_deserialize_integer {
     ($($method:ident)*) => {$(
-        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
             self.deserialize_integer(visitor)
         }
     )*};
@@ -55,7 +56,7 @@ macro_rules! forward_to_deserialize_integer {
 impl<'de> Deserializer<'de> for &Item {
     type Error = ScenarioError;
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
         match &self.kind {
             ItemKind::Null => visitor.visit_unit(),
             ItemKind::Bool(value) => visitor.visit_bool(*value),
@@ -66,7 +67,7 @@ impl<'de> Deserializer<'de> for &Item {
         }
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
         if matches!(self.kind, ItemKind::Null) { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
@@ -74,7 +75,7 @@ impl<'de> Deserializer<'de> for &Item {
         self,
         name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    ) -> ReadResult<V::Value> {
         match name {
             RAW_TYPE_NAME => visitor.visit_string(self.json()),
             _ => visitor.visit_newtype_struct(self),
@@ -82,7 +83,7 @@ impl<'de> Deserializer<'de> for &Item {
     }
 
     /// Accepts `{}` for a type without fields.
-    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
         let ItemKind::Object(fields) = &self.kind else { return self.deserialize_any(visitor) };
         match fields.first() {
             None => visitor.visit_unit(),
@@ -90,11 +91,7 @@ impl<'de> Deserializer<'de> for &Item {
         }
     }
 
-    fn deserialize_unit_struct<V: Visitor<'de>>(
-        self,
-        _: &'static str,
-        visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    fn deserialize_unit_struct<V: Visitor<'de>>(self, _: &'static str, visitor: V) -> ReadResult<V::Value> {
         self.deserialize_unit(visitor)
     }
 
@@ -103,9 +100,9 @@ impl<'de> Deserializer<'de> for &Item {
         name: &'static str,
         allowed: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    ) -> ReadResult<V::Value> {
         match &self.kind {
-            // The number lacks its unit. The visitor rejects it with a message that shows the units.
+            // A bare number such as 10 where a distribution such as "10ms" is expected. The visitor's error shows the valid units.
             ItemKind::Number(text) if name == distribution::TYPE_NAME => visit_number(text, visitor),
             _ => visitor.visit_enum(self.as_variant(allowed)?),
         }
@@ -117,16 +114,12 @@ impl<'de> Deserializer<'de> for &Item {
         _: &'static str,
         _: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    ) -> ReadResult<V::Value> {
         visitor.visit_map(self.as_object()?)
     }
 
     /// Rejects a list of the wrong length. Serde alone would ignore extra entries.
-    fn deserialize_tuple<V: Visitor<'de>>(
-        self,
-        length: usize,
-        visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> ReadResult<V::Value> {
         match &self.kind {
             ItemKind::List(items) if items.len() != length => {
                 Err(ScenarioError::new(format!("write a list of {length}, not of {}", items.len())))
@@ -145,7 +138,7 @@ impl<'de> Deserializer<'de> for &Item {
 
 impl Item {
     /// Reads a whole number. Accepts 7.0 and 1e3, which spreadsheets and scripts may write.
-    fn deserialize_integer<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn deserialize_integer<'de, V: Visitor<'de>>(&self, visitor: V) -> ReadResult<V::Value> {
         match self.as_whole_float() {
             Some(number) => visitor.visit_u64(number),
             None => self.deserialize_any(visitor),
@@ -154,14 +147,14 @@ impl Item {
 
     /// Returns the value of a whole number that is written as a float, such as 7.0.
     fn as_whole_float(&self) -> Option<u64> {
-        /// Greatest number up to which every whole number has an exact `f64`.
+        /// 2^53. Up to here, an `f64` holds every whole number exactly.
         const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
         let ItemKind::Number(text) = &self.kind else { return None };
         let number = parse_float(text)?;
         (number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(&number)).then_some(number as u64)
     }
 
-    fn as_object(&self) -> Result<ObjectAccess<'_>, ScenarioError> {
+    fn as_object(&self) -> ReadResult<ObjectAccess<'_>> {
         match &self.kind {
             ItemKind::Object(fields) => Ok(ObjectAccess { fields, next: 0 }),
             ItemKind::List(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &"an object")),
@@ -172,7 +165,7 @@ impl Item {
     }
 
     /// Returns the value as an enum variant. `allowed` lists the names of all variants, for the error.
-    fn as_variant(&self, allowed: &[&str]) -> Result<Variant<'_>, ScenarioError> {
+    fn as_variant(&self, allowed: &[&str]) -> ReadResult<Variant<'_>> {
         let fields = match &self.kind {
             ItemKind::Text(tag) => return Ok(Variant { tag, content: None, origin: &self.origin }),
             ItemKind::Object(fields) => fields.as_slice(),
@@ -200,16 +193,15 @@ enum Number {
     Float(f64),
 }
 
-fn visit_number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> Result<V::Value, ScenarioError> {
-    match parse_number(text) {
-        Ok(Number::Unsigned(number)) => visitor.visit_u64(number),
-        Ok(Number::Signed(number)) => visitor.visit_i64(number),
-        Ok(Number::Float(number)) => visitor.visit_f64(number),
-        Err(error) => Err(error),
+fn visit_number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> ReadResult<V::Value> {
+    match parse_number(text)? {
+        Number::Unsigned(number) => visitor.visit_u64(number),
+        Number::Signed(number) => visitor.visit_i64(number),
+        Number::Float(number) => visitor.visit_f64(number),
     }
 }
 
-fn parse_number(text: &str) -> Result<Number, ScenarioError> {
+fn parse_number(text: &str) -> ReadResult<Number> {
     match (text.parse(), text.parse(), parse_float(text)) {
         (Ok(number), _, _) => Ok(Number::Unsigned(number)),
         (_, Ok(number), _) => Ok(Number::Signed(number)),
@@ -223,12 +215,8 @@ fn parse_float(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.is_finite() && text.contains(['.', 'e', 'E']))
 }
 
-/// Attributes an error to the child with this key. Unlike `map_err` with a closure, it is compiled only once for each `T`.
-fn in_child<T>(
-    result: Result<T, ScenarioError>,
-    key: &dyn fmt::Display,
-    child: &Item,
-) -> Result<T, ScenarioError> {
+/// Attributes an error to `child` and adds `key` to its path. `map_err` would do, but is compiled anew for each closure.
+fn in_child<T>(result: ReadResult<T>, key: &dyn fmt::Display, child: &Item) -> ReadResult<T> {
     match result {
         Ok(value) => Ok(value),
         Err(error) => Err(error.in_child(key, child)),
@@ -243,16 +231,10 @@ struct ListAccess<'a> {
 impl<'de> de::SeqAccess<'de> for ListAccess<'_> {
     type Error = ScenarioError;
 
-    fn next_element_seed<T: DeserializeSeed<'de>>(
-        &mut self,
-        seed: T,
-    ) -> Result<Option<T::Value>, ScenarioError> {
+    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> ReadResult<Option<T::Value>> {
         let Some(item) = self.items.get(self.next) else { return Ok(None) };
         self.next += 1;
-        match seed.deserialize(item) {
-            Ok(value) => Ok(Some(value)),
-            Err(error) => Err(error.in_child(&(self.next - 1), item)),
-        }
+        in_child(seed.deserialize(item), &(self.next - 1), item).map(Some)
     }
 }
 
@@ -264,15 +246,12 @@ struct ObjectAccess<'a> {
 impl<'de> de::MapAccess<'de> for ObjectAccess<'_> {
     type Error = ScenarioError;
 
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, ScenarioError> {
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> ReadResult<Option<K::Value>> {
         let Some((key, item)) = self.fields.get(self.next) else { return Ok(None) };
-        match seed.deserialize(StrDeserializer::<ScenarioError>::new(key)) {
-            Ok(value) => Ok(Some(value)),
-            Err(error) => Err(error.in_child(key, item)),
-        }
+        in_child(seed.deserialize(StrDeserializer::new(key)), key, item).map(Some)
     }
 
-    fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ScenarioError> {
+    fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> ReadResult<T::Value> {
         let (key, item) = &self.fields[self.next];
         self.next += 1;
         in_child(seed.deserialize(item), key, item)
@@ -290,10 +269,7 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
     type Error = ScenarioError;
     type Variant = Variant<'a>;
 
-    fn variant_seed<V: DeserializeSeed<'de>>(
-        self,
-        seed: V,
-    ) -> Result<(V::Value, Variant<'a>), ScenarioError> {
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> ReadResult<(V::Value, Variant<'a>)> {
         match (seed.deserialize(StrDeserializer::<ScenarioError>::new(self.tag)), self.content) {
             (Ok(variant), _) => Ok((variant, self)),
             (Err(error), Some(content)) => Err(error.in_child(&self.tag, content)),
@@ -303,7 +279,7 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
 }
 
 impl Variant<'_> {
-    fn content(&self) -> Result<&Item, ScenarioError> {
+    fn content(&self) -> ReadResult<&Item> {
         self.content.ok_or_else(|| {
             ScenarioError::new(format!("`{0}` needs a value: write {{ \"{0}\": ... }}", self.tag))
         })
@@ -313,19 +289,19 @@ impl Variant<'_> {
 impl<'de> de::VariantAccess<'de> for Variant<'_> {
     type Error = ScenarioError;
 
-    fn unit_variant(self) -> Result<(), ScenarioError> {
+    fn unit_variant(self) -> ReadResult<()> {
         match self.content {
             None => Ok(()),
             Some(_) => Err(ScenarioError::new(format!("`{0}` takes no value: write \"{0}\"", self.tag))),
         }
     }
 
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ScenarioError> {
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> ReadResult<T::Value> {
         let item = self.content()?;
         in_child(seed.deserialize(item), &self.tag, item)
     }
 
-    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, ScenarioError> {
+    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> ReadResult<V::Value> {
         let item = self.content()?;
         in_child(item.deserialize_any(visitor), &self.tag, item)
     }
@@ -334,7 +310,7 @@ impl<'de> de::VariantAccess<'de> for Variant<'_> {
         self,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, ScenarioError> {
+    ) -> ReadResult<V::Value> {
         let item = self.content()?;
         in_child(item.deserialize_struct("", fields, visitor), &self.tag, item)
     }

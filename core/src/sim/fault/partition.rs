@@ -97,14 +97,14 @@ impl<'de> Deserialize<'de> for NodeNameList {
 
 impl<'de> Deserialize<'de> for Group {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Group, D::Error> {
-        let texts = NodeNameList::deserialize(deserializer)?.0;
-        if texts == ["rest"] {
+        let names = NodeNameList::deserialize(deserializer)?.0;
+        if names == ["rest"] {
             return Ok(Group::Rest);
         }
-        if texts.iter().any(|text| text == "rest") {
+        if names.iter().any(|name| name == "rest") {
             return Err(de::Error::custom("\"rest\" must be the only entry of its group"));
         }
-        NodeSet::deserialize(de::value::SeqDeserializer::new(texts.into_iter())).map(Group::Nodes)
+        NodeSet::deserialize(de::value::SeqDeserializer::new(names.into_iter())).map(Group::Nodes)
     }
 }
 
@@ -165,8 +165,8 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
 }
 
 impl Fault {
-    /// Returns the fault with all random choices made. The draws are keyed by the kind and the start of the fault, so removing another
-    /// fault does not change them. `ordinal` is the number of earlier faults with the same start.
+    /// Returns the fault with all random choices made. `ordinal` is the number of earlier faults with the same start time.
+    /// The draws are keyed by kind, start time and `ordinal`, so removing a fault that starts at another time does not change them.
     pub fn resolve(&self, seed: u64, members: &Members, ordinal: u64) -> Fault {
         let FaultKind::Partition(Partition::Drawn(kind)) = &self.fault else { return self.clone() };
         let mut stream =
@@ -203,17 +203,16 @@ impl Fault {
                 }
                 if len == 3 {
                     // In a ring of three, each node would reach both others. So only the link between positions 0 and 2 is cut.
-                    return Some(Cut::Groups(
-                        positions.iter().map(|position| position.filter(|position| *position != 1)).collect(),
-                    ));
+                    let groups = positions.iter().map(|position| position.filter(|index| *index != 1));
+                    return Some(Cut::Groups(groups.collect()));
                 }
                 // A node needs floor(len / 2) peers for a majority, so it reaches half that many on each side, rounded up.
                 Some(Cut::Ring { place: positions, len, reach: (len / 2).div_ceil(2) })
             }
-            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => Some(Cut::OneWay(
-                NodeBits::from_nodes(from.iter(), count),
-                NodeBits::from_nodes(to.iter(), count),
-            )),
+            FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {
+                let to_bits = |nodes: &NodeSet| NodeBits::from_nodes(nodes.iter(), count);
+                Some(Cut::OneWay(to_bits(from), to_bits(to)))
+            }
             FaultKind::Link(_)
             | FaultKind::Crash(_)
             | FaultKind::Wipe(_)

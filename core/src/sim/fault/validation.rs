@@ -9,7 +9,7 @@ use crate::base::time::{Offset, Span};
 type Validation = Result<(), (String, String)>;
 
 impl Fault {
-    /// Checks the fault for a cluster. Returns the path of the invalid key, relative to the fault, and a description.
+    /// Checks the fault for a cluster. If it is invalid, returns the key's path, such as "fault.cut.from", and a description.
     pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
         self.validate(members).err()
     }
@@ -88,13 +88,12 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         }
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
             check_nodes(".nodes", nodes)?;
-            let is_correct = *offset == Offset::ZERO && *rate == Rate::ONE;
-            reject_if(is_correct, "", "the fault changes nothing; add an offset or a rate")
+            let is_unskewed = *offset == Offset::ZERO && *rate == Rate::ONE;
+            reject_if(is_unskewed, "", "the fault changes nothing; add an offset or a rate")
         }
     }
 }
 
-/// Rejects a set that names a node twice.
 fn check_distinct(path: &str, nodes: &NodeSet) -> Validation {
     let mut sorted: Vec<NodeId> = nodes.iter().collect();
     sorted.sort_unstable();

@@ -8,7 +8,7 @@ use super::Recording;
 use crate::base::sort;
 use crate::base::time::{Span, Time};
 
-/// A message counts as a reply if it is sent within `mean inter-arrival time / REPLY_GAP_DIVISOR` of an incoming message.
+/// A message counts as a reply if it follows an incoming one by less than the node's mean gap between arrivals, divided by this.
 const REPLY_GAP_DIVISOR: u64 = 4;
 
 /// Returns whether a causal chain of messages after `since` is too long to be explained by each node forwarding once.
@@ -30,11 +30,10 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
         let envelope = messages[index].passage;
         let inbox = inboxes.get(envelope.src.index()).map_or(&[][..], Vec::as_slice);
         let mean_gap_nanos = recording.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
-        let end = inbox.partition_point(|cause| messages[*cause].at <= envelope.sent);
-        let is_cause = |cause: &&usize| {
-            envelope.sent.since(messages[**cause].at) < Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR)
-        };
-        let causes = inbox[..end].iter().rev().take_while(is_cause);
+        let arrived = inbox.partition_point(|cause| messages[*cause].at <= envelope.sent);
+        let max_reply_gap = Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR);
+        let is_cause = |cause: &&usize| envelope.sent.since(messages[**cause].at) < max_reply_gap;
+        let causes = inbox[..arrived].iter().rev().take_while(is_cause);
         chain_lengths[index] = 1 + causes.map(|cause| chain_lengths[*cause]).min().unwrap_or(0);
         chain_lengths[index] > max_length
     })

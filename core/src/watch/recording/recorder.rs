@@ -29,12 +29,12 @@ enum CurrentInput {
     Other,
 }
 
-/// Number of initial messages that are always scanned to learn which JSON paths hold values. Later ones are scanned only if needed.
+/// The first this many messages are always scanned, to learn which JSON paths hold values. Later ones are scanned only if needed.
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
-/// Maximum number of recorded timers. Pages use timers only to compress the times of messages. Formatting the names of millions of timers
-/// would take a tenth of the run time.
+/// Maximum number of timer firings recorded for a page, which uses them only to compress the times of messages.
+/// Formatting the names of millions of timers would take a tenth of the run time.
 const MAX_TIMERS: usize = 100_000;
 
 /// An observer that records a run.
@@ -45,9 +45,9 @@ pub struct Recorder {
     operation_indices: IndexMap<usize, usize>,
     values: ValueTable,
     paths: ValuePaths,
-    /// Observations that are evaluated at the end, when it is known which JSON paths contain values.
+    /// Hints that a node has or lacks a value. They are evaluated at the end, once it is known which JSON paths hold values.
     claims: Vec<Claim>,
-    /// The values of each node, for nodes that emit no events about them.
+    /// Which values each node was seen to have, in messages and reads. Used if the nodes do not report their values.
     sightings: Sightings,
     /// The last successful read of each node: when it was sent, and which values it returned.
     last_reads: IndexMap<NodeId, (Time, ValueMatches)>,
@@ -59,7 +59,7 @@ pub struct Recorder {
     ack_times: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
-    /// Cache of indices into [`Recording::kinds`], searched by string pointer, which is faster than hashing the name of each message.
+    /// The index in [`Recording::kinds`] of each message type. Comparing the names' pointers is faster than hashing them.
     kind_cache: Vec<(&'static str, u16)>,
     /// Reusable buffer for formatting timer names.
     timer_name: String,
@@ -67,7 +67,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Creates a recorder. It keeps message bodies from the beginning of the window until their memory limit is reached.
+    /// Creates a recorder that keeps the bodies of the messages within `window`, up to a memory limit.
     pub fn new(window: Window) -> Recorder {
         Recorder {
             recording: Recording::default(),
@@ -98,7 +98,7 @@ impl Recorder {
             .retain(|claim| claim.kind == ClaimKind::NotInRead || self.paths.has_only_values(claim.path));
         match self.basis {
             Basis::Observed => self.infer_values(),
-            // The only claims are dropped messages with values that the receiver lacked.
+            // Here each claim stands for a dropped message with a value that its receiver lacked.
             Basis::Announced => {
                 let missed = self.claims.iter().filter_map(|claim| Some((claim.message?, claim.value)));
                 self.recording.missed.extend(missed);
@@ -111,7 +111,7 @@ impl Recorder {
     /// Infers which node had which value from messages and reads, for nodes that do not report their values.
     fn infer_values(&mut self) {
         claims::replay_claims(&self.claims, &mut self.values, &mut self.recording);
-        // If clients mostly send the same few values again, these are not unique values but, for example, increments of a counter.
+        // If clients repeat values often, the values identify nothing. They may be the increments of a counter, for example.
         if self.values.repeated_requests > self.values.count() / 2 {
             self.forget_values();
         }
@@ -184,7 +184,7 @@ impl Recorder {
         }
     }
 
-    /// Stores a claim, unless it is redundant and [`MAX_CLAIMS`] is reached. Used for nodes that do not report their values.
+    /// Stores a claim. Beyond [`MAX_CLAIMS`], stores only claims that add information. Used for nodes that do not report their values.
     fn add_claim(&mut self, claim: Claim) {
         let Claim { time: now, node, value, path, kind, .. } = claim;
         let is_new = match kind {
@@ -220,8 +220,8 @@ impl Recorder {
             // From now on, events replace inference. Claims about dropped messages are kept, because no event reports a drop.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
-        let (active_node, active_input) = self.current_input;
-        let input = if active_node == node { active_input } else { CurrentInput::Other };
+        let (current_node, current_input) = self.current_input;
+        let input = if current_node == node { current_input } else { CurrentInput::Other };
         let message = match input {
             CurrentInput::Message(index) => Some(index),
             CurrentInput::Operation(_) | CurrentInput::Other => None,
@@ -286,8 +286,8 @@ impl Recorder {
         });
     }
 
-    fn record_request(&mut self, now: Time, index: usize, node: NodeId) {
-        let operation = self.operation_indices.get(&index).copied();
+    fn record_request(&mut self, now: Time, schedule_index: usize, node: NodeId) {
+        let operation = self.operation_indices.get(&schedule_index).copied();
         self.current_input = (node, operation.map_or(CurrentInput::Other, CurrentInput::Operation));
         let value = operation.and_then(|index| self.recording.operations[index].value);
         if let (Basis::Observed, Some(value)) = (self.basis, value) {
@@ -297,18 +297,19 @@ impl Recorder {
     }
 
     /// Stores a note in place of the response, for an operation that has none.
-    fn set_response_note(&mut self, index: usize, text: &str) {
-        if let Some(index) = self.operation_indices.get(&index) {
+    fn set_response_note(&mut self, schedule_index: usize, text: &str) {
+        if let Some(index) = self.operation_indices.get(&schedule_index) {
             self.recording.operations[*index].answer = texts::truncate(text);
         }
     }
 
-    /// Completes the operation with this schedule index. For a successful read, counts the acknowledged values that it lacks.
-    fn record_outcome(&mut self, now: Time, index: usize, outcome: Outcome, answer: Option<&str>) {
-        let Some(&index) = self.operation_indices.get(&index) else { return };
+    /// Completes an operation. For a successful read, counts the acknowledged values that it lacks.
+    fn record_outcome(&mut self, now: Time, schedule_index: usize, outcome: Outcome, answer: Option<&str>) {
+        let Some(&index) = self.operation_indices.get(&schedule_index) else { return };
         let operation = &mut self.recording.operations[index];
         operation.ended = Some(now);
         operation.outcome = match (outcome, operation.effects) {
+            // A read has no effect, even if its outcome is unknown.
             (Outcome::Info, ReadOrWrite::Reads) => Outcome::Fail,
             (outcome, _) => outcome,
         };

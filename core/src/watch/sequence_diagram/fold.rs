@@ -2,7 +2,7 @@
 
 use super::{DiagramLine, DiagramRow, LineKind, Relevance};
 
-/// Number of preceding messages that are checked when repeats are collapsed.
+/// A message counts as a repeat if it equals one of this many messages shown before it.
 const FOLD_WINDOW: usize = 6;
 
 /// Drops the lines that are less relevant than `cutoff`, and collapses repeats of recent messages into `Folded` rows.

@@ -1,4 +1,4 @@
-//! Rules for logs: Maelstrom's rules under Maelstrom's names, and two of our own.
+//! The rules that Kafka-style logs must obey. Most come from Maelstrom and keep its names; two are our own.
 //!
 //! Rules about several sends in one operation are left out, because this workload has no such operations.
 //!
@@ -41,7 +41,7 @@ pub(super) enum LogAnomaly {
 }
 
 impl LogAnomaly {
-    /// Returns Maelstrom's name, or our own for a kind that Maelstrom does not have.
+    /// Returns the name in reports. It is Maelstrom's name if Maelstrom knows the anomaly.
     pub(super) const fn name(self) -> &'static str {
         match self {
             LogAnomaly::Invented => "invented",
@@ -75,7 +75,7 @@ pub(super) struct Finding<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CountsIn {
     Both,
-    /// Only Maelstrom's verdict. For example, a failed poll may have returned the messages that seem to be skipped.
+    /// Only Maelstrom's verdict, because it may be a false alarm: for example, a failed poll may have returned the skipped messages.
     Maelstrom,
     /// Only the strict verdict, because Maelstrom's checker does not notice the violation.
     Strict,
@@ -151,8 +151,8 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
             }
             LogMessage { send: Some(send), poll: None, all_ranks, .. } => {
                 if matches!(send.outcome, Outcome::Ok(_)) {
-                    let last_rank = all_ranks.map(|(_, last_rank)| last_rank);
-                    if last_rank.is_some() && last_rank <= max_polled_rank {
+                    let is_passed_by_polls = all_ranks.is_some_and(|(_, last)| Some(last) <= max_polled_rank);
+                    if is_passed_by_polls {
                         report(LogAnomaly::LostWrite, vec![index], None);
                     }
                     report(LogAnomaly::Unseen, vec![index], None);
@@ -162,14 +162,14 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
     }
 }
 
-/// The position of one client in each log: the message indexes that the client last polled and last sent.
+/// What one client last polled and last sent, as a message index for each key.
 #[derive(Default)]
 struct ClientCursors<'a> {
     last_polled: IndexMap<&'a str, usize>,
     last_sent: IndexMap<&'a str, usize>,
     /// Keys whose cursor may be out of date. A failed poll may have returned messages and failed only in its commit.
     uncertain_keys: Vec<&'a str>,
-    /// Keys for which the last poll returned an empty list. Maelstrom's checker misses a skip or rewind in the poll after that.
+    /// Keys for which the last poll returned no messages. If the next poll skips or goes back, Maelstrom's checker misses it.
     empty_keys: Vec<&'a str>,
 }
 
@@ -191,9 +191,10 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
                 }
             }
             (Request::ListCommittedOffsets { keys }, Outcome::Ok(_)) => {
-                let is_followed = |key: &str| keys.iter().any(|followed_key| followed_key == key);
-                client.last_polled.retain(|key, _| is_followed(key));
-                client.last_sent.retain(|key, _| is_followed(key));
+                // The client forgets its position in the keys that it did not list.
+                let is_listed = |key: &str| keys.iter().any(|listed_key| listed_key == key);
+                client.last_polled.retain(|key, _| is_listed(key));
+                client.last_sent.retain(|key, _| is_listed(key));
             }
             (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(op, logs, findings),
             (Request::Poll { .. }, Outcome::Fail(_)) => {

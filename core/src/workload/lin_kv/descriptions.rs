@@ -29,7 +29,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
         }
     };
     if !was_ever_written(&history.ops, failing_op) {
-        let (from, to) = (entry.invoked.at, entry.completed.at);
+        let (start, end) = (entry.invoked.at, entry.completed.at);
         let advice = match action {
             RegisterAction::Read(_) if is_default(observed) => {
                 "; for a key that was never written, answer with error 20 (key-does-not-exist)"
@@ -37,7 +37,7 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
             RegisterAction::Read(_) | RegisterAction::Cas(..) | RegisterAction::Write(_) => "",
         };
         let text = format!(
-            "{response_text} ({from} to {to}), but no client had tried to write {observed} there{advice}"
+            "{response_text} ({start} to {end}), but no client had tried to write {observed} there{advice}"
         );
         return Problem::new("invented", text);
     }
@@ -54,7 +54,6 @@ pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) ->
     Problem::new("no order", text)
 }
 
-/// Describes one operation, with its client, node and time.
 fn describe_op(entry: &Entry<Request, Response>) -> String {
     let Entry { client, node, invoked, completed, .. } = entry;
     let interval = format!("({} to {})", invoked.at, completed.at);

@@ -1,4 +1,4 @@
-//! Settings of the workload: those of the load, and how many nodes leave.
+//! Settings of the membership workload: the load, and the number of nodes that leave.
 
 use super::Request;
 use crate::base::id::{ClientId, Members, NodeId};

@@ -10,7 +10,7 @@ use crate::workload::fault_period::FaultPeriod;
 use crate::workload::time_to_all::{columns, format_cell, header_line};
 use crate::workload::{Judged, RunContext, Verdict, format_metric};
 
-/// Explains the words in the descriptions of the figures.
+/// Defines the terms "live" and "observer", which the descriptions of the figures use.
 #[cfg(feature = "cli")]
 pub const TERMS: &str = "A node is *live* from its start until it goes down, hangs for ever, or is asked to leave. At each instant, nodes start and fail before anything else happens. A node that is paused for \
      a while, busy or cut off is live. A request to leave that never reached its node does not count. *Observers* of a node are all other nodes that \
@@ -86,11 +86,11 @@ pub(super) const FIGURES: &[Figure] = &{
 /// How well the nodes of a run detected failures, leaves and joins.
 #[derive(Default)]
 pub(super) struct Detection<'a> {
-    /// `Some` if the events were derived from the lists that clients read.
+    /// When clients read each node's member list. `Some` only if the nodes report no events, so that beliefs are inferred from these reads.
     read_times: Option<&'a ReadTimes>,
     /// The measured delays, indexed by [`Delay`]. `None` means that the observers never noticed.
     delays: [Vec<Option<Span>>; 5],
-    /// Number of delays that reads could not measure.
+    /// Number of delays that are unknown because clients read the member lists too late or too rarely.
     unmeasured: usize,
     failures: u64,
     /// Number of failures that ended while observers still listed the node.
@@ -99,7 +99,7 @@ pub(super) struct Detection<'a> {
     false_alarms_of_healthy: u64,
     wrong_suspicions: u64,
     needless_renewals: u64,
-    /// The last time at which a node that is live in the end added or removed a member.
+    /// Time of the last change to a member list. Only nodes that are live at the end of the run count.
     last_change: Option<Time>,
 }
 
@@ -130,7 +130,7 @@ impl<'a> Detection<'a> {
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
         let (observers, read_times) = (Observers::new(beliefs, liveness), self.read_times);
         // If the log is derived from reads, a delay is measurable only if every live observer had been read by `from`.
-        let is_measurable = |node: NodeId, from: Time| {
+        let is_measurable_at = |node: NodeId, from: Time| {
             let mut observers =
                 liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, from));
             read_times.is_none_or(|read_times| observers.all(|observer| read_times.has_read(observer, from)))
@@ -138,24 +138,23 @@ impl<'a> Detection<'a> {
         for absences in liveness.absences_by_node() {
             let timeline = observers.timeline_for(absences[0].node);
             for &Absence { node, from, to, has_left } in absences {
-                // An absence from time 0 on is a late join, not a failure.
+                // An absence that begins at time 0 is a late join, not a failure.
                 if from > Time::ZERO {
-                    let is_measurable = is_measurable(node, from);
+                    let is_measurable = is_measurable_at(node, from);
                     let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
                     if has_left {
                         self.add_delay(Delay::LeaveKnown, from, delisted_at, is_measurable);
                         continue;
                     }
                     self.failures += 1;
+                    let changes = beliefs.changes_about(node).iter().filter(|change| {
+                        (from..to).contains(&change.time) && liveness.is_up(change.observer, change.time)
+                    });
                     for (belief, delay) in
                         [(Belief::Suspected, Delay::FirstSuspicion), (Belief::Removed, Delay::FirstRemoval)]
                     {
-                        let changes = beliefs.changes_about(node).iter().filter(|change| {
-                            change.belief == belief
-                                && (from..to).contains(&change.time)
-                                && liveness.is_up(change.observer, change.time)
-                        });
-                        let noticed_at = changes.map(|change| change.time).min();
+                        let matching = changes.clone().filter(|change| change.belief == belief);
+                        let noticed_at = matching.map(|change| change.time).min();
                         if noticed_at.is_some() || to == Time::MAX {
                             self.add_delay(delay, from, noticed_at, is_measurable);
                         }
@@ -170,7 +169,7 @@ impl<'a> Detection<'a> {
                     let until = liveness.next_absence(node, to);
                     let listed_at = timeline.first_time(to..until, |counts| counts.listed_by == counts.live);
                     if listed_at.is_some() || until == Time::MAX {
-                        self.add_delay(Delay::JoinKnown, to, listed_at, is_measurable(node, to));
+                        self.add_delay(Delay::JoinKnown, to, listed_at, is_measurable_at(node, to));
                     }
                 }
             }
@@ -191,7 +190,7 @@ impl<'a> Detection<'a> {
         self.read_times.is_some_and(|read_times| read_times.is_final(time))
     }
 
-    /// Updates `last_change` and the counts of wrong beliefs with one change of a belief about `node`.
+    /// Counts `change`, an observer's new belief about `node`, if it is a false alarm or a wrong suspicion. Also updates `last_change`.
     fn count_change(
         &mut self,
         node: NodeId,
@@ -219,7 +218,7 @@ impl<'a> Detection<'a> {
         }
     }
 
-    /// Fills in the metrics, the report lines and the delay distributions of `judged`, which must have none yet.
+    /// Fills in `metrics`, `rows` and `times` of `judged`. They must still be empty.
     pub(super) fn add_figures<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
         let last_change = self.last_change.unwrap_or(Time::ZERO);
         let agreed_after = match judged.strict {
@@ -251,7 +250,7 @@ impl<'a> Detection<'a> {
             ("falls", Metric::Count(self.failures)),
         ]);
         judged.rows = self.rows(&judged.times, agreed_after, message_rate);
-        // Unnoticed failures count in the denominator of the `all_know_within_` figures.
+        // For the `all_know_within_` shares, an unnoticed failure counts as too late. It is added last, to keep it out of the quantiles.
         judged.times[Delay::AllKnow as usize].add_unfinished(self.unnoticed as usize);
         judged
     }
@@ -263,9 +262,7 @@ impl<'a> Detection<'a> {
         agreed_after: Metric,
         message_rate: Metric,
     ) -> Vec<(&'static str, String)> {
-        let Detection {
-            unnoticed, unmeasured, false_alarms, false_alarms_of_healthy, wrong_suspicions, ..
-        } = *self;
+        let Detection { unnoticed, unmeasured, false_alarms, false_alarms_of_healthy, .. } = *self;
         let join_delays = &self.delays[Delay::JoinKnown as usize];
         let listed_at_start = join_delays.iter().filter(|delay| **delay == Some(Span::ZERO)).count();
         let mut rows = Vec::new();
@@ -283,8 +280,8 @@ impl<'a> Detection<'a> {
             rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
         }
         let mistakes = format!(
-            "{false_alarms}, among healthy nodes {false_alarms_of_healthy}; wrong suspicions {wrong_suspicions}; needless renewals {}",
-            self.needless_renewals
+            "{false_alarms}, among healthy nodes {false_alarms_of_healthy}; wrong suspicions {}; needless renewals {}",
+            self.wrong_suspicions, self.needless_renewals
         );
         rows.push(("false alarms", mistakes));
         let agreement = match agreed_after {

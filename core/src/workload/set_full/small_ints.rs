@@ -14,15 +14,15 @@ impl SmallIntIndex {
         const MAX_SLOTS_PER_ELEMENT: usize = 4;
         let max_len = MAX_SLOTS_PER_ELEMENT * elements.len();
         let mut table = Vec::new();
-        for (position, value) in (1..).zip(elements.keys()) {
+        for (entry, value) in (1..).zip(elements.keys()) {
             let Some(integer) = value.as_index().filter(|integer| *integer < max_len) else { continue };
             table.resize(table.len().max(integer + 1), 0);
-            table[integer] = position;
+            table[integer] = entry;
         }
         SmallIntIndex(table)
     }
 
-    /// Returns the index of a value's element.
+    /// Returns the index of `value` in `elements`, which must be the set that this table was built from.
     #[inline]
     pub(super) fn find(&self, elements: &Elements<'_>, value: &Value) -> Option<usize> {
         /// Not inlined, so that the fast path of `find` stays small.
@@ -32,7 +32,7 @@ impl SmallIntIndex {
             elements.get_index_of(value)
         }
         match value.as_index().and_then(|integer| self.0.get(integer)) {
-            Some(position) => position.checked_sub(1).map(|position| position as usize),
+            Some(entry) => entry.checked_sub(1).map(|index| index as usize),
             None => find_by_hash(elements, value),
         }
     }

@@ -4,7 +4,7 @@ use super::step::{Step, Store};
 use crate::base::hash::IndexMap;
 use crate::base::value::Value;
 
-/// The value of each key.
+/// A store without concurrency: a map from each key to its content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Serial<S: Store>(IndexMap<Value, S::Held>);
 

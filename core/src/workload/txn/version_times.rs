@@ -1,7 +1,7 @@
 //! Infers the version order of a register from real time: if an access to version A ended before an access to B began, A is older.
 //!
 //! The rule holds if the store respects real time, and if each value is written only once. Elle's option `:linearizable-keys?` uses the
-//! same rule. This module knows no graph.
+//! same rule. This module does not know the dependency graph.
 
 use super::evidence::OrderProof;
 use super::history::Transaction;
@@ -65,12 +65,12 @@ impl<'a> VersionTimes<'a> {
     }
 }
 
-/// Returns two versions that are each older than the other, if any. Every longer cycle of versions contains such a pair.
+/// Finds two versions that real time orders both ways, and returns both orders. Every longer cycle contains two such versions.
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     sort::by_key(versions, |version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
-    // Prefix maximum: `latest[i]` is the index of the version with the greatest `last_began` in `versions[..=i]`. Only that version
-    // needs checking against later ones, which avoids comparing all pairs.
+    // Among `versions[..=i]`, `latest[i]` is the index of the one with the greatest `last_began`. If a version is before any of them,
+    // it is before that one. So one comparison for each version is enough.
     let mut latest: Vec<usize> = Vec::with_capacity(ended_count);
     for index in 0..ended_count {
         let version = &versions[index];
@@ -93,7 +93,7 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
     for older in &*versions {
         let Some(end) = older.first_ended else { continue };
         let first_newer = versions.partition_point(|version| version.last_began.time <= end.time);
-        // Stop at the first version that follows one of the newer versions: from there on, the order follows by transitivity.
+        // Stop at the first version that is also newer than one already paired with `older`. From there on, transitivity gives the order.
         let mut first_newer_end: Option<TxnTime> = None;
         for newer in versions[first_newer..].iter().filter(|newer| newer.value != older.value) {
             if first_newer_end.is_some_and(|end| newer.last_began.time > end.time) {

@@ -53,15 +53,15 @@ impl ExternalNode {
         call: Call,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        if self.startup != StartupStage::Ready && ctx.config().lock().nodes[ctx.me().index()].start_count == 1
-        {
+        let is_first_start = || ctx.config().lock().nodes[ctx.me().index()].start_count == 1;
+        if self.startup != StartupStage::Ready && is_first_start() {
             return self.queued_requests.push((client, request, call));
         }
         let body = ctx.config().lock().register_request(client, request, call, ctx.host_time());
         self.step(&client.to_string(), &body, ctx);
     }
 
-    /// Continues the startup of a node according to its answers: first sends `topology`, then the queued requests.
+    /// Continues a node's startup: sends `topology` once `init` is answered, and the queued requests once the startup is over.
     fn continue_startup(&mut self, ctx: &mut Context<'_, ExternalNode>) {
         let me = ctx.me();
         let stage = ctx.config().lock().nodes[me.index()].stage;
@@ -96,9 +96,8 @@ impl ExternalNode {
         // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
         let needs_line = is_lockstep || (src != TIMER_SENDER && src != PACKET_SENDER);
         let line = needs_line.then(|| shared.format_line(src, me, is_lockstep.then_some((now, seed)), body));
-        if let Some(line) = line.as_deref().or((src == PACKET_SENDER).then_some(body))
-            && shared.program.wire.received
-        {
+        let logged_input = line.as_deref().or((src == PACKET_SENDER).then_some(body));
+        if let Some(line) = logged_input.filter(|_| shared.program.wire.received) {
             log_message(now, "recv", me, line.as_bytes());
         }
         if let Some(processor) = &mut shared.processor {
@@ -174,20 +173,20 @@ impl ExternalNode {
         shared: &mut ProgramRunState,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
+        let (me, host_time) = (ctx.me(), ctx.host_time());
         if let Some(error) = guard::parse_spawn_error(line) {
-            return shared.report_spawn_failure(ctx.me(), ctx.host_time(), error);
+            return shared.report_spawn_failure(me, host_time, error);
         }
-        let (me, now) = (ctx.me(), ctx.host_time());
         if shared.program.wire.sent {
             log_message(ctx.now(), "send", me, line);
         }
         let ParsedMessage { src, dest, body, warnings } = match parse_line(line, me, &shared.members) {
             Ok(message) => message,
-            Err((kind, text)) => return shared.report_violation(me, now, kind, text),
+            Err((kind, text)) => return shared.report_violation(me, host_time, kind, text),
         };
-        warnings.into_iter().for_each(|(kind, text)| shared.report_violation(me, now, kind, text));
+        warnings.into_iter().for_each(|(kind, text)| shared.report_violation(me, host_time, kind, text));
         if let Err((kind, text)) = shared.open_requests.check_sender(src, line) {
-            return shared.report_violation(me, now, kind, text);
+            return shared.report_violation(me, host_time, kind, text);
         }
         match dest {
             Address::Node(dst) => {
@@ -196,16 +195,15 @@ impl ExternalNode {
                 if dst != me {
                     return ctx.send(dst, message);
                 }
+                // A simulated node cannot send to itself, so a timer delivers the message.
                 let id = self.allocate_id();
                 self.self_messages.insert(id, message);
                 ctx.set_timer(Timer::Note(id), SELF_SEND_LATENCY);
             }
             // If the node forwards a client's request, the service's response goes to that client. Unsupported requests are dropped.
             Address::Service(service) => {
-                let Some(request) = parse_request(&body.text).filter(|request| service.answers(request))
-                else {
-                    return;
-                };
+                let request = parse_request(&body.text).filter(|request| service.answers(request));
+                let Some(request) = request else { return };
                 let client = if let Address::Client(client) = src { Some(client) } else { None };
                 let id = self.allocate_id();
                 self.service_requests.insert(id, (body, client));

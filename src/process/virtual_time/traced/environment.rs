@@ -33,17 +33,17 @@ pub(super) struct VirtualEnvironment {
     pub(super) clock: VdsoClock,
     pub(super) timers: KernelTimers,
     rng: Stream,
-    /// Random numbers that only the C library and the kernel use.
+    /// A separate stream for the random bytes of malloc and AT_RANDOM, so that they do not shift the program's own draws.
     libc_rng: Stream,
-    /// Python's random number generators, if the process is a template for several seeds.
+    /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
     pub(super) generators: Option<Generators>,
     pub(super) is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
-    /// Number of random bytes that the process has requested as hash salt. A fork for another seed skips this many bytes of its own random
-    /// stream. The fork then draws the same numbers as a newly started process.
+    /// Number of bytes that were drawn from `rng` for hash salts. A fork for another seed skips as many bytes of its new stream, so that it
+    /// continues like a freshly started process.
     salt_bytes: u64,
-    /// Whether the process may be computing a random seed. Set by a request for random bytes, and kept by queries for pid or resource usage.
+    /// Whether the process may be computing a seed: since it last asked for random bytes, it has queried only its pid or its CPU use.
     may_compute_seed: bool,
     /// Whether getpid(2) always returns the virtual pid. Needed for servers that seed their random numbers with the pid.
     pub(super) hides_pid: bool,
@@ -61,13 +61,14 @@ const PIDS_PER_NODE: u64 = 1 << 10;
 /// Maximum number of random bytes that one system call writes.
 const MAX_RANDOM_BYTES: u64 = 1 << 25;
 
-/// Time that is added to every wait, in nanoseconds. Linux delays timeouts by up to 50 us unless a program changes this timer slack
-/// (prctl(2)). With this slack, even a sleep of length 0 advances virtual time.
+/// Nanoseconds added to every wait, like Linux's default timer slack (prctl(2)). So even a sleep of length 0 advances virtual time.
 const TIMER_SLACK_NANOS: u64 = 50_000;
 
-/// Subkeys that derive further random streams from the key of an incarnation.
+/// Subkey of the random stream for the C library and the kernel.
 const LIBC_STREAM: u64 = 1;
+/// Subkey of the random stream for Ruby's hash salt.
 const RUBY_SALT_STREAM: u64 = 2;
+/// Subkey of the random streams of child processes.
 const CHILD_STREAM: u64 = 3;
 
 /// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
@@ -106,8 +107,7 @@ impl VirtualEnvironment {
     /// Creates the environment of a process that was forked from this one.
     pub(super) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         let memory = Memory::open(pid)?;
-        // A fork for another seed repeats the template's draws on its own stream: first the hash salts, then the seeds of Python's
-        // generators.
+        // A fork for another seed repeats the template's draws on its own stream: first the hash salts, then Python's seeds.
         let rng = if incarnation == self.incarnation {
             self.rng.clone()
         } else {
@@ -156,8 +156,8 @@ impl VirtualEnvironment {
             program.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"ruby"));
         self.clock.set(&self.memory, self.clock.now())?;
         let auxv = std::fs::read(format!("/proc/{}/auxv", self.pid))?;
-        let words = auxv.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word));
-        let words: Vec<u64> = words.collect();
+        // The auxiliary vector is a list of (key, value) pairs of 64-bit words.
+        let words: Vec<u64> = auxv.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
         match words.as_chunks::<2>().0.iter().find(|[key, _]| *key == AT_RANDOM) {
             Some([_, address]) => self.memory.write(*address, &random_bytes(16, &mut self.libc_rng)),
             None => Ok(()),
@@ -171,8 +171,8 @@ impl VirtualEnvironment {
         self.awaits_ruby_salt && call.number == libc::SYS_getrandom && call.arguments[1] == SALT_BYTES
     }
 
-    /// Returns whether a template can serve all seeds even after this random draw. Two draws are harmless: Ruby's hash salt is the same
-    /// for all seeds, and each fork replaces Python's seeds.
+    /// Returns whether a process can still be forked for any seed after this request for random bytes. That holds for Ruby's hash salt,
+    /// which is the same for all seeds, and for the seeding of Python's generators, which each fork redoes.
     pub(super) fn is_safe_for_all_seeds(&self, call: &Syscall) -> bool {
         self.is_hash_salt_request(call) || (call.seeds_python() && self.generators.is_some())
     }
@@ -196,10 +196,8 @@ impl VirtualEnvironment {
     /// Emulates a timer system call. Returns `None` for any other call.
     pub(super) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<TimerCallResult> {
         if call.number == libc::SYS_timerfd_create {
-            let is_timerfd = |fd| {
-                let path = std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
-                path.is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]")
-            };
+            let target_of = |fd| std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
+            let is_timerfd = |fd| target_of(fd).is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]");
             self.timers.remove_closed_timerfds(is_timerfd);
         }
         let timerfd_clock = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
@@ -303,6 +301,7 @@ impl VirtualEnvironment {
         }
         self.rdtsc_count += 1;
         self.clock.charge_for_emulated_read(&self.memory);
+        // Adding the count makes the ticks strictly increasing. The instruction returns them in edx:eax.
         let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
         (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
         tracee.set_registers(registers);
@@ -344,6 +343,7 @@ impl VirtualEnvironment {
                     let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
                     random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream())
                 } else {
+                    // Only malloc asks for random bytes before Ruby asks for its salt.
                     self.awaits_ruby_salt &= is_for_malloc;
                     bytes
                 };

@@ -25,7 +25,7 @@ static WATCHED_WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 /// A tracer's handle to the watchdog.
 #[derive(Debug)]
 pub(super) struct Watchdog {
-    /// The waitpid(2) call in progress, packed as `seq << 32 | thread id`, or 0 if there is none.
+    /// The waitpid(2) call in progress, packed as `wait_count << 32 | thread id`, or 0 if there is none.
     current_wait: Arc<AtomicU64>,
     wait_count: u64,
 }
@@ -47,11 +47,8 @@ impl Watchdog {
             spawn_io_thread(run_watchdog)?;
         }
         let current_wait = Arc::default();
-        waits.push(WatchedWait {
-            current_wait: Arc::downgrade(&current_wait),
-            wait_at_last_check: 0,
-            was_signalled: false,
-        });
+        let weak = Arc::downgrade(&current_wait);
+        waits.push(WatchedWait { current_wait: weak, wait_at_last_check: 0, was_signalled: false });
         Ok(Watchdog { current_wait, wait_count: 0 })
     }
 
@@ -81,9 +78,10 @@ impl WatchedWait {
     fn interrupt_if_stalled(&mut self) -> bool {
         let Some(current_wait) = self.current_wait.upgrade() else { return false };
         let wait = current_wait.load(Ordering::Relaxed);
-        let (is_stalled, thread) = (wait != 0 && wait == self.wait_at_last_check, wait as i32);
+        let is_stalled = wait != 0 && wait == self.wait_at_last_check;
+        let thread = wait as i32; // The low half holds the thread id.
         if is_stalled && self.was_signalled && read_thread_state(thread) != 'R' {
-            // The kernel reports an exit or an exec only after the other threads of the process have been reaped.
+            // SIGSTOP did not help, so the thread may be in an exit or exec. The kernel reports those only once its siblings are reaped.
             let siblings = list_threads(thread).into_iter().skip(1);
             let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());

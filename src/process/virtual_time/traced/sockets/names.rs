@@ -12,7 +12,6 @@ pub(in super::super) fn node_address(node: NodeId) -> Ipv4Addr {
     Ipv4Addr::new(10, high, low, 1)
 }
 
-/// Returns the node that an address belongs to.
 pub(super) fn address_to_node(address: Ipv4Addr) -> Option<NodeId> {
     let [10, high, low, 1] = address.octets() else { return None };
     Some(NodeId(u16::from_be_bytes([high, low]).into()))
@@ -25,17 +24,18 @@ pub(super) fn answer_query(query: &[u8]) -> Option<Vec<u8>> {
     const NXDOMAIN: u8 = 3;
     let name = query.get(HEADER_BYTES..)?;
     let name_length = name.iter().position(|byte| *byte == 0)? + 1;
+    // The name is followed by two bytes each for the type and the class.
     let question = name.get(..name_length + 4)?;
     let first_label = str::from_utf8(name.get(1..=usize::from(name[0]))?).ok()?;
     let node = first_label.to_ascii_lowercase().parse::<NodeId>().ok();
     let address = node.filter(|_| question[name_length..].starts_with(&TYPE_A)).map(node_address);
     let code = if node.is_some() { 0 } else { NXDOMAIN };
-    // The id; flags of an authoritative response; the numbers of questions, answers and other records.
+    // Header: the query's id, the flags of an authoritative response, one question, one or no answer, and no other records.
     let mut response =
         vec![query[0], query[1], 0x85, 0x80 | code, 0, 1, 0, address.is_some().into(), 0, 0, 0, 0];
     response.extend(question);
     if let Some(address) = address {
-        // A pointer to the name in the question; type A; class IN; a lifetime of an hour; the length of the address.
+        // Answer record: a pointer to the name in the question, type A, class IN, a TTL of one hour, and 4 bytes of data.
         response.extend([0xc0, 12, 0, 1, 0, 1, 0, 0, 0x0e, 0x10, 0, 4]);
         response.extend(address.octets());
     }
