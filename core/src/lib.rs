@@ -1,7 +1,7 @@
 //! The simulator of rumormill with its nodes, workloads and judges.
 //!
-//! Use the package `rumormill`, which re-exports all that its users need. This one has no stable interface: items are public as soon as
-//! commands, pages or processes need them.
+//! Use the package `rumormill`, which re-exports all that its users need. This crate has no stable interface: an item is public
+//! whenever `rumormill` needs it.
 
 #[doc(hidden)]
 pub mod base;

@@ -68,7 +68,7 @@ pub(super) struct ExactResults {
     push_once: ModeResults,
 }
 
-/// Exact results of one protocol: the probabilities with the fanout in the response, and the smallest fanouts that reach the target.
+/// Exact results of one protocol: how it performs with the response's `min_fanout`, and its own smallest fanouts for the target.
 #[derive(Debug, Default, Serialize)]
 struct ModeResults {
     per_node_miss: Option<f64>,
@@ -106,21 +106,20 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
     let search = |setting: &Setting, criterion| {
         min_fanout_within(setting, target, criterion, Work::new(2 * MAX_REQUEST_WORK))
     };
-    let [push_per_node, push_atomic] =
-        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&push, criterion));
-    let [once_per_node, once_atomic] =
-        [Criterion::PerNode, Criterion::Atomic].map(|criterion| search(&push_once, criterion));
-    let result = match method {
+    let (push_per_node, push_atomic) = (search(&push, Criterion::PerNode), search(&push, Criterion::Atomic));
+    let once_per_node = search(&push_once, Criterion::PerNode);
+    let once_atomic = search(&push_once, Criterion::Atomic);
+    let fanout_and_miss = match method {
         "exact" => {
             push_per_node.as_ref().map(|min| (min.fanout, min.at.per_node_miss)).map_err(|reason| *reason)
         }
         _ => formula::min_fanout(nodes, rounds, target).map(|min| (min.fanout, min.miss)),
     };
-    let fanout = result.ok().map(|(fanout, _)| fanout);
+    let fanout = fanout_and_miss.ok().map(|(fanout, _)| fanout);
     Ok(Response::CalcFanoutOk {
         min_fanout: fanout,
-        miss_prob: result.ok().map(|(_, miss)| miss),
-        reason: result.err().map(|reason| reason.to_string()),
+        miss_prob: fanout_and_miss.ok().map(|(_, miss)| miss),
+        reason: fanout_and_miss.err().map(|reason| reason.to_string()),
         exact: ExactResults {
             push: ModeResults::new(&push, fanout, &push_per_node, &push_atomic),
             push_once: ModeResults::new(&push_once, fanout, &once_per_node, &once_atomic),
@@ -142,7 +141,7 @@ impl ModeResults {
         let answer = answer.ok().flatten();
         let [per_node, atomic] = [per_node, atomic].map(|result| result.as_ref().ok());
         let answers = [answer.as_ref(), per_node.map(|min| &min.at), atomic.map(|min| &min.at)];
-        // The method is "approximate" if any result is approximate. The minimum finds it, since "approximate" sorts before "exact".
+        // If any answer is approximate, report that: `min` picks "approximate", which sorts before "exact".
         let methods = answers.into_iter().filter_map(|answer| Some(method_and_bound(answer?).0));
         ModeResults {
             per_node_miss: answer.as_ref().map(|answer| answer.per_node_miss),
@@ -170,8 +169,8 @@ fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
         "push-pull" => Mode::PushPull,
         _ => Mode::Push,
     };
-    let pushes =
-        [trials, nodes.max(1), rounds.max(1), fanout.max(1)].map(u128::from).iter().product::<u128>();
+    let factors = [trials, nodes.max(1), rounds.max(1), fanout.max(1)];
+    let pushes: u128 = factors.map(u128::from).iter().product();
     if pushes > MAX_REQUEST_PUSHES {
         return Err(format!(
             "trials x nodes x rounds x fanout is {pushes}, and a node simulates at most {MAX_REQUEST_PUSHES}; use smaller numbers, or \
@@ -243,7 +242,7 @@ impl RequestFields {
         target.map(target_chance).ok_or_else(|| invalid_field(key, value, "a number up to 1, such as 0.99"))
     }
 
-    /// Returns the field's value, which must be one of the allowed words. Returns the first of these words if the field is missing.
+    /// Parses a field that must be one of the `allowed` words. The first word is the default.
     fn parse_choice<'a>(&self, key: &str, allowed: &[&'a str]) -> Result<&'a str, String> {
         let Some(value) = self.get(key) else { return Ok(allowed[0]) };
         let word = value.as_str().and_then(|word| allowed.iter().find(|choice| **choice == word));

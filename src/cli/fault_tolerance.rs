@@ -5,20 +5,20 @@ use std::io::Write as _;
 use crate::protocol::ProtocolEntry;
 use crate::workload::FaultClass;
 
-/// Lists kinds of faults for a sentence.
+/// Joins the names of the faults with commas, or returns "nothing" if there are none.
 pub(super) fn format_faults(faults: &[FaultClass]) -> String {
     let words: Vec<String> = faults.iter().map(FaultClass::to_string).collect();
     if words.is_empty() { "nothing".to_owned() } else { words.join(", ") }
 }
 
-/// Prints a note to stderr if the nemesis has kinds of faults that the protocol does not have to survive.
+/// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines wipes with other faults.
 pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[&str]) {
     // `swarm` only mixes other kinds of faults. `churn` and `disk` count as crashes.
     let kinds = nemesis.iter().copied().filter(|kind| *kind != "swarm");
-    let nemesis =
-        &kinds.map(|kind| if matches!(kind, "churn" | "disk") { "crash" } else { kind }).collect::<Vec<_>>();
-    let has_mixed_wipes = nemesis.len() > 1 && nemesis.iter().any(|kind| *kind == FaultClass::Wipe.name());
-    let note = unsupported_faults_note(registry_entry.workload, registry_entry.survives, nemesis);
+    let kinds = kinds.map(|kind| if matches!(kind, "churn" | "disk") { "crash" } else { kind });
+    let kinds: Vec<&str> = kinds.collect();
+    let has_mixed_wipes = kinds.len() > 1 && kinds.contains(&FaultClass::Wipe.name());
+    let note = unsupported_faults_note(registry_entry.workload, registry_entry.survives, &kinds);
     if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
         // A failed write to stderr cannot be reported anywhere.
         _ = writeln!(std::io::stderr(), "note: {note}");
@@ -33,14 +33,11 @@ const NOTE_WIPES_WITH_OTHER_FAULTS: &str = "protocols only have to survive one k
 fn unsupported_faults_note(workload: &str, survives: &[FaultClass], nemesis: &[&str]) -> Option<String> {
     let is_tolerated = |kind: &str| survives.iter().any(|fault| fault.to_string() == kind);
     let unsupported: Vec<&str> = nemesis.iter().copied().filter(|kind| !is_tolerated(kind)).collect();
-    (!unsupported.is_empty()).then(|| {
-        format!(
-            "a protocol for the workload {} does not have to survive {}, only {}; so a failure is not necessarily a bug",
-            workload,
-            unsupported.join(", "),
-            format_faults(survives)
-        )
-    })
+    let (extra, required) = (unsupported.join(", "), format_faults(survives));
+    let note = format!(
+        "a protocol for the workload {workload} does not have to survive {extra}, only {required}; so a failure is not necessarily a bug"
+    );
+    (!unsupported.is_empty()).then_some(note)
 }
 
 #[cfg(test)]

@@ -32,18 +32,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const SIGNAL_DEBOUNCE: Duration = Duration::from_millis(500);
 /// How long to wait for more output from the worker thread after a signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
-/// Batch size of the worker's output, in bytes. Waking the receiving thread costs as much as writing a hundred lines.
+/// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
 /// Stack size of the worker thread, in bytes. It matches a typical main thread, because node handlers may recurse deeply.
 pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
 pub(super) fn ignore_file_size_signal() {
-    // SIGXFSZ has this number on Linux and macOS. If the registration fails, the signal keeps its default action.
     #[cfg(unix)]
-    const SIGXFSZ: i32 = 25;
-    #[cfg(unix)]
-    let _ = flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)));
+    // If the registration fails, the signal keeps its default action.
+    let _ = flag::register(signal_hook::consts::SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
 /// Starts a thread. The work is boxed, so that `spawn` is compiled only once.
@@ -51,7 +49,7 @@ pub(super) fn spawn_detached(stack_bytes: usize, work: Box<dyn FnOnce() + Send>)
     std::thread::Builder::new().stack_size(stack_bytes).spawn(work).map(drop)
 }
 
-/// Returns a flag that is set [`SIGNAL_DEBOUNCE`] after the first signal. From then on another signal ends the process.
+/// Returns a flag that becomes true [`SIGNAL_DEBOUNCE`] after the first signal. `install` makes signals end the process once it is true.
 #[cfg(unix)]
 fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     use std::io::Read as _;
@@ -68,9 +66,10 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
             thread_flag.store(true, Ordering::Relaxed);
         }
     };
-    let thread = spawn_detached(1 << 16, Box::new(arm_after_signal));
-    // If the thread cannot be started, any second signal ends the process.
-    is_armed.fetch_or(thread.is_err(), Ordering::Relaxed);
+    if spawn_detached(1 << 16, Box::new(arm_after_signal)).is_err() {
+        // Without the thread there is no delay: any second signal ends the process.
+        is_armed.store(true, Ordering::Relaxed);
+    }
     Ok(is_armed)
 }
 
@@ -146,8 +145,7 @@ impl Interrupt {
         Ok(self.run_with_output(&mut io::sink(), move |_| work())?.result)
     }
 
-    /// Like [`run_interruptible`](Interrupt::run_interruptible), for work that writes lines. The lines are copied to `out` while the
-    /// work runs. Only whole lines are written.
+    /// Runs `work` like [`run_interruptible`](Interrupt::run_interruptible), and meanwhile copies each whole line that it writes to `out`.
     pub(super) fn run_with_output<T: Send + 'static>(
         &self,
         out: &mut dyn Write,
@@ -166,8 +164,7 @@ impl Interrupt {
         work: Box<dyn FnOnce(LineSender) -> AnyResult + Send>,
     ) -> Result<WorkerOutput<AnyResult>, Failure> {
         let (sender, chunks) = sync_channel::<Vec<u8>>(4);
-        // Keep the channel open until `work` returns, even if it drops its writer early. `Disconnected` then means that `work` has
-        // finished.
+        // This clone keeps the channel open even if `work` drops its writer early. So `Disconnected` means that `work` has returned.
         let keep_alive = sender.clone();
         let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
@@ -175,19 +172,18 @@ impl Interrupt {
             drop(keep_alive);
             result
         });
-        let thread = thread.map_err(|error| {
-            Failure::internal(format!(
-                "a thread cannot be started: {error}; raise the limit on processes, as with `ulimit -u`"
-            ))
-        })?;
+        let advice = "raise the limit on processes, as with `ulimit -u`";
+        let to_failure = |error| Failure::internal(format!("a thread cannot be started: {error}; {advice}"));
+        let thread = thread.map_err(to_failure)?;
         let mut write_result = Ok(());
         loop {
-            let timeout = if self.is_set() { DRAIN_TIMEOUT } else { POLL_INTERVAL };
+            let is_draining = self.is_set();
+            let timeout = if is_draining { DRAIN_TIMEOUT } else { POLL_INTERVAL };
             match chunks.recv_timeout(timeout) {
                 Ok(chunk) if write_result.is_ok() => write_result = out.write_all(&chunk),
                 // After a write error the text is discarded, but the result of the work is still needed.
                 Ok(_) => {}
-                Err(RecvTimeoutError::Timeout) if timeout == POLL_INTERVAL => {}
+                Err(RecvTimeoutError::Timeout) if !is_draining => {}
                 Err(RecvTimeoutError::Timeout) => return Ok(WorkerOutput { result: None, write_result }),
                 Err(RecvTimeoutError::Disconnected) => {
                     let result = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
@@ -199,10 +195,10 @@ impl Interrupt {
     }
 }
 
-/// The result of work whose type is erased.
+/// The type-erased return value of a worker thread.
 type AnyResult = Box<dyn Any + Send>;
 
-/// The result of work that writes lines.
+/// The outcome of [`Interrupt::run_with_output`].
 #[derive(Debug)]
 pub(super) struct WorkerOutput<T> {
     /// The return value of the work; `None` if a signal came before its end.

@@ -87,7 +87,7 @@ impl ExternalProgramArgs {
     }
 }
 
-/// Returns the protocols with this program in place of each, run in virtual time.
+/// Starts `program` in virtual time, and returns a registry in which it replaces every protocol.
 #[cfg(unix)]
 pub(super) fn replace_protocols(
     protocols: &Protocols,
@@ -106,7 +106,7 @@ pub(super) fn replace_protocols(
     let pool = start(program, arguments).map_err(|error| match error {
         UnsupportedProgram::NotStarted(error) => spawn_failure(&path, &error),
         UnsupportedProgram::Unready(reason) => {
-            // A node that exits is a test failure rather than a usage error, as in real time.
+            // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
             let exit = if reason.starts_with("ended") { Exit::NodeFails } else { Exit::Usage };
             Failure { exit, text: format!("--virtual: {} {reason}", path.display()) }
         }
@@ -132,7 +132,7 @@ pub(super) fn resource_failure() -> Option<Failure> {
 /// Returns an error if the path names a folder, or a script whose shebang line ends with CRLF.
 #[cfg(unix)]
 pub(super) fn check_program(path: &Path) -> Result<(), Failure> {
-    // A name without a folder is looked up in PATH.
+    // A name without a folder is not checked, because the system looks it up in PATH.
     let problem = if path.components().count() > 1 { find_program_problem(path) } else { None };
     problem.map_or(Ok(()), |text| Err(Failure::usage(format!("--bin {}: {text}", path.display()))))
 }

@@ -62,18 +62,15 @@ pub(super) fn replay(
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let interrupt = Interrupt::install()?;
-    let (summary, is_different) = match &args.against {
-        Some(trace) => {
-            let (summary, is_different) = compare_with_trace(&loaded, trace, &interrupt, out)?;
-            (summary, Some(is_different))
-        }
-        None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, None),
+    let (summary, traces_differ) = match &args.against {
+        Some(trace) => compare_with_trace(&loaded, trace, &interrupt, out)?,
+        None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, false),
     };
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     print(out, &format!("\n{}", report.short_text(colours)))?;
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
-    Ok(is_different.map_or_else(|| report.exit_code(), u8::from))
+    Ok(if args.against.is_some() { u8::from(traces_differ) } else { report.exit_code() })
 }
 
 impl Args {
@@ -95,9 +92,8 @@ impl Args {
         };
         let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
         let last = scenario.nodes - 1;
-        Err(Failure::usage(format!(
-            "--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}"
-        )))
+        let text = format!("--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}");
+        Err(Failure::usage(text))
     }
 }
 
@@ -115,7 +111,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     let parsed = replay_trace(file, &mut transcript);
     let (printed_count, event_count) = transcript.finish().map_err(|error| Failure::stdout(&error))?;
     let reader = parsed.map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
-    let missing_note = reader.missing().map_or(String::new(), |missing_note| missing_note + "\n");
+    let missing_note = reader.missing().map_or(String::new(), |note| note + "\n");
     let TraceReader { header, result, .. } = reader;
     let nodes = header.members().present_count();
     let Header { scenario, seed, protocol, version, .. } = header;
@@ -177,7 +173,7 @@ fn compare_with_trace(
     Ok((summary, true))
 }
 
-/// Checks that the trace has the same scenario, protocol, cluster size and seed. Returns the engine that made it.
+/// Checks that the trace's scenario, protocol, cluster size and seed match `loaded`. Returns the trace's engine version.
 fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failure> {
     let path = trace.display();
     let stored = header(&read_first_line(trace)?);
@@ -189,15 +185,13 @@ fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failur
         ("a cluster of", &stored.nodes.to_string(), &current.nodes.to_string()),
     ];
     if let Some((field, stored, current)) = fields.iter().find(|(_, stored, current)| stored != current) {
-        return Err(Failure::usage(format!(
-            "{path}: the trace is of {field} {stored}, and this run of {current}"
-        )));
+        let text = format!("{path}: the trace is of {field} {stored}, and this run of {current}");
+        return Err(Failure::usage(text));
     }
-    if stored.seed != current.seed {
-        return Err(Failure::usage(format!(
-            "{path}: the trace is of seed {}, and this run of {}; give --seed {0}",
-            stored.seed, current.seed
-        )));
+    let (stored_seed, seed) = (stored.seed, current.seed);
+    if stored_seed != seed {
+        let text = format!("the trace is of seed {stored_seed}, and this run of {seed}");
+        return Err(Failure::usage(format!("{path}: {text}; give --seed {stored_seed}")));
     }
     Ok(stored.engine())
 }

@@ -48,9 +48,7 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
         Ok(()) => Ok(0),
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),
-        Err(failure @ stdio::Failure::NoThread(_)) => {
-            Err(Failure { exit: Exit::Io, text: failure.to_string() })
-        }
+        Err(error @ stdio::Failure::NoThread(_)) => Err(Failure { exit: Exit::Io, text: error.to_string() }),
         Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error)),
     }
 }

@@ -1,6 +1,6 @@
-//! The data of a run's page: what its scripts (`script/`) draw.
+//! The data that the scripts in `script/` draw on a run's page.
 //!
-//! `run` is a JSON object, the struct [`PageData`]. `columns` and `bodies` are the tables of `tables.rs`, packed as `columns.rs` describes.
+//! It has three parts: `run` is [`PageData`] as JSON; `columns` and `bodies` are the tables of `tables.rs`, packed by `columns.rs`.
 //! `docs/page-data.md` describes every key and column.
 
 use serde::Serialize;
@@ -21,7 +21,7 @@ use crate::watch::recording::{RecordedFault, Recording};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;
-/// Maximum number of groups of a partition. A ring partition can have hundreds, which the page cannot show in a useful way.
+/// Maximum number of a partition's groups that the page gets. A ring partition can have hundreds, too many to show.
 const MAX_GROUPS: u32 = 16;
 /// Number of initial messages from which the median latency is estimated.
 const LATENCY_SAMPLE: usize = 4_000;
@@ -44,11 +44,11 @@ struct PageData<'a> {
     faults: Vec<FaultData>,
     /// The regions of the cluster or the sides of its longest partition, each with its name.
     areas: Vec<(String, NodeRanges)>,
-    /// Grace period: a value counts as old this long after its acknowledgement.
+    /// How long a value may take to spread after its acknowledgement. After that, the page marks nodes that still lack it.
     grace: u64,
     median_latency: u64,
     max_latency: u64,
-    /// Probability that the run still fails if everything random is redrawn from a given time on.
+    /// Pairs of a time and the probability that the run still fails if all random choices from that time on are drawn again.
     why: Vec<(u64, f64)>,
     moments: Vec<MomentData<'a>>,
     open: InitialView,
@@ -70,7 +70,7 @@ pub(super) enum Subject {
     Requests,
 }
 
-/// The first and the last node of each range.
+/// A set of nodes as inclusive ranges of ids: `[[0, 2], [5, 5]]` is n0, n1, n2 and n5.
 type NodeRanges = Vec<[u32; 2]>;
 
 #[derive(Serialize)]
@@ -136,6 +136,8 @@ pub(super) fn page_data(
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();
     sample.sort_unstable();
     let end = unit.time(run.ended);
+    let moment_data =
+        moments.iter().map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text });
     let linked_topology = about.topology.filter(|_| !links.is_empty());
     let data = PageData {
         format: FORMAT,
@@ -155,10 +157,7 @@ pub(super) fn page_data(
         max_latency: latencies().max().unwrap_or(0),
         why: view.why.iter().map(|(time, share)| (unit.time(*time), *share)).collect(),
         open: InitialView::choose(view, subject, value, about.at, &moments, unit),
-        moments: moments
-            .iter()
-            .map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text })
-            .collect(),
+        moments: moment_data.collect(),
         columns,
         body_columns,
         first_body: run.bodies.first,
@@ -170,9 +169,8 @@ fn fault_data(view: &RunView<'_>, index: usize, fault: &RecordedFault, unit: Tim
     let to_ranges = |group_of: Vec<Option<u32>>| {
         let count = group_of.iter().flatten().max().map_or(0, |max| *max + 1);
         let nodes_of = |group| {
-            let nodes =
-                (0..).map(NodeId).zip(&group_of).filter(|(_, node_group)| **node_group == Some(group));
-            node_ranges(&NodeSet::from_nodes(nodes.map(|(node, _)| node)))
+            let nodes = (0..group_of.len() as u32).map(NodeId);
+            node_ranges(&NodeSet::from_nodes(nodes.filter(|node| group_of[node.index()] == Some(group))))
         };
         (0..count.min(MAX_GROUPS)).map(nodes_of).collect()
     };

@@ -1,4 +1,4 @@
-//! The key moments of a run: the ends of its longest faults, and the worst point for its values, members or requests.
+//! The key moments of a run, to which its page links: the ends of the longest faults, and the times at which the cluster did worst.
 
 use std::cmp::Reverse;
 
@@ -44,7 +44,7 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
     moments
 }
 
-/// Removes the index from the description of a fault, such as "fault 0, ".
+/// Strips a prefix such as "fault 0, " from the description of a fault.
 pub(super) fn without_index(fault: &str) -> &str {
     match fault.split_once(", ") {
         Some((index, description)) if index.starts_with("fault ") => description,
@@ -57,7 +57,7 @@ fn just_before(until: Time, from: Time) -> Time {
     Time::from_nanos(until.as_nanos().saturating_sub(1_000)).max(from)
 }
 
-/// Returns when the most nodes lacked old values, and when all had caught up after the last fault.
+/// Returns up to two moments: the peak in the number of nodes that lack overdue values, and the time from which no node lacks any.
 fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let counts = stale_counts(periods);
     let Some((time, count)) = counts.iter().max_by_key(|(time, count)| (*count, Reverse(*time))) else {
@@ -72,16 +72,16 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     moments
 }
 
-/// Returns two moments: when the most nodes had removed a live member, and when half of the nodes had first removed a member that was down.
+/// Returns up to two moments. The worst false alarm: the most nodes have removed a member that is alive. The first detection: half of
+/// the nodes have removed a member that is down.
 fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let removals = || periods.iter().filter(|period| period.kind == PeriodKind::Removed);
     let outages = periods.iter().copied().filter(|period| period.kind == PeriodKind::Down);
     let outages = group_by_node(view, outages.collect());
     let is_down =
         |removal: &Period| outages[removal.node.index()].iter().any(|outage| outage.contains(removal.from));
-    let false_alarm = removals()
-        .filter(|period| !is_down(period))
-        .max_by_key(|period| (period.count, Reverse(period.from)));
+    let false_alarms = removals().filter(|period| !is_down(period));
+    let false_alarm = false_alarms.max_by_key(|period| (period.count, Reverse(period.from)));
     let peer_count = view.members.present_count().saturating_sub(1);
     let detection = removals().find(|period| 2 * period.count >= peer_count && is_down(period));
     let false_alarm = false_alarm.map(|period| Moment {
@@ -97,11 +97,10 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     false_alarm.into_iter().chain(detection).collect()
 }
 
-/// Returns the first request with an unknown outcome, and the slowest one.
+/// Returns up to two moments: the end of the first request with an unknown outcome, and the end of the slowest request.
 fn request_moments(view: &RunView<'_>) -> Vec<Moment> {
     let operations = || view.run.operations.iter();
-    let latency =
-        |operation: &&Operation| operation.ended.map_or(Span::ZERO, |ended| ended.since(operation.asked));
+    let latency = |op: &&Operation| op.ended.map_or(Span::ZERO, |ended| ended.since(op.asked));
     let unanswered = operations().find(|op| op.outcome == Outcome::Info);
     let unanswered = unanswered.map(|op| Moment {
         time: just_before(op.ended.unwrap_or(view.run.ended), op.asked),

@@ -39,7 +39,7 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
     nodes
 }
 
-/// Maximum number of nodes of a drawing with the links between neighbours.
+/// Maximum cluster size for which the links between neighbours are drawn.
 const MAX_LINKED_NODES: u32 = 400;
 
 /// Returns each link between neighbours once. Returns no links for a large or fully connected cluster.
@@ -48,18 +48,15 @@ pub(super) fn drawn_links(
     topology: Option<Topology>,
     seed: Option<u64>,
 ) -> Vec<(NodeId, NodeId)> {
-    let (count, mut links) = (members.id_count(), Vec::new());
-    if let Some(topology) =
-        topology.filter(|topology| *topology != Topology::Total && count <= MAX_LINKED_NODES)
-    {
-        let neighbours = topology.all_neighbours_with_seed(count, seed);
-        for node in members.iter() {
-            let is_new =
-                |neighbour: &NodeId| *neighbour > node || !neighbours[neighbour.index()].contains(&node);
-            let present =
-                neighbours[node.index()].iter().copied().filter(|neighbour| members.contains(*neighbour));
-            links.extend(present.filter(is_new).map(|neighbour| (node, neighbour)));
-        }
+    let count = members.id_count();
+    let is_drawn = |topology: &Topology| *topology != Topology::Total && count <= MAX_LINKED_NODES;
+    let Some(topology) = topology.filter(is_drawn) else { return Vec::new() };
+    let (neighbours, mut links) = (topology.all_neighbours_with_seed(count, seed), Vec::new());
+    for node in members.iter() {
+        // A link that both ends list is taken from the lower one.
+        let is_new = |peer: &NodeId| *peer > node || !neighbours[peer.index()].contains(&node);
+        let peers = neighbours[node.index()].iter().copied().filter(|peer| members.contains(*peer));
+        links.extend(peers.filter(is_new).map(|peer| (node, peer)));
     }
     links
 }
@@ -79,7 +76,7 @@ pub(super) fn sorted_by_links(members: &Members, links: &[(NodeId, NodeId)]) -> 
     sorted
 }
 
-/// The rows of node ids in a cluster that is drawn in the shape of its topology.
+/// The layout of a cluster that is drawn as a tree or a grid: the node ids of each row, from the top.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Shape {
@@ -93,6 +90,7 @@ const MIN_GRID_NODES: u32 = 6;
 /// Returns the shape of a tree or a grid. Returns `None` if the cluster has regions, because it is then drawn by region.
 pub(super) fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     let count = view.members.id_count();
+    // Each row is `growth` times as long as the row above it.
     let rows = |mut length: u32, growth: u32| {
         let (mut rows, mut start) = (Vec::new(), 0);
         while start < count {
@@ -118,18 +116,19 @@ pub(super) fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Sh
 
 /// Maximum number of nodes that are drawn as one area even if they were partitioned.
 const MAX_UNDIVIDED_NODES: u32 = 12;
-/// Maximum number of groups of a partition that are drawn as areas.
+/// Maximum number of areas for a partition. A partition with more groups is drawn as one area.
 const MAX_AREAS: usize = 6;
 
 /// Returns the areas of the cluster: its regions, or else the groups of the longest partition. Only regions have names.
 pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let members = view.members;
-    let in_area = |contains: &dyn Fn(NodeId) -> bool| {
+    let members_where = |contains: &dyn Fn(NodeId) -> bool| {
         NodeSet::from_nodes(members.iter().filter(|node| contains(*node)))
     };
     let regions = &view.spread.regions;
-    let mut areas: Vec<(String, NodeSet)> =
-        regions.iter().map(|(name, nodes)| (name.clone(), in_area(&|node| nodes.contains(node)))).collect();
+    let to_area =
+        |(name, nodes): &(String, NodeSet)| (name.clone(), members_where(&|node| nodes.contains(node)));
+    let mut areas: Vec<_> = regions.iter().map(to_area).collect();
     let is_in_region = |node| regions.iter().any(|(_, nodes)| nodes.contains(node));
     let groups = longest_partition(view.run, members)
         .filter(|_| regions.is_empty() && members.present_count() > MAX_UNDIVIDED_NODES);
@@ -139,10 +138,10 @@ pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     match groups.filter(|_| group_ids.len() <= MAX_AREAS) {
         Some(groups) => {
             for group in group_ids {
-                areas.push((String::new(), in_area(&|node| groups[node.index()] == group)));
+                areas.push((String::new(), members_where(&|node| groups[node.index()] == group)));
             }
         }
-        None => areas.push((String::new(), in_area(&|node| !is_in_region(node)))),
+        None => areas.push((String::new(), members_where(&|node| !is_in_region(node)))),
     }
     areas.retain(|(_, nodes)| !nodes.is_empty());
     areas

@@ -42,13 +42,13 @@ impl TimeRange {
         self.until.since(self.from)
     }
 
-    /// Returns round times with their positions, such as 0s, 5s, 10s.
+    /// Returns the tick marks of the axis as `(x, label)`, at round times such as 0s, 5s and 10s.
     pub fn ticks(&self) -> Vec<(u32, String)> {
         let min_step = self.length().as_nanos() / MAX_TICKS;
         let magnitude = 10_u64.pow(min_step.checked_ilog10().unwrap_or(0));
         let step = magnitude * [1, 2, 5].into_iter().find(|digit| digit * magnitude > min_step).unwrap_or(10);
-        let first = self.from.as_nanos().div_ceil(step);
-        let times = (first..).map(|count| count.saturating_mul(step));
+        let first_tick = self.from.as_nanos().div_ceil(step);
+        let times = (first_tick..).map(|tick| tick.saturating_mul(step));
         let visible = times.take_while(|time| *time <= self.until.as_nanos());
         visible.map(|time| (self.x(Time::from_nanos(time)), Span::from_nanos(time).to_string())).collect()
     }

@@ -31,8 +31,8 @@ impl Chance {
         (0.0..=1.0).contains(&probability).then(|| Chance { bits: probability.abs().to_bits() })
     }
 
-    /// Returns whether the event happens, given a uniformly random 64-bit word. The result is the same on every platform, because the only float
-    /// operation is an exact multiplication by 2^53.
+    /// Returns `true` with this probability if `word` is uniformly random.
+    /// All platforms agree, because the only float operation is an exact multiplication by 2^53.
     pub fn happens(self, word: u64) -> bool {
         self.threshold().happens(word)
     }
@@ -64,9 +64,8 @@ impl ChanceThreshold {
 impl<'de> Deserialize<'de> for Chance {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Chance, D::Error> {
         let probability = f64::deserialize(deserializer)?;
-        Chance::new(probability).ok_or_else(|| {
-            de::Error::custom(format!("{probability} is not a probability; write a number from 0 to 1"))
-        })
+        let invalid = || format!("{probability} is not a probability; write a number from 0 to 1");
+        Chance::new(probability).ok_or_else(|| de::Error::custom(invalid()))
     }
 }
 
@@ -107,9 +106,8 @@ impl Rate {
 
     /// Returns `(span * factor + bias) / divisor`, saturating. A bias of 0 rounds down, and `divisor - 1` rounds up.
     fn mul_div(span: Span, factor: u64, divisor: u64, bias: u64) -> Span {
-        let nanos =
-            (u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias)) / u128::from(divisor);
-        Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
+        let dividend = u128::from(span.as_nanos()) * u128::from(factor) + u128::from(bias);
+        Span::from_nanos(u64::try_from(dividend / u128::from(divisor)).unwrap_or(u64::MAX))
     }
 
     pub const fn as_f64(self) -> f64 {
@@ -126,9 +124,8 @@ impl Default for Rate {
 impl<'de> Deserialize<'de> for Rate {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Rate, D::Error> {
         let rate = f64::deserialize(deserializer)?;
-        Rate::new(rate).ok_or_else(|| {
-            de::Error::custom(format!("{rate} is not a valid clock rate; write a number from 0.001 to 1000"))
-        })
+        let invalid = || format!("{rate} is not a valid clock rate; write a number from 0.001 to 1000");
+        Rate::new(rate).ok_or_else(|| de::Error::custom(invalid()))
     }
 }
 
@@ -176,7 +173,7 @@ impl Hash for Quotient {
     }
 }
 
-/// Implements `Debug` and `Serialize` for types that are written as the float that their `as_f64` returns.
+/// Implements `Debug` and `Serialize` by writing the result of `as_f64`.
 macro_rules! impl_float_format {
     ($($type:ident),*) => {$(
         impl fmt::Debug for $type {

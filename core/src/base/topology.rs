@@ -83,7 +83,7 @@ impl Topology {
         candidates.into_iter().filter_map(|id| to_peer(id?)).collect()
     }
 
-    /// Returns the neighbours of all nodes. The links of random topologies are drawn once for all of them.
+    /// Returns the neighbours of all nodes. Unlike a call of `neighbours` for each node, this draws random links only once.
     pub fn all_neighbours(self, count: u32) -> Vec<Vec<NodeId>> {
         self.all_neighbours_with_seed(count, None)
     }
@@ -128,17 +128,18 @@ impl Topology {
             }
             Topology::Random { outbound, inbound } => {
                 let max = nodes.saturating_sub(1) / 2;
-                match (outbound, inbound) {
-                    (0, _) => Some("`outbound` is 0; a node needs a neighbour".to_owned()),
-                    _ if max == 0 => too_few(),
-                    _ if outbound > max => Some(format!(
-                        "{outbound} neighbours are too many; write at most {max} for `outbound`"
-                    )),
-                    _ if inbound < outbound => {
-                        Some(format!("`inbound` must be at least {outbound}, like `outbound`"))
+                let text = match (outbound, inbound) {
+                    (0, _) => "`outbound` is 0; a node needs a neighbour".to_owned(),
+                    _ if max == 0 => return too_few(),
+                    _ if outbound > max => {
+                        format!("{outbound} neighbours are too many; write at most {max} for `outbound`")
                     }
-                    _ => None,
-                }
+                    _ if inbound < outbound => {
+                        format!("`inbound` must be at least {outbound}, like `outbound`")
+                    }
+                    _ => return None,
+                };
+                Some(text)
             }
             Topology::Line
             | Topology::Grid
@@ -152,8 +153,8 @@ impl Topology {
     }
 }
 
-/// Returns the neighbours of a node in a tree of `count` nodes, numbered breadth first: its parent, then its children. `branches` is the
-/// number of children of each node, at least one.
+/// Returns a node's parent, then its children, in a tree of `count` nodes that are numbered breadth first.
+/// Each node has up to `branches` children; `branches` must be at least 1.
 pub fn tree(node: NodeId, count: u32, branches: u32) -> Vec<NodeId> {
     let (me, branches) = (u64::from(node.0), u64::from(branches));
     let parent = me.checked_sub(1).map(|previous| previous / branches);
@@ -171,7 +172,7 @@ pub struct Adjacency {
 }
 
 impl Adjacency {
-    /// Computes the neighbours of all members. Removed nodes keep their positions in the topology, but are left out of the lists.
+    /// Computes the neighbours of all members. Absent nodes keep their positions in the topology, but are no node's neighbours.
     pub fn new(topology: Topology, members: &Members) -> Adjacency {
         Adjacency::with_seed(topology, members, None)
     }
@@ -202,7 +203,7 @@ impl Adjacency {
         adjacency
     }
 
-    /// Returns the adjacency in which node `i` is named `names[i]`, in a cluster with `id_count` ids.
+    /// Returns a copy with node `i` renamed to `names[i]`. The copy covers `id_count` ids; those not in `names` have no neighbours.
     pub fn renamed(&self, names: &[NodeId], id_count: u32) -> Adjacency {
         let mut adjacency = Adjacency::default();
         for name in (0..id_count).map(NodeId) {

@@ -48,7 +48,7 @@ enum ValueRepr {
 }
 
 struct ValueText {
-    /// The JSON text as written, but with one space after each comma and colon and no other white space outside strings.
+    /// The JSON text as written, except for normalized white space: `[1,2]` is stored as `[1, 2]`.
     original: Box<str>,
     /// The canonical spelling that comparisons use, if it differs from `original`.
     canonical: Option<Box<str>>,
@@ -86,7 +86,7 @@ impl Value {
     /// Serializes `data` as a value.
     ///
     /// # Errors
-    /// If `data` cannot be written as JSON, or if the JSON text is nested deeper than [`MAX_DEPTH`] levels or longer than [`MAX_TEXT_BYTES`] bytes.
+    /// If `data` cannot be written as JSON, or if the JSON exceeds [`MAX_DEPTH`] or [`MAX_TEXT_BYTES`].
     pub fn from_serialize(data: &impl Serialize) -> Result<Value, ValueError> {
         let json = serde_json::to_string(data).map_err(|error| ValueError::NotJson(error.to_string()))?;
         Value::from_valid_json(&json)
@@ -102,29 +102,26 @@ impl Value {
 
     /// Builds a value from syntactically valid JSON. Fails only if the text is too long or too deeply nested.
     fn from_valid_json(json: &str) -> Result<Value, ValueError> {
-        let integer = json.parse::<i64>().ok().filter(|integer| is_canonical_integer(*integer, json));
-        Ok(Value(match integer {
-            Some(integer) => ValueRepr::Int(integer),
-            None => {
-                let original = normalize_spacing(json)?.into_boxed_str();
-                let canonical = canonical(&original).map(String::into_boxed_str);
-                ValueRepr::Text(Arc::new(ValueText { original, canonical }))
-            }
-        }))
+        if let Some(integer) = json.parse().ok().filter(|integer| is_canonical_integer(*integer, json)) {
+            return Ok(Value(ValueRepr::Int(integer)));
+        }
+        let original = normalize_spacing(json)?.into_boxed_str();
+        let canonical = canonical(&original).map(String::into_boxed_str);
+        Ok(Value(ValueRepr::Text(Arc::new(ValueText { original, canonical }))))
     }
 
     fn compare_key(&self) -> CompareKey<'_> {
         match &self.0 {
             ValueRepr::Int(integer) => CompareKey::Int(*integer),
             ValueRepr::Text(text) => match text.canonical.as_deref() {
-                // "-0" is the only other spelling of an integer that fits into 64 bits.
+                // `-0` is stored as text, but must equal the integer 0. No other `i64` has a second spelling.
                 Some("0") => CompareKey::Int(0),
                 canonical => CompareKey::Text(canonical.unwrap_or(&text.original)),
             },
         }
     }
 
-    /// Whether people may confuse two values that are not equal, such as 0 and 0.0, or 7 and "7".
+    /// Returns whether two values differ but look like the same number, such as 0 and 0.0, or 7 and "7".
     pub fn is_confusable_with(&self, other: &Value) -> bool {
         self != other && self.number().is_some_and(|bits| other.number() == Some(bits))
     }
@@ -163,8 +160,9 @@ impl Value {
     pub fn to_short_text(&self) -> String {
         const MAX_CHARS: usize = 80;
         let text = self.text();
-        // For external programs, a value with a simulated size is padded: a number, `~` and random letters. Omit the letters.
-        match text.split_once('~').filter(|(prefix, _)| text.len() > MAX_CHARS && is_quoted_number(prefix)) {
+        // For external programs, values are padded with random letters to their simulated size, as in "7~xkqz". Omit the padding.
+        let is_padded = |prefix| text.len() > MAX_CHARS && is_quote_then_number(prefix);
+        match text.split_once('~').filter(|(prefix, _)| is_padded(*prefix)) {
             Some((prefix, _)) => format!("{prefix}~..\""),
             None => truncate_chars(&text, MAX_CHARS).into_owned(),
         }
@@ -181,7 +179,7 @@ impl Value {
         }
     }
 
-    /// Returns a number that identifies the value: an integer itself, or else 2^64 plus the hash of the canonical text.
+    /// Returns a number that identifies the value. For an integer it is that integer; otherwise it is 2^64 plus the canonical text's hash.
     /// Two texts collide with a probability of 2^-64.
     #[inline]
     fn identity(&self) -> i128 {
@@ -200,6 +198,7 @@ impl Value {
         }
     }
 
+    /// Slow path of `eq`.
     #[inline(never)]
     fn has_same_key(&self, other: &Value) -> bool {
         self.compare_key() == other.compare_key()
@@ -230,7 +229,7 @@ impl Ord for Value {
     }
 }
 
-/// Whether `json` is exactly how Rust prints the integer. "-0" and "+1" are not.
+/// Returns whether `json` is spelled exactly as Rust prints `integer`, unlike "-0" or "+1".
 fn is_canonical_integer(integer: i64, json: &str) -> bool {
     let digits = json.strip_prefix('-').unwrap_or(json);
     json == "0" || (!digits.starts_with(['0', '+']) && (integer < 0) == json.starts_with('-'))
@@ -274,8 +273,8 @@ impl From<i64> for Value {
     }
 }
 
-/// Whether a text is a quotation mark followed by digits.
-fn is_quoted_number(text: &str) -> bool {
+/// Returns whether a text is an opening quote followed by a number, such as `"17`.
+fn is_quote_then_number(text: &str) -> bool {
     text.strip_prefix('"').is_some_and(|digits| digits.parse::<u64>().is_ok())
 }
 
@@ -291,7 +290,7 @@ impl fmt::Debug for Value {
     }
 }
 
-/// A value hashes through `write_i128`, which no other type uses, so that [`mentions`] can find it in any message.
+/// Calls `write_i128`, which no other type uses. [`mentions`] relies on this to find values in any message.
 impl Hash for Value {
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -332,7 +331,7 @@ impl JsonSchema for Value {
     }
 }
 
-/// Whether a payload, such as a message, contains this value anywhere. It inspects everything that the payload's `Hash` feeds to a hasher.
+/// Returns whether a payload, such as a message, contains this value in any part that the payload's `Hash` covers.
 pub fn mentions<T: Hash + ?Sized>(payload: &T, value: &Value) -> bool {
     contains_identity(payload, value.identity())
 }
@@ -368,7 +367,7 @@ pub fn feed_unreadable<H: Hasher>(state: &mut H) {
     state.write_i128(UNREADABLE);
 }
 
-/// Whether a payload has undecodable content. If so, it may contain a value even though [`mentions`] returns `false`.
+/// Returns whether a payload has undecodable content. If so, it may contain a value even though [`mentions`] returns `false`.
 pub fn has_unreadable_parts<T: Hash + ?Sized>(payload: &T) -> bool {
     contains_identity(payload, UNREADABLE)
 }

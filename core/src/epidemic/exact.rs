@@ -25,8 +25,9 @@ const MAX_WORK_FOR_ROUNDS: u64 = 300_000_000;
 
 /// Computes the exact answer, within [`Work::DEFAULT`].
 ///
-/// The maximum is 4,000,000 nodes. A round of push or push-pull costs up to about `nodes^2 * fanout`, and a round of pull `nodes^1.5`.
-/// Push-once and limited cost `nodes^1.5 * fanout` in total without a round limit, and up to `nodes^3 * fanout` per round with a limit.
+/// Supports up to 4,000,000 nodes. The approximate cost in multiply-adds is:
+/// - push and push-pull: up to `nodes^2 * fanout` per round; pull: `nodes^1.5` per round;
+/// - push-once and limited: `nodes^1.5 * fanout` in total if `rounds` is `None`, otherwise up to `nodes^3 * fanout` per round.
 ///
 /// # Errors
 /// [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds. [`NoAnswer::TooLarge`] if it takes too much work.
@@ -47,7 +48,7 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
 pub(super) enum AnswerDetail {
     /// All parts.
     All,
-    /// Only the final state. Omits [`Answer::rounds_to_all`], and has per-round states only if they had to be computed anyway.
+    /// Only the final state, without [`Answer::rounds_to_all`]. Per-round states are included only if they cost no extra work.
     End,
 }
 
@@ -86,15 +87,12 @@ fn simplify(setting: &Setting) -> Setting {
     let contacts = setting.contacts();
     let Mode::Limited { copies } = setting.mode else { return *setting };
     let copies = u64::from(copies);
-    match setting.rounds {
-        _ if copies <= contacts => {
-            Setting { fanout: copies, mode: Mode::PushOnce(Sender::Drawn), ..*setting }
-        }
-        Some(rounds) if u64::from(rounds).saturating_mul(contacts) <= copies => {
-            Setting { mode: Mode::Push, ..*setting }
-        }
-        _ => *setting,
+    if copies <= contacts {
+        return Setting { fanout: copies, mode: Mode::PushOnce(Sender::Drawn), ..*setting };
     }
+    let never_stops =
+        setting.rounds.is_some_and(|rounds| u64::from(rounds).saturating_mul(contacts) <= copies);
+    if never_stops { Setting { mode: Mode::Push, ..*setting } } else { *setting }
 }
 
 /// Computes the state in which no node sends any more. Adds the per-round states if `detail` requests them and the budget suffices.
@@ -138,10 +136,10 @@ enum SenderRole {
 /// Returns how many messages a newly informed node sends in the remaining rounds. `None` means unlimited rounds.
 fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRole) -> f64 {
     let contacts = setting.contacts();
+    let is_forwarder = matches!(role, SenderRole::Forwarder);
     let message_count = match setting.mode {
-        Mode::PushOnce(Sender::LeftOut) if matches!(role, SenderRole::Forwarder) => {
-            contacts.min(setting.nodes - 2)
-        }
+        // The candidates exclude the node itself and the node that informed it.
+        Mode::PushOnce(Sender::LeftOut) if is_forwarder => contacts.min(setting.nodes - 2),
         Mode::Limited { copies } if contacts > 0 => {
             u64::from(copies).min(contacts.saturating_mul(rounds_left.unwrap_or(u64::MAX)))
         }

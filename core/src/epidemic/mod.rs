@@ -57,8 +57,7 @@ pub struct Setting {
     pub nodes: u64,
     /// Number of peers that a node contacts in each round, K. Values above `nodes - 1` have the same effect as `nodes - 1`.
     pub fanout: u64,
-    /// Number of rounds. `None` means: until no node has anything left to send, which happens only in [`Mode::PushOnce`] and
-    /// [`Mode::Limited`].
+    /// Number of rounds. `None` runs until no node sends any more, which only [`Mode::PushOnce`] and [`Mode::Limited`] ever reach.
     pub rounds: Option<u32>,
     /// The probability that a push, a pull request or a response is lost.
     pub loss: Chance,
@@ -92,8 +91,8 @@ impl Setting {
 /// Takes at most two seconds and some 300 MB. [`Answer::method`] says which method was used.
 ///
 /// # Errors
-/// [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds. [`NoAnswer::TooLarge`] if the exact answer takes too much
-/// work and there is no approximation, which exists only for push.
+/// - [`NoAnswer::Endless`] for push, pull or push-pull without a number of rounds.
+/// - [`NoAnswer::TooLarge`] if the exact answer takes too much work and no approximation applies. Only push has one.
 ///
 /// ```
 /// use rumormill::epidemic::{Mode, Setting, answer};
@@ -122,18 +121,18 @@ fn answer_with_budget(
     budget: &mut Work,
 ) -> Result<Answer, NoAnswer> {
     let limit = Work::DEFAULT.multiply_adds();
+    let solve_exactly = |budget: &mut Work| exact::answer_with_budget(setting, detail, budget);
     if setting.mode != Mode::Push {
-        return budget.with_limit(limit, |budget| exact::answer_with_budget(setting, detail, budget));
+        return budget.with_limit(limit, solve_exactly);
     }
     // Estimated multiply-adds for the most expensive round of the exact method. The first round is cheap, because only the source sends.
     let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
     if round_cost <= 2.0 * limit.min(budget.multiply_adds()) as f64 || setting.rounds == Some(1) {
         // Spend at most half of the budget, so that enough remains for the approximation and for later calls.
         let exact_limit = limit.min(budget.multiply_adds() / 2);
-        let exact =
-            budget.with_limit(exact_limit, |budget| exact::answer_with_budget(setting, detail, budget));
-        if !matches!(exact, Err(NoAnswer::TooLarge)) {
-            return exact;
+        match budget.with_limit(exact_limit, solve_exactly) {
+            Err(NoAnswer::TooLarge) => {}
+            result => return result,
         }
     }
     budget.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))

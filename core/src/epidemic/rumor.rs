@@ -2,8 +2,8 @@
 //!
 //! In the paper's terms, a site is first *susceptible*, then *infective* (it spreads the rumour), then *removed*.
 //!
-//! Two details are necessary to reproduce the paper's figures. A site needed the rumour if the site lacked it at the start of the
-//! cycle. And only consecutive unnecessary contacts count towards removal.
+//! Two details are necessary to reproduce the paper's figures. First, a contact is *unnecessary* only if the receiver had the rumour at
+//! the start of the cycle. Second, only consecutive unnecessary contacts count towards removal.
 
 use std::num::NonZeroU16;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -42,8 +42,8 @@ pub enum Direction {
 pub enum Interest {
     /// Every contact counts, whether or not the other site needed the rumour.
     Blind,
-    /// Only unnecessary contacts count. In pull mode a cycle counts as one unnecessary contact if no site that contacted this site in the
-    /// cycle needed the rumour.
+    /// Only unnecessary contacts count. In pull mode, all pulls from a site in one cycle count as one contact, which is unnecessary
+    /// if none of the pulling sites needed the rumour.
     Feedback,
 }
 
@@ -68,18 +68,17 @@ pub struct MongeringResults {
 }
 
 impl Mongering {
-    /// Runs trials until no site is infective. Returns `None` if `count` is 0.
+    /// Runs `count` trials, each until no site is infective. Returns `None` if `count` is 0.
     ///
     /// Uses all cores. The result depends only on the seed, not on the number of cores.
     pub fn trials(&self, count: u64, seed: u64) -> Option<MongeringResults> {
         self.trials_on_threads(count, seed, core_count())
     }
 
-    /// Runs `count` trials on `jobs` threads.
-    fn trials_on_threads(&self, count: u64, seed: u64, jobs: usize) -> Option<MongeringResults> {
+    fn trials_on_threads(&self, count: u64, seed: u64, thread_count: usize) -> Option<MongeringResults> {
         let key = Key::new(seed, "rumor");
         let next_trial = AtomicU64::new(0);
-        let thread_sums = run_scoped(0..jobs.max(1), |_| {
+        let thread_sums = run_scoped(0..thread_count.max(1), |_| {
             let (mut sites, mut sums) = (Sites::default(), MongeringSums::default());
             loop {
                 let trial = next_trial.fetch_add(1, Ordering::Relaxed);
@@ -218,7 +217,7 @@ impl Sites {
         }
     }
 
-    /// Records the result of a contact at the infective site. `Needed` outranks other results in the same cycle.
+    /// Records the result of a contact at an infective site. If the site has several contacts in a cycle, `Needed` wins.
     fn record_contact(&mut self, site: u32, result: ContactResult) {
         if let Site::Infective { contact, .. } = &mut self.sites[site as usize] {
             *contact = result.max(*contact);
@@ -250,8 +249,7 @@ fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
     let count = match (contact, mongering.interest) {
         (ContactResult::NoContact, _) => return site,
         (ContactResult::Needed, Interest::Feedback) => 0,
-        (ContactResult::NotNeeded, Interest::Feedback)
-        | (ContactResult::NotNeeded | ContactResult::Needed, Interest::Blind) => {
+        (ContactResult::NotNeeded, _) | (ContactResult::Needed, Interest::Blind) => {
             let is_removed = match mongering.removal {
                 Removal::Coin => stream.below(mongering.k.get().into()) == 0,
                 Removal::Counter => count + 1 == mongering.k.get(),
@@ -353,7 +351,9 @@ mod tests {
 
     #[test]
     fn any_number_of_threads_gives_the_same_answer() {
-        let run = |jobs| mongering(100, Pull, Feedback, Coin, 2).trials_on_threads(200, 4, jobs).unwrap();
+        let run = |thread_count| {
+            mongering(100, Pull, Feedback, Coin, 2).trials_on_threads(200, 4, thread_count).unwrap()
+        };
         assert_eq!(run(1), run(2));
         assert_eq!(run(1), run(7));
         let MongeringResults { residue, traffic, last: last_cycle } = run(1);

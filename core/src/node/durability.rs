@@ -40,8 +40,8 @@ impl<N: Node> Context<'_, N> {
         "a node that syncs needs `const DURABILITY: Durability = Durability::OnSync;`"
     );
 
-    /// Writes the durable state to disk and blocks, like `fsync`: effects that the handler requests after this call happen when the state is
-    /// on disk. Until then, the node gets no input. Requires [`Node::DURABILITY`].
+    /// Writes the durable state to disk and blocks, like `fsync`. Requires [`Node::DURABILITY`].
+    /// Until the state is on disk, the node gets no input, and effects that the handler requests after this call are held back.
     pub fn sync(&mut self, state: &N::Durable) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), None);

@@ -62,13 +62,12 @@ pub struct RngScope<'a> {
     pub earlier: EarlierInputs<'a>,
 }
 
-/// Number of earlier inputs from the same source at the same instant. It is computed on demand, because most handlers need no random
-/// numbers.
+/// Number of earlier inputs from the same source at the same instant. It gives each of these inputs different random numbers.
 #[derive(Debug)]
 pub enum EarlierInputs<'a> {
     /// The count is known.
     Known(u64),
-    /// The count is computed from this log of inputs. The last entry of the log is the current input.
+    /// The count is computed on demand, as few handlers need it, from a log of inputs that ends with the current one.
     Lazy(&'a mut OccurrenceCounter),
 }
 
@@ -110,8 +109,7 @@ impl HandlerEnv<'_> {
     }
 }
 
-/// The effects that a handler requests. The host owns the outbox and reuses it for all handlers, so that its buffers are allocated only
-/// once.
+/// The effects that a handler requests. The host reuses one outbox for all handlers, to avoid allocations.
 #[derive(Debug)]
 pub struct Outbox<N: Node> {
     /// The requested effects, with the replies to clients first.
@@ -126,8 +124,7 @@ pub struct Outbox<N: Node> {
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
 #[derive(Debug)]
 pub enum QueuedEffect<N: Node> {
-    /// Send a message to the next receivers in [`Outbox::receivers`]. The first field is the number of receivers. The message is stored
-    /// once for all of them.
+    /// `SendToMany(count, message)`: send the message to the next `count` nodes of [`Outbox::receivers`].
     SendToMany(u32, N::Message),
     /// Report an event to observers of the run.
     Emit(EventOf<N>),
@@ -153,10 +150,8 @@ impl<N: Node> Outbox<N> {
     /// If the effects of the previous handler were not applied.
     #[inline(always)]
     pub(super) fn begin(&mut self) {
-        assert!(
-            self.effects.is_empty(),
-            "a host applies the effects of one handler before it calls the next"
-        );
+        let is_drained = self.effects.is_empty();
+        assert!(is_drained, "a host applies the effects of one handler before it calls the next");
         self.next_reply = 0;
     }
 
@@ -171,20 +166,22 @@ impl<N: Node> Outbox<N> {
         self.next_reply += 1;
     }
 
-    /// Adds a sync. Without a `timer` it blocks, so later replies are inserted after it and not at the front.
+    /// Adds a sync. A sync without a `timer` blocks the node, so later replies must not move ahead of it.
     pub(super) fn push_sync(&mut self, state: N::Durable, timer: Option<N::Timer>) {
         let (effects_before, receivers_before) = (self.effects.len(), self.receivers.len());
+        let is_blocking = timer.is_none();
         self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });
-        if timer.is_none() {
+        if is_blocking {
             self.next_reply = effects_before;
         }
     }
 
     /// Removes and returns the effects and syncs that follow the first blocking sync. Returns `None` if no sync blocks.
     pub(crate) fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
-        let blocking = self.syncs.iter().position(|sync| sync.timer.is_none())?;
-        let SyncRequest { effects_before, receivers_before, .. } = self.syncs[blocking];
-        let mut syncs = self.syncs.split_off(blocking + 1);
+        let is_blocking = |sync: &SyncRequest<N>| sync.timer.is_none();
+        let index = self.syncs.iter().position(is_blocking)?;
+        let SyncRequest { effects_before, receivers_before, .. } = self.syncs[index];
+        let mut syncs = self.syncs.split_off(index + 1);
         for sync in &mut syncs {
             sync.effects_before -= effects_before;
             sync.receivers_before -= receivers_before;
@@ -201,8 +198,7 @@ impl<N: Node> Outbox<N> {
         self.receivers.clear();
     }
 
-    /// Returns all effects, with one [`Effect::Send`] for each receiver of a message. Syncs count as finished at once, so their timers are set
-    /// without delay.
+    /// Returns all effects, with one [`Effect::Send`] for each receiver. A background sync becomes a timer that fires at once.
     pub fn effects(self) -> Vec<EffectOf<N>> {
         let (mut receivers, mut effects) = (&self.receivers[..], Vec::new());
         for effect in self.effects {

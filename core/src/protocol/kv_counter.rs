@@ -1,7 +1,7 @@
 //! Counters stored in seq-kv: each node has one key for the sum of its own adds, and a read adds up the sums of all nodes.
 //!
-//! seq-kv is only sequentially consistent: a client may read stale states until it writes a state that never existed before. So each
-//! stored sum has a version number, and a node updates its own sum before it reads the others. Those reads are then up to date.
+//! seq-kv is only sequentially consistent: a client may read stale states until it writes a state that never existed before. So a node
+//! updates its own sum before it reads the others, and a version number makes that update a new state even if the sum stays the same.
 //!
 //! The update is a compare-and-swap, because an update from before a restart may still be in flight. If the compare-and-swap fails, the
 //! node rereads its stored sum and tries again.
@@ -54,7 +54,7 @@ struct SumFetch {
 const UPDATE: u64 = 0;
 /// Id of the service request that rereads this node's own sum after a failed compare-and-swap.
 const READ_OWN_SUM: u64 = 1;
-/// Id of the first fetch of the other nodes' sums. All requests of one fetch have the same id, and each further fetch uses the next id.
+/// Request id of the first fetch of the other nodes' sums. Each later fetch takes the next id for all of its requests.
 const FIRST_FETCH: u64 = 2;
 
 /// A node that counts in seq-kv. `D` defines which deltas it accepts.
@@ -145,7 +145,8 @@ impl<D: Deltas> Node for KvCounter<D> {
 impl<D: Deltas> KvCounter<D> {
     /// Starts an update for all waiting requests, unless there are none or an update is already in flight.
     fn start_update(&mut self, ctx: &mut Context<'_, Self>) {
-        if self.in_flight.is_none() && self.waiting != UpdateBatch::default() {
+        let has_waiting_requests = self.waiting != UpdateBatch::default();
+        if self.in_flight.is_none() && has_waiting_requests {
             self.in_flight = Some(mem::take(&mut self.waiting));
             self.send_update(ctx);
         }
@@ -153,8 +154,8 @@ impl<D: Deltas> KvCounter<D> {
 
     /// Sends the compare-and-swap that adds the batch in flight to this node's stored sum.
     fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
-        let [from, to] = [self.own_sum, self.updated_sum()]
-            .map(|stored| Value::from_serialize(&stored).expect("numbers are JSON"));
+        let to_value = |sum| Value::from_serialize(&sum).expect("numbers are JSON");
+        let (from, to) = (to_value(self.own_sum), to_value(self.updated_sum()));
         ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: sum_key(ctx.me()), from, to, create: true });
     }
 
@@ -164,7 +165,7 @@ impl<D: Deltas> KvCounter<D> {
         NodeSum { sum: self.own_sum.sum + delta, version: self.own_sum.version + 1 }
     }
 
-    /// Completes an update: acknowledges its adds, and fetches the other nodes' sums for its reads. After an update, seq-kv returns no stale sums.
+    /// Acknowledges the adds of the completed update. Then fetches the other nodes' sums for its reads; these sums are now up to date.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();

@@ -44,7 +44,7 @@ impl Default for Config {
 pub struct Rumour {
     /// The value.
     pub value: Value,
-    /// The sender's median counter for this value, from 1. It determines when the sender stops spreading the value.
+    /// The sender's level for this value. It starts at 1 and rises as the value spreads; at a high level the sender stops spreading it.
     pub level: u32,
     /// Number of hops from the origin, including this message.
     pub hops: u32,
@@ -59,11 +59,11 @@ pub enum Message {
         /// The rumours that the sender is still spreading.
         news: Vec<Rumour>,
     },
-    /// The reply.
+    /// The reply to `Exchange`.
     News {
         /// The rumours that the sender is still spreading.
         news: Vec<Rumour>,
-        /// The fingerprints of the values in the call that the sender did not have.
+        /// Fingerprints of the values in the `Exchange` that were new to the replying node.
         missed: Vec<u64>,
     },
     /// A message of the anti-entropy exchange.
@@ -197,17 +197,13 @@ impl PushPull {
         is_new
     }
 
-    /// Returns the values that the node still sends.
     fn rumours_to_send(&self) -> Vec<Rumour> {
-        let to_wire = |hot: &HotRumour| Rumour {
-            value: hot.value.clone(),
-            level: hot.level,
-            hops: hot.hops.saturating_add(1),
-        };
-        self.hot_rumours.values().map(to_wire).collect()
+        let to_wire =
+            |HotRumour { value, level, hops, .. }| Rumour { value, level, hops: hops.saturating_add(1) };
+        self.hot_rumours.values().cloned().map(to_wire).collect()
     }
 
-    /// Merges a peer's rumours. Returns the fingerprints of the new ones.
+    /// Stores a peer's new rumours, and counts each known one as a vote on its level. Returns the fingerprints of the new ones.
     fn merge_rumours(&mut self, rumours: Vec<Rumour>, ctx: &mut Context<'_, Self>) -> Vec<u64> {
         let max_level = ctx.config().levels;
         let mut new_fingerprints = Vec::new();
@@ -220,7 +216,7 @@ impl PushPull {
             ctx.emit(Event::Redundant { value });
             if let Some(rumour) = self.hot_rumours.get_mut(&hash) {
                 rumour.votes += if level >= rumour.level { 1 } else { -1 };
-                // If the peer has begun the final countdown for this value, this node begins it, too.
+                // A level above `max_level` counts down to dropping the value. If the peer has begun that countdown, begin it here, too.
                 if level > max_level {
                     rumour.level = rumour.level.max(max_level.saturating_add(1));
                 }

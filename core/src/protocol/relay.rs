@@ -1,8 +1,8 @@
 //! Relay: a fault-tolerant broadcast that needs very few messages. A hub collects values and sends them to all nodes once a period.
 //!
 //! Terms:
-//! - *Hub*: the node to which a *follower* sends its values. Each node picks the lowest-numbered node that it does not suspect of being down,
-//!   among those numbered below itself. A node that finds none is a *root*.
+//! - *Hub*: the node to which a *follower* sends its values. A node's hub is the lowest-numbered node that it does not suspect of being
+//!   down. If no such node has a lower number than its own, the node has no hub and is a *root*.
 //! - *Flush*: once a period, a hub sends all new values to its followers.
 //! - *Stream*: the sequence of values that clients gave to one node. A node that loses its disk starts a new stream.
 //!
@@ -96,12 +96,9 @@ impl Default for Config {
 }
 
 fn nonzero_period<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    match Span::deserialize(deserializer)? {
-        Span::ZERO => {
-            Err(de::Error::custom("the period of a hub cannot be 0s; write a longer time, such as \"440ms\""))
-        }
-        period => Ok(period),
-    }
+    let advice = "the period of a hub cannot be 0s; write a longer time, such as \"440ms\"";
+    let period = Span::deserialize(deserializer)?;
+    if period.is_zero() { Err(de::Error::custom(advice)) } else { Ok(period) }
 }
 
 /// A mechanism that preserves values through faults. Each can be switched off, to see which faults it protects against.
@@ -132,15 +129,15 @@ pub enum Timer {
     Probe(NodeId),
     /// Query a peer for missing values, or another peer if the last query timed out.
     Pull,
-    /// No message has arrived for a long time: from the hub, or from any node if this node has no hub.
+    /// The hub has been silent for too long. For a node without a hub: all peers have been.
     Heartbeat,
-    /// The hub should have acknowledged this node's values by this time.
+    /// The hub is late to acknowledge this node's values, so send them to a third node, too.
     Overdue,
     /// Send an additional flush for values that arrived just after the last flush.
     FollowUp,
 }
 
-/// The reason why the next message to the hub waits for [`Timer::Up`].
+/// Why a follower delays sending its values to the hub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HubSendWait {
     /// The message is scheduled for this time, so that it arrives just before the hub's next flush.
@@ -161,7 +158,7 @@ pub struct Relay {
     hops: ByStreamId<NonZeroU32>,
     /// The streams that this node forwards to its hub.
     forwarded: ByStreamId<()>,
-    /// For each stream, how many values have probably reached all nodes, because a hub had them when it flushed.
+    /// For each stream, the number of values that a hub had when it flushed. These values have probably reached all nodes.
     disseminated: VersionVector,
     peers: BTreeMap<NodeId, RelayPeer>,
     /// The hub that this node follows; the node itself if it has no hub.
@@ -175,11 +172,10 @@ pub struct Relay {
     is_flush_throttled: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
-    /// Time of the last follow-up flush (an extra flush for late values), for rate limiting.
-    ///
-    /// It is initially the start time, so there are no follow-ups while followers are still learning the hub's schedule.
+    /// Time of the last extra flush for late values, which are rate limited. Starts as the node's start time, so that no extra flush
+    /// happens while followers are still learning the hub's schedule.
     followed_up_at: Time,
-    /// The request for missing values in progress.
+    /// The ongoing attempt to fetch missing values from a peer, if any.
     pull: Option<Pull>,
     /// How long to wait for a message from the hub before querying it again. A root waits for a message from any node.
     silence_timeout: Span,

@@ -167,7 +167,7 @@ impl Node for Swim {
         }
         match message {
             Message::Ping { number: seq, incarnation, news: updates } => {
-                // Look up the sender's status before its ping changes it, so that the sender can refute a suspicion.
+                // Read the sender's status before its ping changes it. Any status but alive goes into the ack, for the sender to refute.
                 let accusation = self.update_about(from).filter(|update| update.status != Status::Alive);
                 self.handle_gossip(from, incarnation, updates, ctx);
                 let mut reply_updates = self.take_updates_for(from, ctx);
@@ -217,10 +217,9 @@ impl Node for Swim {
             Timer::Period => self.begin_period(ctx),
             Timer::NoAnswer => self.probe_indirectly(ctx),
             Timer::Suspected(node) => {
-                let Some(MemberEntry { status: Status::Suspect, incarnation }) = self.table.get(node) else {
-                    return;
-                };
-                self.apply_update(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
+                if let Some(MemberEntry { status: Status::Suspect, incarnation }) = self.table.get(node) {
+                    self.apply_update(News { node, status: Status::Dead, incarnation, by: ctx.me() }, ctx);
+                }
             }
             Timer::NoAnswerFor(seq) => {
                 if let Some(ForwardedProbe { requester, requester_seq, .. }) = self.forwarded.get(seq) {
@@ -266,14 +265,13 @@ impl Swim {
         Some(News { node, status, incarnation, by: node })
     }
 
-    /// Returns the updates to piggyback on a message to `to`. With Lifeguard's `warns`, a suspicion of `to` itself comes first.
+    /// Returns the updates to piggyback on a message to `to`. If the setting `warns` is on and `to` is suspected, that update comes first.
     fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
         let Config { news: max_updates, warns: warns_suspects, .. } = ctx.config();
         let repeats = ctx.config().retransmit_limit(self.table.member_count());
         let mut updates = self.gossip.take(*max_updates as usize, repeats);
-        let suspicion =
-            self.update_about(to).filter(|update| *warns_suspects && update.status == Status::Suspect);
-        if let Some(suspicion) = suspicion
+        if *warns_suspects
+            && let Some(suspicion) = self.update_about(to).filter(|update| update.status == Status::Suspect)
             && updates.iter().all(|update| update.node != to)
         {
             updates.insert(0, News { by: ctx.me(), ..suspicion });
@@ -289,13 +287,13 @@ impl Swim {
         updates: Vec<News>,
         ctx: &mut Context<'_, Self>,
     ) {
-        let was_absent = !self.table.is_member(from);
+        let was_member = self.table.is_member(from);
         let has_left = updates.iter().any(|update| update.node == from && update.status == Status::Left);
         if !has_left {
             self.apply_update(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
         }
         self.apply_updates(updates, ctx);
-        if was_absent && self.table.is_member(from) {
+        if !was_member && self.table.is_member(from) {
             ctx.send(from, self.state_message(ctx.me(), StateRole::Request));
         }
     }
@@ -317,9 +315,8 @@ impl Swim {
         }
         let old_entry = self.table.get(node);
         // At the same incarnation, the worse status wins: alive < suspect < dead < left.
-        let is_newer =
-            old_entry.is_none_or(|entry| (incarnation, status) > (entry.incarnation, entry.status));
-        if !is_newer {
+        let is_stale = old_entry.is_some_and(|old| (incarnation, status) <= (old.incarnation, old.status));
+        if is_stale {
             if status == Status::Suspect && old_entry == Some(MemberEntry { status, incarnation }) {
                 self.confirm_suspicion(update, ctx);
             }
@@ -358,10 +355,10 @@ impl Swim {
         if ctx.config().news > 0 {
             return self.gossip.add(update);
         }
-        if update.by != ctx.me() {
+        let me = ctx.me();
+        if update.by != me {
             return;
         }
-        let me = ctx.me();
         for peer in self.table.members().filter(|node| *node != me) {
             ctx.send(peer, self.ack_message(NO_PROBE, vec![update]));
         }
@@ -392,7 +389,7 @@ impl Swim {
         Message::State { everybody: self.table.assumes_alive, entries, asks: role == StateRole::Request }
     }
 
-    /// Merges a peer's member table. `assumes_alive` means that members missing from `entries` are alive.
+    /// Merges a peer's member table. If `assumes_alive`, the peer regards every node that `entries` omits as alive.
     fn merge_state(
         &mut self,
         from: NodeId,

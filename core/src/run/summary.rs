@@ -1,5 +1,4 @@
-//! The summary of a run, and how it is made from the history, the counters and the verdict of the workload's judge. Simulated and real runs
-//! are summarized in the same way.
+//! Builds the summary of a run from its history, its counters and the judge's verdict. Simulated and real runs share this code.
 
 use std::borrow::Cow;
 
@@ -39,13 +38,13 @@ pub struct Summary {
     pub mutes: bool,
     /// Reasons why the run fails, the worst first.
     pub problems: Vec<Problem>,
-    /// Histories of the first lost values.
+    /// For each of the first few lost values, a text that tells what happened to it.
     pub stories: Vec<String>,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
     pub warnings: Vec<String>,
-    /// All figures, except those that take a time limit as a parameter in their name.
+    /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
-    /// Time distributions, from which the figures with a time limit in their name are computed.
+    /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
     pub times: Vec<Times>,
     /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and whether they did in this run.
     pub reached: Vec<(&'static str, bool)>,
@@ -55,13 +54,13 @@ pub struct Summary {
     pub workload: String,
     /// Number of operations by name and outcome.
     pub stats: Stats,
-    /// Number of messages that Maelstrom's clients would exchange with the nodes before the run.
+    /// Number of setup messages, such as `init` and `init_ok`, that Maelstrom would exchange with the nodes before the run.
     pub greetings: u64,
     /// Counters of the simulator.
     pub counters: Counters,
     /// Counters of the disks, for nodes that sync.
     pub disk: DiskCounters,
-    /// Messages that nodes sent after the last time at which a node learned something new, if the workload spreads values.
+    /// The traffic after the last value had spread. `None` if the workload spreads no values.
     pub idle: Option<Idle>,
     /// All faults of the run, with their random choices made.
     pub faults: Vec<Fault>,
@@ -75,7 +74,7 @@ pub struct Summary {
     pub settled: Time,
     /// Virtual time at the end of the run.
     pub ended: Time,
-    /// Digest of everything that happened in the run, or [`Digest::NONE`] in real time and if the digest was omitted.
+    /// Digest of all events of the run. [`Digest::NONE`] if the run was in real time, or if hashing was turned off.
     pub digest: Digest,
 }
 
@@ -132,8 +131,8 @@ impl Summary {
             && scenario.expect.verdict.is_some_and(|verdict| verdict != Verdict::Pass)
     }
 
-    /// Returns all figures by their JSON keys. Figures whose names contain a limit are included if the scenario bounds them or if `requested`
-    /// names them.
+    /// Returns all figures by their JSON keys.
+    /// A figure such as `time_to_all_within_2s` is included only if it is `requested` or the scenario has a bound for it.
     pub fn by_key<'a>(
         &self,
         scenario: &'a Scenario,
@@ -151,7 +150,7 @@ impl Summary {
         metrics
     }
 
-    /// Returns a figure by its name, which may contain a limit.
+    /// Returns the value of a figure. The name may end in a time limit, as in `time_to_all_within_2s`.
     pub fn metric(&self, name: &str) -> Option<Metric> {
         let plain = self.metrics.iter().find(|(figure, _)| figure.name == name).map(|(_, metric)| *metric);
         plain.or_else(|| self.metric_with_limit(name))
@@ -162,8 +161,8 @@ impl Summary {
     }
 }
 
-/// Judges a history. The caller fills in the fields that describe the run itself. If only some figures are `requested`, other parts of the result may
-/// be missing.
+/// Judges a history. Leaves the faults, times and digest of the run empty, for the caller to fill in.
+/// If `requested` names some figures, the judge may omit all others, and [`Summary::workload`] is empty.
 pub fn summarize<W: Workload>(
     config: &W::Config,
     history: &[EntryOf<W>],
@@ -220,20 +219,16 @@ struct WorkloadResult {
 
 impl WorkloadResult {
     fn into_summary(self, node_count: u32, counters: Counters) -> Summary {
-        let Judged { strict, maelstrom, mut problems, figures, metrics: measured, times, mut rows } =
-            self.judged;
+        let Judged { strict, maelstrom, problems, figures, metrics: measured, times, mut rows } = self.judged;
         if rows.is_empty() {
             rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
         }
-        let mut warnings = Vec::new();
-        if let Some((name, _)) =
-            measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none())
-        {
-            warnings.push(format!(
-                "the judge of {} returns the figure `{name}`, but METRICS does not have it, so no table shows it",
-                self.name
-            ));
-        }
+        let workload = self.name;
+        let undeclared =
+            measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none());
+        let warnings = Vec::from_iter(undeclared.map(|(name, _)| {
+        format!("the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no table shows it")
+        }));
         let mut metrics = Vec::new();
         for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
             let measurement = measured.iter().find(|(name, _)| *name == figure.name);
@@ -247,8 +242,7 @@ impl WorkloadResult {
             is_endless: false,
         });
         let verdict = if self.wrong_answers.is_empty() { strict } else { Verdict::Fail };
-        let mut all_problems = describe_wrong_answers(self.wrong_answers);
-        all_problems.append(&mut problems);
+        let problems = describe_wrong_answers(self.wrong_answers).into_iter().chain(problems).collect();
         Summary {
             verdict,
             maelstrom,
@@ -256,7 +250,7 @@ impl WorkloadResult {
             is_in_maelstrom: self.is_in_maelstrom,
             aborts: false,
             mutes: false,
-            problems: all_problems,
+            problems,
             stories: Vec::new(),
             warnings,
             metrics,
@@ -291,7 +285,7 @@ pub(super) fn passes<W: Workload>(
         && W::verdict(config, history, collector, run_context) == Verdict::Pass
 }
 
-/// Returns the response of an operation if it belongs to another kind of request.
+/// Returns an operation's response if its type does not match the request, such as `read_ok` for a `broadcast`.
 fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Response> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
     if W::answers(&entry.request, response) { None } else { Some(response) }

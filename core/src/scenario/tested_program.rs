@@ -1,4 +1,4 @@
-//! A note in a scenario that names the external program whose run it records. The note keeps users from running a built-in protocol by mistake.
+//! A note that names the external program from whose run a scenario was saved, so that users do not replay a built-in protocol by mistake.
 //!
 //! The note is a sentence in `about`, not a key of its own, because released versions reject unknown keys. It is used only in messages: a
 //! scenario file never starts a program.

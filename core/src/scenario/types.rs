@@ -19,7 +19,7 @@ type SettingsReader = fn(&Item) -> Result<Raw, ScenarioError>;
 type RequestRoundTrip = fn(&str, &str) -> Result<String, DecodeError>;
 
 impl Raw {
-    /// Serializes settings. `()` becomes an empty object, as in files, but `None` stays null.
+    /// Serializes settings. `()`, which means no settings, becomes `{}` as in scenario files. `None` stays `null`.
     pub(crate) fn of_config<T: serde::Serialize>(config: &T) -> Raw {
         let json = serde_json::to_string(config).expect("settings can be written as JSON");
         Raw(if json == "null" && size_of::<T>() == 0 { "{}".to_owned() } else { json })
@@ -27,8 +27,7 @@ impl Raw {
 }
 
 impl Scenario {
-    /// Checks everything that depends on the types of the protocol and the workload, and returns the scenario with all their settings
-    /// written out. The result can be run.
+    /// Checks the settings and requests against the types of protocol `N`. Returns a runnable scenario with all defaults filled in.
     ///
     /// # Errors
     /// The first invalid value, with its position.
@@ -63,17 +62,18 @@ impl Scenario {
         Ok(())
     }
 
-    /// Checks that all figures in `expect` exist, and that their bounds have the right units. Otherwise the bounds could never hold.
+    /// Checks that each bound in `expect` names a known figure and has that figure's unit. Any other bound could never hold.
     ///
     /// # Errors
     /// The first unknown figure or invalid bound.
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
         let names: Vec<String> = figures.iter().map(Figure::display_name).collect();
         let first_error = |bounds: &Bounds, keywords: &[&str]| {
-            let known: Vec<&str> = keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
-            let check_bound = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
+            let allowed: Vec<&str> =
+                keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
+            let bound_error = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
                 let error = match (Figure::find(figures, name), bound) {
-                    (None, _) => ScenarioError::unknown_name("key", name, &known),
+                    (None, _) => ScenarioError::unknown_name("key", name, &allowed),
                     (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
                     (Some(figure), Ok(bound)) => {
                         ScenarioError::at("", bound.validation_error(name, figure.unit)?)
@@ -81,16 +81,16 @@ impl Scenario {
                 };
                 Some(error.under_key(name))
             };
-            bounds.iter().find_map(check_bound)
+            bounds.iter().find_map(bound_error)
         };
-        let problem = first_error(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
+        let error = first_error(&self.expect.bounds, &["verdict", "storm", "digest", "engine"])
             .or_else(|| first_error(&self.expect.storm, &[]).map(|error| error.under_key("storm")));
-        problem.map_or(Ok(()), |error| Err(document.locate_error(error.under_key("expect"))))
+        error.map_or(Ok(()), |error| Err(document.locate_error(error.under_key("expect"))))
     }
 
     /// Checks the settings of the workload, and returns them with all defaults written out.
     fn read_workload<W: Workload>(&self, document: &Document) -> Result<Raw, ScenarioError> {
-        self.check_workload(W::NAME, document)?;
+        self.check_workload_name(W::NAME, document)?;
         let path = format!("workload.{}", W::NAME);
         let config: W::Config = match document.get(&path).expect("the workload is in the document") {
             Ok(config) => config,
@@ -98,23 +98,26 @@ impl Scenario {
             Err(error) => return Err(error),
         };
         let invalid_setting =
-            check_size_key(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
-        match self.check_load(&path, invalid_setting, W::expected(&config), W::time_limit(&config)) {
-            None => Ok(Raw::of_config(&config)),
-            Some(error) => Err(document.locate_error(error)),
-        }
+            size_key_error(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
+        let (operation_count, time_limit) = (W::expected(&config), W::time_limit(&config));
+        let error = match invalid_setting {
+            Some((key, text)) => Some(ScenarioError::at(format!("{path}.{key}"), text)),
+            None => {
+                self.size_error(&path, operation_count, time_limit).or_else(|| self.time_error(time_limit))
+            }
+        };
+        error.map_or_else(|| Ok(Raw::of_config(&config)), |error| Err(document.locate_error(error)))
     }
 
     /// Checks that the scenario names the workload that the protocol serves.
-    fn check_workload(&self, served: &str, document: &Document) -> Result<(), ScenarioError> {
+    fn check_workload_name(&self, served: &str, document: &Document) -> Result<(), ScenarioError> {
         let name = &self.workload.name;
         if name == served {
             return Ok(());
         }
+        let protocol = &self.protocol.name;
         let text = match nearest(name, &[served]) {
-            None => {
-                format!("protocol `{}` serves the workload `{served}`, not `{name}`", self.protocol.name)
-            }
+            None => format!("protocol `{protocol}` serves the workload `{served}`, not `{name}`"),
             Some(closest) => format!("unknown workload `{name}`; did you mean `{closest}`?"),
         };
         let mut error = ScenarioError::at(name.clone(), text);
@@ -122,22 +125,8 @@ impl Scenario {
         Err(document.locate_error(error.under_key("workload")))
     }
 
-    /// Returns the first error in a workload's settings, its size, or the times of scheduled events.
-    fn check_load(
-        &self,
-        path: &str,
-        invalid_setting: Option<(&str, String)>,
-        expected_operations: f64,
-        time_limit: Span,
-    ) -> Option<ScenarioError> {
-        if let Some((key, text)) = invalid_setting {
-            return Some(ScenarioError::at(format!("{path}.{key}"), text));
-        }
-        self.check_size(path, expected_operations, time_limit).or_else(|| self.check_times(time_limit))
-    }
-
-    /// Checks that the operations and faults fit into memory.
-    fn check_size(&self, path: &str, operations: f64, time_limit: Span) -> Option<ScenarioError> {
+    /// Returns an error if the run would draw more operations or faults than fit into memory.
+    fn size_error(&self, path: &str, operations: f64, time_limit: Span) -> Option<ScenarioError> {
         if self.operations.is_none() && operations > MAX_DRAWN_OPERATIONS as f64 {
             let text = format!(
                 "this load has about {operations:.0} operations, and the maximum is {MAX_DRAWN_OPERATIONS}; make it smaller"
@@ -152,8 +141,8 @@ impl Scenario {
         (faults > MAX_DRAWN_FAULTS as f64).then(|| ScenarioError::at("nemesis.interval", text))
     }
 
-    /// Checks that no operation, fault or deviation starts after the end of the storm, the phase with load and faults.
-    fn check_times(&self, time_limit: Span) -> Option<ScenarioError> {
+    /// Returns an error if an operation, fault or deviation is scheduled too late for the storm, the phase with load and faults.
+    fn time_error(&self, time_limit: Span) -> Option<ScenarioError> {
         let end = Time::ZERO + self.warmup + time_limit;
         let end_text = match self.warmup {
             Span::ZERO => format!("the workload's time limit of {time_limit}"),
@@ -171,11 +160,8 @@ impl Scenario {
         if let Some((index, fault)) = self.faults.iter().enumerate().find(|(_, fault)| fault.at >= end) {
             return too_late(fault.at, format!("faults.{index}.at"));
         }
-        let (index, deviation) = self
-            .deviations
-            .iter()
-            .enumerate()
-            .find(|(_, deviation)| deviation.injection_point().at >= end)?;
+        let mut deviations = self.deviations.iter().enumerate();
+        let (index, deviation) = deviations.find(|(_, deviation)| deviation.injection_point().at >= end)?;
         too_late(deviation.injection_point().at, format!("deviations.{index}.{}.at", deviation.kind()))
     }
 }
@@ -214,8 +200,8 @@ fn without_size_key(mut error: ScenarioError) -> ScenarioError {
     error
 }
 
-/// Returns an error if a workload without values has the setting `size`.
-fn check_size_key(workload: &str, load: &Load) -> Option<(&'static str, String)> {
+/// Returns `("size", error message)` if `load` sets `size` although the workload's values have no size.
+fn size_key_error(workload: &str, load: &Load) -> Option<(&'static str, String)> {
     let text =
         || format!("only the values of broadcast and g-set have a size; remove this key from {workload}");
     (load.size.is_some() && !has_sized_values(workload)).then(|| ("size", text()))

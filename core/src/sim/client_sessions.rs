@@ -15,9 +15,9 @@ pub(super) struct ClientSessions<Q, A> {
     pub(super) session: Box<dyn ClientSession<Q, A>>,
     /// For each node, the client that reads from this node in the final phase.
     final_readers: BTreeMap<NodeId, ClientId>,
-    /// The newest client of the final phase.
+    /// The highest client id that `final_reader` has allocated.
     newest_reader: ClientId,
-    /// For each open operation, the number of stale timeouts in the event queue. A timeout is stale if its request was answered.
+    /// For each open operation, how many timeouts of its already answered requests are still in the event queue.
     stale_timeouts: BTreeMap<usize, u32>,
     next_action: Option<SessionAction>,
 }
@@ -66,7 +66,7 @@ impl<Q, A> ClientSessions<Q, A> {
         action
     }
 
-    /// Uses up one stale timeout of the operation, that is, the timeout of an answered request. Returns `false` if there is none.
+    /// Returns whether a timeout that fires for the operation belongs to an already answered request. If so, counts it as handled.
     pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
         let Some(count @ 1..) = self.stale_timeouts.get_mut(&operation) else { return false };
         *count -= 1;
@@ -86,7 +86,7 @@ impl<Q, A> ClientSessions<Q, A> {
         delay.map(|delay| now + delay)
     }
 
-    /// Replaces the client that reads from this node in the final phase, because the outcome of its last request is unknown.
+    /// Drops the client for the final reads of `node`, whose last request has an unknown outcome. The next read gets a new client.
     pub(super) fn retire(&mut self, node: NodeId) {
         self.final_readers.remove(&node);
     }

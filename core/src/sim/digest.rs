@@ -55,7 +55,7 @@ impl RunningDigest {
         }
     }
 
-    /// Like [`add`](RunningDigest::add), but compiled only once for each type of payload.
+    /// Like [`add`](RunningDigest::add), but not inlined: for rare events, where code size matters more than speed.
     #[inline(never)]
     pub(super) fn add_rare(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
         if !self.is_skipped {
@@ -72,11 +72,11 @@ pub(super) const fn fold_digest(digest: u64, hash: u64) -> u64 {
     fold(digest.rotate_left(17) ^ hash)
 }
 
-/// Tag of `TraceEvent::Response` in event hashes.
-const RESPONSE_TAG: u64 = 11;
+/// The number that stands for `TraceEvent::Response` in event hashes.
+const RESPONSE_KIND: u64 = 11;
 
-/// Packs a send time and a 5-bit event tag into one `u64`, because one word is hashed faster than two.
-const fn pack_time_and_kind(sent: Time, kind: u64) -> u64 {
+/// Packs a send time and a 5-bit event kind into one `u64`, because one word is hashed faster than two.
+const fn time_and_kind(sent: Time, kind: u64) -> u64 {
     sent.as_nanos() << 5 | kind
 }
 
@@ -109,15 +109,11 @@ impl TraceEvent<'_> {
             TraceEvent::Invoke(_, client, node, ..) => (8, client.0, node.0),
             TraceEvent::Request(_, client, node) => (9, client.0, node.0),
             TraceEvent::RequestDropped(_, client, node) => (10, client.0, node.0),
-            TraceEvent::Response(_, client, node, _) => (RESPONSE_TAG, client.0, node.0),
+            TraceEvent::Response(_, client, node, _) => (RESPONSE_KIND, client.0, node.0),
             TraceEvent::Late(_, client, node) => (12, client.0, node.0),
             TraceEvent::TimedOut(_, client, node) => (13, client.0, node.0),
-            TraceEvent::Deliver(Envelope { src, dst, sent }, _) => {
-                (pack_time_and_kind(*sent, 14), src.0, dst.0)
-            }
-            TraceEvent::Drop(Envelope { src, dst, sent }, ..) => {
-                (pack_time_and_kind(*sent, 15), src.0, dst.0)
-            }
+            TraceEvent::Deliver(Envelope { src, dst, sent }, _) => (time_and_kind(*sent, 14), src.0, dst.0),
+            TraceEvent::Drop(Envelope { src, dst, sent }, ..) => (time_and_kind(*sent, 15), src.0, dst.0),
             TraceEvent::Timer(node, _) => (16, node.0, 0),
             TraceEvent::Event(node, _) => (17, node.0, 0),
             TraceEvent::Asks(node, service, _) => (18, node.0, *service as u32),
@@ -137,15 +133,15 @@ impl TraceEvent<'_> {
     }
 }
 
-/// Returns (hash of the response event, hash of the history entry), or `None` if the operation did not succeed. Both hashes cover the response,
-/// which may be long, so they are computed in one pass.
+/// Returns the hashes of a successful operation: `(its response event, its history entry)`. Returns `None` for any other outcome.
+/// Both hashes cover the response, which may be long, so they are computed in one pass.
 pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     now: Time,
     entry: &Entry<Q, A>,
 ) -> Option<(u64, u64)> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
     let mut event_hash = hash_time(now);
-    event_hash.write_u64(RESPONSE_TAG);
+    event_hash.write_u64(RESPONSE_KIND);
     event_hash.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
     event_hash.write_u64(RESULT_OK);
     let mut entry_hash = hash_entry_prefix(entry);
@@ -160,7 +156,7 @@ const RESULT_OK: u64 = 0;
 /// Tag of [`Outcome::Ok`] in the hash of a history entry.
 const OUTCOME_OK: u64 = 1;
 
-/// Hashes a history entry. The outcome is preceded by a tag from 0 to 3.
+/// Hashes a history entry. A tag tells the outcomes apart: 0 is open, 1 ok, 2 fail, and 3 info.
 pub(super) fn hash_of_entry<Q: Serialize, A: Serialize>(entry: &Entry<Q, A>) -> u64 {
     let mut hasher = hash_entry_prefix(entry);
     match &entry.outcome {

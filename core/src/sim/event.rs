@@ -19,7 +19,7 @@ use crate::workload::ReadOrWrite;
 pub enum TraceEvent<'a> {
     /// A deviation (a single fault at one message or input) is applied. The number is its index in the scenario.
     Deviates(usize, &'a Deviation),
-    /// A fault begins. The number is its index in the schedule. A deviation that takes down or pauses a node adds a fault at the end.
+    /// A fault begins. The number is its index in the schedule. A deviation that stops or pauses a node is appended to the schedule.
     FaultBegins(usize, &'a Fault),
     /// A fault ends.
     FaultEnds(usize, &'a Fault),
@@ -96,8 +96,8 @@ pub struct Envelope {
 /// Reason why a message was dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Cause {
-    /// Random loss, drawn when the message was sent. Or the message was not [sent](Payload::was_sent), because it was too long or would have
-    /// waited too long for bandwidth.
+    /// The message was lost at random. Also used for a message that was never [sent](Payload::was_sent), because it was too long or
+    /// would have waited too long for bandwidth.
     Loss,
     /// The link was cut when the message was due. The number is the index of the fault in the schedule.
     Cut(usize),

@@ -18,14 +18,15 @@ use chunks::{ChunkChain, Chunks};
 const DIGIT_BITS: u32 = 6;
 const SLOTS: usize = 1 << DIGIT_BITS;
 const LEVELS: usize = 64_usize.div_ceil(DIGIT_BITS as usize);
-/// Maximum number of events that are sorted in one batch. A larger slot is spread over lower levels instead. An index into the batch must fit
-/// into a byte.
+/// Maximum number of events that are sorted in one batch; a larger slot is spread over lower levels instead.
+/// It must not exceed 256, because a sort key has one byte for the index in the batch.
 const MAX_BATCH: usize = 128;
 /// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than sorting a few events.
 const MIN_BATCH: usize = 16;
 /// Maximum length of `near`, the sorted list from which events are popped.
 const MAX_NEAR: usize = 1_024;
-/// Maximum number of events that an insertion may shift before `near` is spilled. With constant latency, each insertion would shift them all.
+/// Maximum number of events that an insertion into `near` may shift. Beyond it, `near` moves back into the levels: with a constant
+/// latency each new event is the latest one, so every insertion would shift the whole list.
 const MAX_SHIFTED: usize = 128;
 
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +46,7 @@ pub struct Queue<T> {
     near_end: u64,
     /// Sorted by time, the next event last.
     near: Vec<TimedItem<T>>,
-    /// Whether `near` was refilled since the last call of `new_in_view`.
+    /// Whether `near` was refilled since the last call of `take_prefetch_batch`.
     refilled: bool,
     /// For each level, one bit for each slot that is not empty.
     occupied: [u64; LEVELS],
@@ -54,7 +55,7 @@ pub struct Queue<T> {
     /// Scratch buffers for sorting: the events, and their keys `time offset << 8 | index in batch`.
     batch: Vec<TimedItem<T>>,
     sort_keys: Vec<u64>,
-    /// Number of upcoming sorts that skip [`insertion_sort`], because it gave up.
+    /// How many more sorts skip [`insertion_sort`], because it recently gave up on keys that were far from sorted.
     sort_backoff: u32,
 }
 
@@ -128,8 +129,7 @@ impl<T: Copy> Queue<T> {
         Some((Time::from_nanos(next.time), next.item))
     }
 
-    /// Returns the next batch of events, latest first, or `None` if no new batch was sorted since the last call. The caller can prefetch the data
-    /// of these events.
+    /// Returns the next events, latest first, so that the caller can prefetch their data. Each sorted batch is returned only once.
     #[inline]
     pub fn take_prefetch_batch(&mut self) -> Option<impl Iterator<Item = T>> {
         std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
@@ -161,8 +161,8 @@ impl<T: Copy> Queue<T> {
                 return false;
             }
             self.base = start;
-            // A slot at level 0 is a single instant. With `near_end` at that instant, new events for it go to the levels, and so are popped after
-            // the slot's events. For higher levels, `sort_into_near` raises `near_end`.
+            // A slot at level 0 is a single instant. Later pushes for that instant must be popped after the slot's events, so `near_end`
+            // sends them to the levels. For a slot at a higher level, `sort_into_near` raises `near_end`.
             self.near_end = start;
             let events = self.take_slot(level, slot);
             if level == 0 {
@@ -215,13 +215,13 @@ impl<T: Copy> Queue<T> {
             self.near_end = self.slot_start(level, slot).saturating_add(1 << shift);
             let mut rest = events;
             while let Some(range) = self.chunks.pop_chunk(&mut rest) {
-                let events = &self.chunks[range];
+                let chunk = &self.chunks[range];
                 // Pack time offset and index into a `u64` key, because integers sort faster than events.
-                for event in events {
+                for event in chunk {
                     let index = self.sort_keys.len() as u64;
                     self.sort_keys.push((event.time - start) << 8 | index);
                 }
-                self.batch.extend_from_slice(events);
+                self.batch.extend_from_slice(chunk);
             }
             self.chunks.free_chain(events);
             let count = self.batch.len();
@@ -240,7 +240,8 @@ impl<T: Copy> Queue<T> {
             self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
         }
-        if self.sort_backoff > 0 || !insertion_sort(&mut self.sort_keys) {
+        let is_sorted = self.sort_backoff == 0 && insertion_sort(&mut self.sort_keys);
+        if !is_sorted {
             self.sort_keys.sort_unstable();
             self.sort_backoff = self.sort_backoff.checked_sub(1).unwrap_or(SORT_BACKOFF);
         }
@@ -258,7 +259,7 @@ impl<T: Copy> Queue<T> {
     }
 }
 
-/// Insertion sort for nearly sorted keys, as constant delays produce. Gives up and returns `false` after 6 moves per key on average.
+/// Sorts keys that are nearly sorted, as with constant delays. Gives up and returns `false` if it needs more than 6 moves per key.
 fn insertion_sort(keys: &mut [u64]) -> bool {
     let mut move_budget = 6 * keys.len();
     for start in 1..keys.len() {
@@ -268,10 +269,8 @@ fn insertion_sort(keys: &mut [u64]) -> bool {
             index -= 1;
         }
         keys[index] = key;
-        match move_budget.checked_sub(start - index) {
-            Some(remaining) => move_budget = remaining,
-            None => return false,
-        }
+        let Some(remaining_moves) = move_budget.checked_sub(start - index) else { return false };
+        move_budget = remaining_moves;
     }
     true
 }

@@ -29,9 +29,9 @@ pub enum Format {
 /// A filter for the events that are exported.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// The time window and the node.
+    /// The time range of the exported events, and optionally the node that they must involve.
     pub window: Window,
-    /// If set, messages, requests and node events are included only if they mention this value. Responses and timers are then excluded.
+    /// If set, keeps only the messages, requests and node events that mention this value, and drops all responses and timers.
     pub value: Option<Value>,
 }
 
@@ -57,10 +57,8 @@ impl<W: Write> Exporter<W> {
     pub fn new(out: W, format: Format, filter: Part) -> Exporter<W> {
         let (state, header) = match format {
             Format::Csv => (FormatState::Csv, csv::HEADER),
-            Format::Mermaid => (FormatState::Mermaid(mermaid::Diagram::default()), ""),
-            Format::Perfetto => {
-                (FormatState::Perfetto(perfetto::PerfettoEncoder::default()), perfetto::HEADER)
-            }
+            Format::Mermaid => (FormatState::Mermaid(Default::default()), ""),
+            Format::Perfetto => (FormatState::Perfetto(Default::default()), perfetto::HEADER),
         };
         let mut exporter = Exporter { out, filter, state, error: None };
         exporter.write(header);

@@ -47,7 +47,7 @@ pub struct Header<'a> {
     /// The seed of the topology's random links, if the scenario sets one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topology_seed: Option<u64>,
-    /// The simulated sizes of values. The line of each message has their sum.
+    /// The simulated sizes of values. They are not written in the header, but give each message's field `value_bytes`.
     #[serde(skip)]
     pub value_sizes: Option<ValueSizes>,
     /// The name of the protocol.
@@ -80,16 +80,15 @@ pub struct Tracer<W: Write> {
 impl<W: Write> Tracer<W> {
     /// Creates a trace and writes its header.
     pub fn new(out: W, header: &Header<'_>) -> Tracer<W> {
+        let header_line = HeaderLine { header, engine: ENGINE };
         let mut tracer = Tracer {
             out,
-            line: Vec::new(),
+            line: serde_json::to_vec(&header_line).expect("a header can be written as JSON"),
             prefix_cache: Default::default(),
             payload_caches: Default::default(),
             value_sizes: header.value_sizes,
             error: None,
         };
-        let line = HeaderLine { header, engine: ENGINE };
-        tracer.line = serde_json::to_vec(&line).expect("a header can be written as JSON");
         tracer.end_line();
         tracer
     }
@@ -97,7 +96,7 @@ impl<W: Write> Tracer<W> {
     /// Writes the last line, with the result of the run. `result` must be valid JSON.
     pub fn result(&mut self, now: Time, result: &str) {
         self.begin_line(now, RESULT);
-        self.line.extend_from_slice(format!(", \"result\": {result}}}").as_bytes());
+        self.push_str(&format!(", \"result\": {result}}}"));
         self.end_line();
     }
 
@@ -209,7 +208,7 @@ impl<W: Write> Tracer<W> {
         self.push_u64(envelope.sent.as_nanos());
     }
 
-    /// Writes an event that has no fast path into the line buffer, without the closing brace.
+    /// Fills the line buffer, except for the closing brace, for any event that `see` does not format itself.
     fn push_rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
         let EventFields { kind, src, dst, operation, dropped, body } = EventFields::from_event(event);
         self.begin_line(now, kind);
@@ -256,7 +255,7 @@ impl<W: Write> Tracer<W> {
     }
 }
 
-/// Selects a payload cache. Messages repeat when sent to several peers, and events repeat when several nodes emit them.
+/// An index into `Tracer::payload_caches`. Caching pays because a message often goes to several peers, and many nodes emit equal events.
 #[derive(Clone, Copy, Debug)]
 enum CacheKind {
     Message,
@@ -273,7 +272,7 @@ impl PayloadCache {
     /// Maximum length of a cached payload in bytes. Longer payloads rarely repeat.
     const MAX_BYTES: usize = 256;
 
-    /// Appends the payload's JSON to `text`, from the cache if possible. Hash collisions are ignored, as in the digest.
+    /// Appends the payload's JSON to `text`, from the cache if possible. Payloads with equal hashes count as equal, as in the digest.
     fn write(&mut self, payload: &dyn Payload, text: &mut Vec<u8>) {
         self.0.resize_with(PayloadCache::SLOTS, Default::default);
         let hash = payload.hashed();

@@ -1,7 +1,7 @@
 //! Figures for workloads that spread values: the time until every live node has a write, and the number of messages after that.
 //!
 //! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused, the time starts when the node
-//! runs again; only the `elapsed_to_all` figures include downtime. This module does not know what spreads, or how.
+//! runs again; only the `elapsed_to_all` figures include downtime. This module knows neither the values nor the protocol.
 
 use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
@@ -9,25 +9,23 @@ use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 pub use crate::former_names::time_to_all::*;
 
-/// Explains the words in the descriptions of the figures.
+/// Help text on how the figures treat downtime and external programs.
 #[cfg(feature = "cli")]
 pub const TERMS: &str = "For a node that was down or paused after the first node had the value, `time_to_all` and `asked_to_all` begin when the \
      node runs again; `elapsed_to_all` includes this time. If nodes run an external program, a node has a value once a message shows it. Values that \
      a read shows first have no known time: they count as slower than all others, and a quantile that depends on them has no value.";
 
 /// Declares the figures of a duration: p50, p95, p99, p999, max, and the share of values within a limit.
+/// `$note` ends each description, and says how downtime is counted.
 macro_rules! durations {
-    ($name:literal, $about:literal, $within:literal, $downtime_note:literal) => {
+    ($name:literal, $about:literal, $within:literal, $note:literal) => {
         [
-            Figure::span(concat!($name, "_p50"), concat!($about, ", for 50 % of the values", $downtime_note)),
-            Figure::span(concat!($name, "_p95"), concat!($about, ", for 95 % of the values", $downtime_note)),
-            Figure::span(concat!($name, "_p99"), concat!($about, ", for 99 % of the values", $downtime_note)),
-            Figure::span(
-                concat!($name, "_p999"),
-                concat!($about, ", for 99.9 % of the values", $downtime_note),
-            ),
-            Figure::span(concat!($name, "_max"), concat!($about, ", for the slowest value", $downtime_note)),
-            Figure::within(concat!($name, "_within_"), concat!($within, $downtime_note)),
+            Figure::span(concat!($name, "_p50"), concat!($about, ", for 50 % of the values", $note)),
+            Figure::span(concat!($name, "_p95"), concat!($about, ", for 95 % of the values", $note)),
+            Figure::span(concat!($name, "_p99"), concat!($about, ", for 99 % of the values", $note)),
+            Figure::span(concat!($name, "_p999"), concat!($about, ", for 99.9 % of the values", $note)),
+            Figure::span(concat!($name, "_max"), concat!($about, ", for the slowest value", $note)),
+            Figure::within(concat!($name, "_within_"), concat!($within, $note)),
         ]
     };
 }
@@ -85,7 +83,7 @@ pub struct Idle {
     pub since: Time,
     /// Number of messages that nodes sent to each other after `since`.
     pub messages: u64,
-    /// Whether the messages would go on forever without any timer, because each one triggers another.
+    /// Whether each message triggers another, so that the traffic would never end even if no timer fired.
     pub is_endless: bool,
 }
 
@@ -111,7 +109,7 @@ impl Uptimes {
 #[derive(Clone, Debug)]
 pub struct Arrivals {
     first: Time,
-    /// Latest arrival at a node that has been running without interruption since `first`.
+    /// Time of the latest arrival, among the nodes that have not restarted or resumed since `first`.
     last: Time,
     /// `(arrival time, resume time)` for each node that restarted or resumed between `first` and the value's arrival.
     after_resume: Vec<(Time, Time)>,
@@ -136,7 +134,7 @@ impl Arrivals {
         }
     }
 
-    /// Returns the longest time that any node waited for the value, counted from `from` or from the node's later restart.
+    /// Returns the longest time that any node waited for the value. A wait starts at `from`, or when the node resumed if that is later.
     ///
     /// Returns `None` if the value reached fewer than `nodes` nodes.
     pub fn time_to_all(&self, from: Time, nodes: u32) -> Option<Span> {
@@ -208,15 +206,11 @@ impl PropagationTimes {
         PropagationTimes { basis, ..self }
     }
 
-    /// Returns the figures of [`FIGURES`], except the `..._within_` figures. The idle figures are empty here; the summary of the
-    /// run fills them in.
+    /// Returns the quantiles of all three durations, and empty `idle_*` figures for the summary of the run to fill in.
     pub fn metrics(&self) -> Vec<(&'static str, Metric)> {
         let mut metrics = Vec::new();
-        for (figures, times) in [
-            (TIME_TO_ALL, &self.since_ack),
-            (ASKED_TO_ALL, &self.since_request),
-            (ELAPSED_TO_ALL, &self.elapsed),
-        ] {
+        let durations = [&self.since_ack, &self.since_request, &self.elapsed];
+        for (figures, times) in [TIME_TO_ALL, ASKED_TO_ALL, ELAPSED_TO_ALL].iter().zip(durations) {
             for (figure, (permille, _)) in figures.iter().zip(&QUANTILES) {
                 metrics.push((figure.name, quantile(times, *permille)));
             }
@@ -245,31 +239,24 @@ impl PropagationTimes {
 
     /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
-        let mut rows = Vec::new();
-        rows.extend(self.row(noun));
+        let mut rows = Vec::from_iter(self.row(noun));
         let cells = format_quantiles(&self.elapsed);
         if self.elapsed.count() > 0 && cells != format_quantiles(&self.since_ack) {
-            rows.push((
-                ELAPSED_LABEL,
-                format!("{cells}  ms, including the time that nodes were down or paused"),
-            ));
+            let text = format!("{cells}  ms, including the time that nodes were down or paused");
+            rows.push(("elapsed to all", text));
         }
         rows
     }
 
-    /// Returns the durations from which the `..._within_` figures are computed. The list is empty if any duration is unknown.
+    /// Returns the durations for figures such as `time_to_all_within_2s`. Returns none if any duration is unknown.
     pub fn times(self) -> Vec<Times> {
-        if self.unknown_count > 0 {
-            Vec::new()
-        } else {
-            vec![self.since_ack, self.since_request, self.elapsed]
-        }
+        let PropagationTimes { since_ack, since_request, elapsed, unknown_count, .. } = self;
+        if unknown_count > 0 { Vec::new() } else { vec![since_ack, since_request, elapsed] }
     }
 }
 
 /// Label of the `time_to_all` figures in a report.
 pub const LABEL: &str = "time to all";
-const ELAPSED_LABEL: &str = "elapsed to all";
 
 /// Quantiles in thousandths, with their column headers.
 const QUANTILES: [(usize, &str); 5] =
@@ -289,7 +276,7 @@ fn format_quantiles(times: &Times) -> String {
     columns(QUANTILES.map(|(permille, _)| format_cell(quantile(times, permille))))
 }
 
-/// Returns a quantile, or no value if it is not known.
+/// Returns a quantile, or `Metric::None` if it falls on an [`UNKNOWN`] duration.
 fn quantile(times: &Times, permille: usize) -> Metric {
     match times.quantile(permille) {
         Metric::Span(span) => span_metric(span),

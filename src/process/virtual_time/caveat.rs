@@ -17,7 +17,7 @@ pub(super) enum Caveat {
 }
 
 impl Caveat {
-    /// Returns a text that continues a sentence that begins with the node's name.
+    /// Returns the warning without its subject, such as "is stopped at every system call". The caller prepends the node's name.
     pub(super) fn describe(self) -> &'static str {
         match self {
             Caveat::NoSeccomp => {

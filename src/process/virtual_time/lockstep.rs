@@ -65,13 +65,13 @@ enum InitReply {
 
 impl Lockstep {
     pub(super) fn start(program: &Program) -> io::Result<Lockstep> {
-        Process::start(program, &deterministic_env())
-            .map(|process| Lockstep { process, timeout: STARTUP_TIMEOUT })
+        let process = Process::start(program, &deterministic_env())?;
+        Ok(Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
     /// Sends the program an `init` that offers the lockstep protocol.
     ///
-    /// Returns `None` if the program declines. Otherwise returns whether a later `init` resets its state.
+    /// Returns `None` if the program declines, and otherwise `Some(can_reset)`: whether a later `init` resets the program's state.
     ///
     /// # Errors
     /// If the program cannot be started.
@@ -105,15 +105,14 @@ impl Lockstep {
         Ok(StepOutput { stray_output, lines, timer_updates, ..StepOutput::default() })
     }
 
-    /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one. Returns the earlier lines and the parsed
-    /// terminator.
+    /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one. Returns the earlier lines and its result.
     fn exchange<T>(
         &mut self,
         mut input: &[u8],
         parse_terminator: impl Fn(&[u8]) -> Option<T>,
     ) -> Result<(Vec<Vec<u8>>, T), ProcessFailure> {
         let (mut timeout, mut lines) = (ProcessTimeout::start(self.timeout), Vec::new());
-        let (mut scanned_bytes, mut line_bytes) = (0, 0);
+        let (mut scanned_bytes, mut collected_bytes) = (0, 0);
         // The loop goes on reading after stdin is closed, because the output may show why the program closed stdin.
         let mut is_stdin_closed = false;
         loop {
@@ -123,15 +122,15 @@ impl Lockstep {
             }
             let (buffer, mut line_start) = (&mut self.process.output, 0);
             while let Some(newline_offset) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
-                let line = &buffer[line_start..scanned_bytes + newline_offset];
+                let line_end = scanned_bytes + newline_offset;
+                let line = &buffer[line_start..line_end];
                 if let Some(terminator) = parse_terminator(line) {
-                    buffer.drain(..=scanned_bytes + newline_offset);
+                    buffer.drain(..=line_end);
                     return Ok((lines, terminator));
                 }
-                line_bytes += line.len();
+                collected_bytes += line.len();
                 lines.push(line.to_vec());
-                scanned_bytes += newline_offset + 1;
-                line_start = scanned_bytes;
+                (line_start, scanned_bytes) = (line_end + 1, line_end + 1);
             }
             buffer.drain(..line_start);
             scanned_bytes = buffer.len();
@@ -150,7 +149,7 @@ impl Lockstep {
                 self.process.output = lines.join(&b'\n');
                 return Err(failure);
             }
-            if self.process.output.len() + line_bytes > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
+            if self.process.output.len() + collected_bytes > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
                 return Err(ProcessFailure::Floods);
             }
         }
@@ -160,11 +159,9 @@ impl Lockstep {
     fn wait_for_pipes(&self, has_input: bool) {
         let timeout = Timespec { tv_sec: 0, tv_nsec: POLL_INTERVAL.as_nanos() as i64 };
         let Process { stdin, stdout, stderr, .. } = &self.process;
-        let mut fds = [
-            PollFd::new(stdout, PollFlags::IN),
-            PollFd::new(stderr, PollFlags::IN),
-            PollFd::new(stdin, PollFlags::OUT),
-        ];
+        let (readable, writable) = (PollFlags::IN, PollFlags::OUT);
+        let mut fds =
+            [PollFd::new(stdout, readable), PollFd::new(stderr, readable), PollFd::new(stdin, writable)];
         // The result of `poll` does not matter: the caller tries to read and to write in any case.
         _ = poll(&mut fds[..if has_input { 3 } else { 2 }], Some(&timeout));
     }
@@ -237,6 +234,7 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
                 None => TimerUpdates { timers, cancel, error: None },
             },
             Err(error) => {
+                // Omit serde's position, which is relative to the body.
                 let error = error.to_string();
                 invalid_updates(error.split(" at line ").next().unwrap_or(&error).to_owned())
             }

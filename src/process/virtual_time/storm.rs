@@ -4,17 +4,18 @@ use crate::base::time::{Span, Time};
 use crate::sim::Counters;
 use crate::workload::Problem;
 
-/// The limit on messages in flight is `EXTRA_IN_FLIGHT + MESSAGES_PER_LINK * nodes^2 * (requests + 1)`.
+/// Number of messages in flight that are allowed for each ordered pair of nodes and each client request.
 const MESSAGES_PER_LINK: u64 = 8;
+/// Number of messages in flight that even the smallest run may have.
 const EXTRA_IN_FLIGHT: u64 = 10_000;
 
-/// The limit on deliveries per virtual second is `DELIVERIES_PER_NODE * nodes`, plus the limit on messages in flight.
+/// Number of deliveries that are allowed per node and virtual second, in addition to the limit on messages in flight.
 const DELIVERIES_PER_NODE: u64 = 10_000;
 
 /// The limits on the messages of one run.
 pub(super) struct MessageStormLimit {
     nodes: u64,
-    /// The start of the current virtual second, and the number of deliveries before it.
+    /// Start of the window of one virtual second in which deliveries are counted.
     window_start: Time,
     delivered_before_window: u64,
 }

@@ -1,6 +1,6 @@
 //! Statistics over the runs of a sweep: the number of failures, their kinds, and the distribution of the figures.
 //!
-//! Runs are added in order, so the first failure of each kind is the one with the lowest seed at its point.
+//! Runs are added in order. So among the runs at one grid point, the first failure of a kind is the one with the lowest seed.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ pub struct SweepSummary {
     pub first: Option<First>,
     /// Number of runs with a warning in their reports.
     pub warned: u64,
-    /// Name of a column that is missing in the stored line of some run.
+    /// Name of a table column for which some stored run has no figure, if there is such a column.
     pub lacking: Option<String>,
 }
 
@@ -67,7 +67,7 @@ pub struct First {
 }
 
 impl SweepSummary {
-    /// Creates empty statistics for `points` points.
+    /// Creates empty statistics for a grid with this number of points.
     pub fn new(points: usize, columns: Vec<Column>) -> SweepSummary {
         let row = Row { values: vec![Vec::new(); columns.len()], ..Row::default() };
         SweepSummary {
@@ -105,9 +105,10 @@ impl SweepSummary {
         let warnings = run.figures.get("all_warnings").or_else(|| run.figures.get("warnings"));
         self.warned += u64::from(warnings.is_some_and(|count| *count > Some(0.0)));
         for (index, column) in self.columns.iter().chain(&self.more).enumerate() {
+            let is_table_column = index < self.columns.len();
             match run.figures.get(&column.key()) {
                 Some(figure) => row.values[index].extend(figure),
-                None if index < self.columns.len() => self.lacking = Some(column.name.clone()),
+                None if is_table_column => self.lacking = Some(column.name.clone()),
                 None => {}
             }
         }
@@ -141,8 +142,7 @@ impl SweepSummary {
 
     /// Returns the kinds of failures, the most frequent first.
     pub fn kinds(&self) -> Vec<(&str, &Kind)> {
-        let mut kinds: Vec<(&str, &Kind)> =
-            self.kinds.iter().map(|(name, kind)| (name.as_str(), kind)).collect();
+        let mut kinds: Vec<_> = self.kinds.iter().map(|(name, kind)| (name.as_str(), kind)).collect();
         sort::by_key(&mut kinds, |(_, kind)| std::cmp::Reverse(kind.count));
         kinds
     }

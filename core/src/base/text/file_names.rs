@@ -5,7 +5,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-/// An invalid byte (0x80 to 0xFF) is encoded as this code point plus the byte: U+10FF80 to U+10FFFF.
+/// Offset that maps an invalid byte (0x80 to 0xFF) to a private-use character (U+10FF80 to U+10FFFF).
 const PRIVATE_CHAR_BASE: u32 = 0x10_FF00;
 
 /// Converts a file name to a `String`, encoding bytes that are not valid UTF-8 as private-use characters.

@@ -33,7 +33,7 @@ pub(super) struct Blocks {
 #[derive(Clone, Debug, Default)]
 struct FullBlocks {
     blocks: Vec<Arc<[Value]>>,
-    /// Lazily cached hash state after all blocks. Every read response is hashed into the digest; the cache avoids rehashing old blocks.
+    /// The hasher's state after all `blocks`, computed on first use. Without this cache, the digest would rehash them for every read.
     hash_state: OnceLock<WordHasher>,
     /// `(n, hash state after the first n blocks)`, from which hashing resumes when blocks have been added.
     checkpoint: (usize, WordHasher),
@@ -47,7 +47,7 @@ impl FullBlocks {
         self.blocks.push(block);
     }
 
-    /// Returns the hash state after all blocks. Hashes only the blocks after the checkpoint.
+    /// Returns the hasher's state after all blocks. Resumes from `checkpoint`, so that earlier blocks are not hashed again.
     fn hash_state(&self) -> &WordHasher {
         self.hash_state.get_or_init(|| {
             let (hashed_blocks, mut hasher) = self.checkpoint.clone();
@@ -131,21 +131,16 @@ impl Blocks {
     /// Returns the values from index `start` on.
     pub(super) fn iter_from(&self, start: usize) -> BlockIter<'_> {
         let full = self.full_blocks();
-        match full.get(start / BLOCK_LEN..).and_then(<[_]>::split_first) {
-            Some((block, later_blocks)) => BlockIter {
-                current: block[start % BLOCK_LEN..].iter(),
-                full: later_blocks.iter(),
-                tail: &self.tail,
-            },
-            None => {
-                BlockIter::from_slice(self.tail.get(start - full.len() * BLOCK_LEN..).unwrap_or_default())
-            }
-        }
+        let Some([first, later @ ..]) = full.get(start / BLOCK_LEN..) else {
+            let start_in_tail = start - full.len() * BLOCK_LEN;
+            return BlockIter::from_slice(self.tail.get(start_in_tail..).unwrap_or_default());
+        };
+        BlockIter { current: first[start % BLOCK_LEN..].iter(), full: later.iter(), tail: &self.tail }
     }
 
     /// Returns the values from index `start` on as consecutive slices.
     pub(super) fn slices_from(&self, start: usize) -> impl Iterator<Item = &[Value]> {
-        // The offset applies only to the first slice.
+        // `mem::take` resets the offset to 0, so only the first slice is shortened.
         let mut offset = start % BLOCK_LEN;
         let slices = self.slices().skip(start / BLOCK_LEN);
         slices.map(move |slice| slice.get(std::mem::take(&mut offset)..).unwrap_or_default())
@@ -234,7 +229,7 @@ impl<'de> Deserialize<'de> for ValueList {
     }
 }
 
-/// Accepts null as an empty list, because Go serializes a nil slice as null and Maelstrom accepts it. A missing field is still an error.
+/// A visitor that reads null as an empty list, as Maelstrom does: Go serializes a nil slice as null. A missing field is still an error.
 struct ListOrNull;
 
 impl<'de> Visitor<'de> for ListOrNull {

@@ -8,10 +8,10 @@ use super::mass::Mass;
 use super::work::Work;
 use crate::epidemic::NoAnswer;
 
-/// Number of entries that are computed as a block, which fits into the processor's cache.
+/// Number of result entries that are computed together. A block of this length fits into the processor's cache.
 const BLOCK_LEN: usize = 128;
 
-/// Maximum number of entries. They take 256 MB.
+/// Maximum number of entries in a matrix, which then takes 256 MB.
 const MAX_KERNEL_ENTRIES: usize = 32_000_000;
 
 /// The probabilities that one sender turns u uninformed nodes into u - d, for d from 0 to `fanout`.
@@ -20,9 +20,9 @@ pub(crate) struct Kernel {
     candidates: u64,
     fanout: usize,
     loss: f64,
-    /// The smallest number of uninformed nodes. Row 0 stands for this number.
+    /// Row r of the matrix is the state with `min_uninformed + r` uninformed nodes.
     min_uninformed: u64,
-    /// The matrix by diagonals. Diagonal d starts at `d * stride`. Its entry v is the probability of going from v + d to v.
+    /// The matrix, stored by diagonals: entry `d * row_count + r` is the probability of going from row r + d to row r.
     diagonals: Vec<f64>,
     /// Number of rows, which is also the length of a diagonal.
     row_count: usize,
@@ -44,10 +44,10 @@ impl Kernel {
     ) -> Result<Kernel, NoAnswer> {
         let too_large = |_| NoAnswer::TooLarge;
         let fanout = usize::try_from(fanout.min(candidates)).map_err(too_large)?;
-        let rows = usize::try_from(candidates + 1 - min_uninformed).map_err(too_large)?;
-        let entries = (fanout + 1).checked_mul(rows).ok_or(NoAnswer::TooLarge)?;
-        let loss_entries = if loss > 0.0 { (fanout + 1).saturating_mul(fanout + 2) / 2 } else { 0 };
-        if entries.max(loss_entries) > MAX_KERNEL_ENTRIES {
+        let row_count = usize::try_from(candidates + 1 - min_uninformed).map_err(too_large)?;
+        let entries = (fanout + 1).checked_mul(row_count).ok_or(NoAnswer::TooLarge)?;
+        let delivery_entries = if loss > 0.0 { (fanout + 1).saturating_mul(fanout + 2) / 2 } else { 0 };
+        if entries.max(delivery_entries) > MAX_KERNEL_ENTRIES {
             return Err(NoAnswer::TooLarge);
         }
         Ok(Kernel {
@@ -56,8 +56,8 @@ impl Kernel {
             loss,
             min_uninformed,
             diagonals: vec![0.0; entries],
-            row_count: rows,
-            first_built_row: rows,
+            row_count,
+            first_built_row: row_count,
             hits_pmf: vec![0.0; fanout + 1],
             delivery_pmfs: if loss > 0.0 { delivery_matrix(fanout, loss) } else { Vec::new() },
         })
@@ -77,6 +77,7 @@ impl Kernel {
     pub(crate) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
         self.build_rows_from(window.start, budget)?;
+        // One sender informs at most `fanout` nodes.
         let low = window.start.saturating_sub(self.fanout);
         budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK_LEN];
@@ -92,8 +93,9 @@ impl Kernel {
     }
 
     /// Applies a whole round, in which every informed node pushes once.
-    /// A state with fewer uninformed nodes has more senders. So the loop goes through the states by ascending number of uninformed nodes,
-    /// starting at `first_row`. Each step calls `add_mass` to add one state to `mass`, and then applies one sender to all states added so far.
+    ///
+    /// Each row has one sender more than the next row. So for each row from `first_row` on, `add_mass` adds that row's probability to
+    /// `mass`, and one sender is applied to all of `mass`. A row that was added earlier thus gets more senders.
     pub(crate) fn apply_round(
         &mut self,
         first_row: usize,
@@ -101,8 +103,8 @@ impl Kernel {
         budget: &mut Work,
         mut add_mass: impl FnMut(usize, &mut Mass, &mut Work) -> Result<(), NoAnswer>,
     ) -> Result<(), NoAnswer> {
-        for uninformed in first_row..self.row_count {
-            add_mass(uninformed, mass, budget)?;
+        for row in first_row..self.row_count {
+            add_mass(row, mass, budget)?;
             if !mass.is_empty() {
                 self.apply(mass, budget)?;
             }
@@ -115,7 +117,7 @@ impl Kernel {
     fn multiply_block(&self, block: &mut [f64], vector: &[f64], start: usize) {
         let len = block.len();
         block.fill(0.0);
-        // Entries after the last row are 0.
+        // Reading past the last row adds nothing: both the diagonals and the padding of `vector` are 0 there.
         let diagonal = |d: usize| &self.diagonals[d * self.row_count + start..][..len];
         let source = |d: usize| &vector[start + d..][..len];
         let unrolled = (self.fanout + 1) / 4 * 4;
@@ -134,7 +136,7 @@ impl Kernel {
         }
     }
 
-    /// Computes the missing rows from `low` on.
+    /// Computes the rows from `low` on that are not built yet, and charges their cost to `budget`.
     fn build_rows_from(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
         if low < self.first_built_row {
             let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;

@@ -3,7 +3,7 @@
 //! This module does not parse the lines.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
+use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
 use super::{LONGEST_LINE, Stdio};
@@ -55,19 +55,17 @@ pub fn serve(
     loop {
         let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX));
         let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
-        let is_input_open = match next_event(&receiver, timeout) {
-            LoopEvent::Reader(ReaderEvent::Line(line)) => {
-                host.line(&line, now());
-                true
-            }
-            LoopEvent::Reader(ReaderEvent::TooLong) => {
-                host.skip_long_line();
-                true
-            }
-            LoopEvent::Reader(ReaderEvent::Failed(error)) => return Err(error.into()),
-            LoopEvent::Timer => true,
-            LoopEvent::End => false,
+        let event = match timeout {
+            None => receiver.recv().map_err(RecvTimeoutError::from),
+            Some(timeout) => receiver.recv_timeout(timeout),
         };
+        let is_input_open = !matches!(event, Err(RecvTimeoutError::Disconnected));
+        match event {
+            Ok(ReaderEvent::Line(line)) => host.line(&line, now()),
+            Ok(ReaderEvent::TooLong) => host.skip_long_line(),
+            Ok(ReaderEvent::Failed(error)) => return Err(error.into()),
+            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
+        }
         host.fire(now());
         let out = host.take_output();
         for line in &out.log {
@@ -76,8 +74,7 @@ pub fn serve(
         }
         match output.write_all(&out.lines).and_then(|()| output.flush()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
-            Err(error) => return Err(error.into()),
-            Ok(()) => {}
+            result => result?,
         }
         if let Some(error) = host.serialization_error() {
             return Err(error.clone().into());
@@ -85,29 +82,6 @@ pub fn serve(
         if !is_input_open {
             return Ok(());
         }
-    }
-}
-
-enum LoopEvent {
-    Reader(ReaderEvent),
-    Timer,
-    End,
-}
-
-/// Waits for input from the reader thread, for at most `timeout`.
-fn next_event(receiver: &Receiver<ReaderEvent>, timeout: Option<Duration>) -> LoopEvent {
-    match receiver.try_recv() {
-        Ok(event) => return LoopEvent::Reader(event),
-        Err(TryRecvError::Disconnected) => return LoopEvent::End,
-        Err(TryRecvError::Empty) => {}
-    }
-    match timeout {
-        None => receiver.recv().map_or(LoopEvent::End, LoopEvent::Reader),
-        Some(timeout) => match receiver.recv_timeout(timeout) {
-            Ok(event) => LoopEvent::Reader(event),
-            Err(RecvTimeoutError::Timeout) => LoopEvent::Timer,
-            Err(RecvTimeoutError::Disconnected) => LoopEvent::End,
-        },
     }
 }
 

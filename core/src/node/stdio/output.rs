@@ -1,11 +1,11 @@
-//! The output of a node on stdin and stdout: numbered messages for stdout, and log lines for stderr. This module does not know the node.
+//! The output of a node that runs as a process: numbered messages for stdout, and log lines for stderr. This module does not know the node.
 
 use serde::{Deserialize, Serialize};
 
 use crate::node::wire::{Envelope, Payload as _, write_line};
 use crate::node::{ErrorCode, Rejection};
 
-/// Responses of the host itself.
+/// A response that the host sends without involving the node's handlers.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum HostResponse {
@@ -23,7 +23,7 @@ pub struct Output {
     pub log: Vec<String>,
 }
 
-/// Writes messages with their `msg_id`, and counts skipped lines.
+/// Buffers outgoing messages and assigns their `msg_id`s. Also counts the input lines that were ignored.
 #[derive(Debug, Default)]
 pub(super) struct Writer {
     next_msg_id: u64,

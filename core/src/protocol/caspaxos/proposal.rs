@@ -47,7 +47,7 @@ impl Proposal {
         self.refused.clear();
     }
 
-    /// Records a promise. The sender has last accepted `register`, under `accepted_ballot`.
+    /// Records a promise from a node whose latest accepted state is `register`, with `accepted_ballot`. Keeps the newest such state.
     pub(super) fn record_promise(&mut self, from: NodeId, accepted_ballot: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
@@ -75,7 +75,7 @@ impl Proposal {
         true
     }
 
-    /// Starts phase 2 directly. Reuses the promises for this node's last decided proposal, which had `last_ballot`.
+    /// Starts phase 2 directly: the promises for `last_ballot`, this node's last decided proposal, also cover the next step of that ballot.
     pub(super) fn skip_phase_1(&mut self, last_ballot: Ballot, register: Register) {
         self.ballot = Ballot { step: last_ballot.step + 1, ..last_ballot };
         self.start_phase_2(register);

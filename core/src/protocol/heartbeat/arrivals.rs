@@ -1,4 +1,4 @@
-//! How regularly the heartbeats of a member arrive, and when one is too late.
+//! Tracks the intervals between a member's heartbeats, and decides whether its next heartbeat is overdue.
 
 use super::{Config, IntervalModel};
 use crate::base::rng::Key;
@@ -25,7 +25,6 @@ impl ArrivalWindow {
         ArrivalWindow { last_arrival: now, intervals_ms: Vec::new(), oldest: 0 }
     }
 
-    /// Records a heartbeat.
     pub(super) fn record(&mut self, now: Time) {
         let interval = to_millis(now.since(self.last_arrival)) as f32;
         self.last_arrival = now;
@@ -65,8 +64,7 @@ impl ArrivalWindow {
         -libm::log10(probability.max(f64::MIN_POSITIVE))
     }
 
-    /// Like [`phi`](ArrivalWindow::phi), but for exponentially distributed intervals, where p = exp(-silence / mean). Cassandra's
-    /// gms/FailureDetector.java computes this.
+    /// Returns φ for exponentially distributed intervals, as in Cassandra's gms/FailureDetector.java: -log10(exp(-silence / mean)).
     fn exponential_phi(&self, now: Time) -> f64 {
         to_millis(now.since(self.last_arrival)) / self.mean_millis() / std::f64::consts::LN_10
     }
@@ -80,7 +78,7 @@ fn to_millis(span: Span) -> f64 {
     span.as_nanos() as f64 / 1e6
 }
 
-/// Returns the false alarm rates for the thresholds φ = 1, 2 and 3, over `count` normally distributed intervals.
+/// Simulates `count` heartbeats at normally distributed intervals. Returns the shares that arrive only after φ exceeds 1, 2 and 3.
 pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     let mut stream = Key::new(1, "phi").stream();
     // The sum of twelve uniform numbers is close to a normal distribution, here with a mean of 1 s and a deviation of 200 ms.
@@ -92,7 +90,8 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     let mut alarms = [0_u32; 3];
     for heartbeat in 0..count as usize + WINDOW_LEN {
         now = now + draw_interval();
-        if heartbeat >= WINDOW_LEN {
+        let is_window_full = heartbeat >= WINDOW_LEN;
+        if is_window_full {
             let phi = arrivals.phi(now, Span::from_secs(1));
             for (alarm_count, threshold) in alarms.iter_mut().zip([1.0, 2.0, 3.0]) {
                 *alarm_count += u32::from(phi > threshold);
@@ -100,7 +99,7 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
         }
         arrivals.record(now);
     }
-    alarms.map(|alarms| f64::from(alarms) / f64::from(count))
+    alarms.map(|alarm_count| f64::from(alarm_count) / f64::from(count))
 }
 
 #[cfg(test)]

@@ -46,19 +46,19 @@ const fn greatest_common_divisor(a: u32, b: u32) -> u32 {
 }
 
 impl Swim {
-    /// Ends the last probe, and begins the next.
+    /// Starts a protocol period: evaluates the previous probe, probes the next member, and pings a seed node that is still unknown.
     pub(super) fn begin_period(&mut self, ctx: &mut Context<'_, Self>) {
         self.end_probe(ctx);
         let config = ctx.config();
-        // Lifeguard: a slow node gives others more time.
+        // Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does not blame healthy members.
         let scale = |span: Span| Span::from_nanos(span.as_nanos() * u64::from(self.slowness + 1));
         let (period, timeout) = (scale(config.period), scale(config.ping_timeout()));
         ctx.set_timer(Timer::Period, period);
         if let Some(member) = self.next_member(ctx) {
             self.last_probe_seq += 1;
-            self.probe =
-                Some(Probe { seq: self.last_probe_seq, member, is_answered: false, missing_nacks: 0 });
-            self.ping(member, self.last_probe_seq, ctx);
+            let seq = self.last_probe_seq;
+            self.probe = Some(Probe { seq, member, is_answered: false, missing_nacks: 0 });
+            self.ping(member, seq, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
         // A new node pings the seed nodes until it knows them all. Otherwise the cluster could split into groups that never meet.
@@ -73,7 +73,6 @@ impl Swim {
     /// Ends the probe of the last period: updates this node's `slowness`, and suspects the member if it has not answered.
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
-        let max_slowness = ctx.config().slowdown;
         self.probes_sent += 1;
         self.probes_unanswered += u64::from(!is_answered);
         if is_answered {
@@ -81,7 +80,7 @@ impl Swim {
             return;
         }
         // Lifeguard: helpers that did not even send a `Nack` suggest that this node is the slow one.
-        self.slowness = (self.slowness + missing_nacks.max(1)).min(max_slowness);
+        self.slowness = (self.slowness + missing_nacks.max(1)).min(ctx.config().slowdown);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };
@@ -109,7 +108,7 @@ impl Swim {
         }
     }
 
-    /// Returns the member that is probed next.
+    /// Advances the round-robin order to the next member other than this node. Returns `None` if there is no other member.
     fn next_member(&mut self, ctx: &mut Context<'_, Self>) -> Option<NodeId> {
         let node_count = self.table.node_count;
         // The rest of this round and one full round are enough to find a member, if there is any.
@@ -118,8 +117,8 @@ impl Swim {
                 self.round = ProbeRound::new(ctx);
             }
             self.round.remaining -= 1;
-            self.round.index =
-                ((u64::from(self.round.index) + u64::from(self.round.step)) % u64::from(node_count)) as u32;
+            let next_index = u64::from(self.round.index) + u64::from(self.round.step);
+            self.round.index = (next_index % u64::from(node_count)) as u32;
             let node = NodeId(self.round.index);
             if node != ctx.me() && self.table.is_member(node) {
                 return Some(node);
@@ -128,7 +127,7 @@ impl Swim {
         None
     }
 
-    /// Returns up to `count` random members, without `except`.
+    /// Returns up to `count` distinct random members, other than this node and `except`.
     pub(super) fn pick_random_members(
         &self,
         count: usize,
@@ -187,7 +186,7 @@ impl ForwardedProbes {
         self.0.remove(self.find(seq)?)
     }
 
-    /// Returns the index of the probe `seq`. Searches from the end, because most answers are to the newest probe.
+    /// Returns the index of probe `seq`. Searches backwards, since most answers are to the newest probe, and stops at any older probe.
     fn find(&self, seq: u64) -> Option<usize> {
         self.0.iter().rposition(|probe| probe.seq <= seq).filter(|index| self.0[*index].seq == seq)
     }

@@ -17,7 +17,7 @@ pub struct ScenarioError {
     pub allowed: Vec<String>,
     /// Position in the file, such as "scenarios/a.json:12:7".
     pub place: String,
-    /// Origin of the invalid value, from which `place` is computed.
+    /// Where the invalid value came from. `Document::locate_error` computes `place` from it.
     pub(super) at: Option<ItemOrigin>,
 }
 
@@ -50,21 +50,21 @@ impl ScenarioError {
         ScenarioError { allowed, ..ScenarioError::new(format!("unknown {kind} `{word}`{hint}")) }
     }
 
-    /// Adds a key in front of the path.
+    /// Prepends a key to the path: the key "gossip" turns "fanout" into "gossip.fanout".
     #[must_use]
     pub fn under_key(mut self, key: &str) -> ScenarioError {
         self.path = if self.path.is_empty() { key.to_owned() } else { format!("{key}.{}", self.path) };
         self
     }
 
-    /// Sets the text of the position, for an invalid value that is not in the document.
+    /// Sets `place` directly, such as to "--workload", for an error that does not point to a value in a parsed document.
     #[must_use]
     pub fn with_position(mut self, place: impl Into<String>) -> ScenarioError {
         self.place = place.into();
         self
     }
 
-    /// Adds a key in front of the path, and points to the key's value unless the error already has an origin.
+    /// Attributes the error to `child`, the value of `key`: prepends the key to the path, and sets the origin if there is none yet.
     pub(super) fn in_child(self, key: &dyn fmt::Display, child: &Item) -> ScenarioError {
         self.or_origin(&child.origin).under_key(&key.to_string())
     }

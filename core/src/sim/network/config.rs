@@ -40,7 +40,7 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Returns the latency that this profile applies: in "maelstrom", it is rounded down to whole milliseconds.
+    /// Rounds a latency down to whole milliseconds in the Maelstrom profile, and leaves it unchanged otherwise.
     #[inline]
     pub(super) fn quantize(self, latency: Span) -> Span {
         match self {

@@ -21,19 +21,19 @@ pub fn value_label(value: &str) -> String {
     truncate_chars(&printable(value), MAX_VALUE_LABEL_CHARS).into_owned()
 }
 
-/// An event of a node about its values.
+/// A decoded event that a node emitted: about a value, a counter or the membership.
 pub(super) enum NodeEvent {
     /// The node received a value.
     Value(Value, UpdateKind),
-    /// A node added a number to its own slot of a counter. `extent` is the sum of the absolute values of all numbers in the slot.
+    /// The node added `delta` to its own slot of a counter. `extent` is the sum of `|delta|` over all increments of the slot so far.
     Added { slot: Slot, delta: i64, extent: u64 },
-    /// The node knows the first increments of a slot, whose absolute values sum up to `extent`.
+    /// The node knows a prefix of the slot's increments. `extent` is the sum of `|delta|` over that prefix.
     Learned { slot: Slot, extent: u64 },
     /// The node changed its list of members.
     Membership(membership::Event),
 }
 
-/// Decodes a delivery, membership or counter event. Tries a downcast first, and falls back to a round trip through JSON.
+/// Decodes a delivery, membership or counter event: by a downcast if it has one of these Rust types, otherwise from its JSON.
 pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
     if let Some(event) = event.as_any() {
         if let Some(event) = event.downcast_ref::<deliveries::Event>() {
@@ -48,10 +48,10 @@ pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
     }
     let body = event.body();
     let tag = body_type(&body);
-    let values = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);
+    let delivery = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);
     let members = || decode::<membership::Event>(&tag, &body).map(NodeEvent::Membership);
     let counters = || decode::<counter::Event>(&tag, &body).map(NodeEvent::from);
-    values.or_else(|_| members()).or_else(|_| counters()).ok()
+    delivery.or_else(|_| members()).or_else(|_| counters()).ok()
 }
 
 impl From<deliveries::Event> for NodeEvent {
@@ -85,7 +85,7 @@ pub(super) struct ValueTable {
     by_value: IndexMap<Value, u32>,
     /// The increments of each counter slot in order, as (running sum of absolute deltas, index into `values`).
     slots: IndexMap<Slot, Vec<(u64, u32)>>,
-    /// Number of increments of a slot that a node knows.
+    /// For each node and counter slot, how many of the slot's increments the node knows.
     known_counts: IndexMap<(NodeId, Slot), usize>,
     /// Number of requests whose value had been sent before.
     pub(super) repeated_requests: usize,
@@ -118,7 +118,7 @@ impl ValueTable {
         self.values.len() as u32 - 1
     }
 
-    /// Interns a value and returns its index.
+    /// Returns the index of a value, and adds the value to the table if it is new.
     pub(super) fn intern(&mut self, value: &Value) -> u32 {
         self.find(value).unwrap_or_else(|| {
             let index = self.add(&value.text());
@@ -131,7 +131,8 @@ impl ValueTable {
         self.by_value.get(value).copied()
     }
 
-    /// Interns the value in a request and returns its index. Returns `None` unless there is exactly one field besides [`RESERVED_KEYS`].
+    /// Interns the value that a JSON request carries, such as 7 in `{"type": "broadcast", "message": 7}`, and returns its index.
+    /// Returns `None` unless the request has exactly one field besides [`RESERVED_KEYS`].
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
@@ -150,16 +151,16 @@ impl ValueTable {
         value
     }
 
-    /// Records that a node knows a slot up to `extent`, a sum of absolute values. Returns the increments that are new to the node.
+    /// Records that a node knows a slot's increments up to the running sum `extent`. Returns the indices of those that are new to the node.
     pub(super) fn learn_increments(&mut self, node: NodeId, slot: Slot, extent: u64) -> Vec<u32> {
         let Some(increments) = self.slots.get(&slot) else { return Vec::new() };
-        let count = self.known_counts.entry((node, slot)).or_default();
-        let first = *count;
-        *count = first.max(increments.partition_point(|(sum, _)| *sum <= extent));
-        increments[first..*count].iter().map(|(_, value)| *value).collect()
+        let known_count = self.known_counts.entry((node, slot)).or_default();
+        let first_new = *known_count;
+        *known_count = first_new.max(increments.partition_point(|(sum, _)| *sum <= extent));
+        increments[first_new..*known_count].iter().map(|(_, value)| *value).collect()
     }
 
-    /// Records an acknowledgement. Returns whether it is the first one of the value.
+    /// Records that a value was acknowledged at `time`. Returns `false`, and keeps the earlier time, if it was acknowledged before.
     pub(super) fn acknowledge(&mut self, value: u32, time: Time) -> bool {
         let acknowledged = &mut self.values[value as usize].acknowledged_at;
         let is_first = acknowledged.is_none();

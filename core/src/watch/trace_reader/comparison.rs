@@ -7,7 +7,7 @@ use crate::watch::trace::DROP_ANSWER;
 
 /// Returns whether two lines describe the same event, regardless of whitespace and the order of keys.
 ///
-/// If one of the lines has format 1, fields that this format lacks are ignored.
+/// If either line is in trace format 1, the fields `changes` and `what` are ignored, because that format lacks them.
 pub fn is_same_event(a: &str, b: &str) -> bool {
     let parse = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
     if a == b {
@@ -24,7 +24,7 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
     a == b
 }
 
-/// Returns whether the line's kind of event was added to traces after this [engine](crate::sim::ENGINE) version.
+/// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not yet write to traces.
 pub fn is_newer_than(engine: u32, line: &str) -> bool {
     let line = serde_json::from_str::<TraceLine<'_>>(line);
     // Engine 3 added two events: a dropped answer of a service, and the end of a pause while the node is down.

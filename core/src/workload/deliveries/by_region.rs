@@ -6,7 +6,7 @@ use crate::base::time::Span;
 /// Percentage of a region's nodes that counts as a majority.
 const MAJORITY_PERCENT: u32 = 67;
 
-/// The times at which values reached the nodes of each region, counted from the first node that had the value.
+/// How long values took to reach the nodes of each region. A value's time starts when the first node of the cluster has it.
 #[derive(Clone, Debug)]
 pub(super) struct RegionLog {
     regions: Vec<Region>,
@@ -64,9 +64,8 @@ impl RegionLog {
         let format_median = |times: &[Span]| {
             let mut times = times.to_vec();
             times.sort_unstable();
-            times
-                .get(value_count / 2)
-                .map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
+            let median = times.get(value_count / 2);
+            median.map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
         };
         let format_row = |region: &Region| {
             let Region { name, times_to_majority, times_to_all, node_count, .. } = region;

@@ -7,7 +7,7 @@ use crate::base::time::Time;
 use crate::workload::fault_period::FaultPeriod;
 use crate::workload::{EntryOf, Outcome, Phase, Problem};
 
-/// The last lists of all live nodes, compared with the nodes that are alive.
+/// The result of comparing each live node's final member list with the nodes that are really alive.
 #[derive(Debug, Default)]
 pub(super) struct Agreement {
     /// Number of live nodes that returned a list.
@@ -22,8 +22,8 @@ pub(super) struct Agreement {
 /// Maximum number of problems of each kind that are reported.
 const MAX_PROBLEMS_PER_KIND: usize = 100;
 
-/// Checks the final member list of each live node.
-/// The list must have every live node that the node reaches directly. It must not have a *ghost*: a dead or unreachable node.
+/// Checks the final member list of each live node. A list must contain all live nodes to which its owner has an intact link, and must
+/// contain no *ghost*: a dead or unreachable node.
 pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
@@ -34,8 +34,7 @@ pub(super) fn check(
         faults.iter().filter(|fault| fault.to == Time::MAX && fault.nodes.is_empty()).collect();
     let components = ConnectedComponents::new(&live, &permanent_cuts);
     let mut agreement = Agreement::default();
-    let (mut missing_problems, mut ghost_problems, mut silence_problems) =
-        (Vec::new(), Vec::new(), Vec::new());
+    let [mut missing_problems, mut ghost_problems, mut silence_problems] = [const { Vec::new() }; 3];
     for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
         let node = read.node;
         let Outcome::Ok(Response::MembersOk { alive, suspect }) = &read.outcome else {
@@ -47,10 +46,9 @@ pub(super) fn check(
         if permanent_cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
+        let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
         let mut missing = live.to_vec();
-        missing.retain(|peer| {
-            !alive.contains(*peer) && !suspect.contains(*peer) && components.must_list(node, *peer)
-        });
+        missing.retain(|peer| !is_listed(*peer) && components.must_list(node, *peer));
         let may_list =
             |peer| liveness.may_have_left(peer) || (live.contains(peer) && components.may_list(node, peer));
         let mut ghosts = [alive.to_vec(), suspect.to_vec()].concat();
@@ -83,23 +81,24 @@ struct ConnectedComponents<'a> {
 }
 
 impl ConnectedComponents<'_> {
-    /// Labels the components by depth-first search. `u32::MAX` marks unvisited nodes.
+    /// Labels the components by depth-first search.
     fn new<'a>(live: &Listed, permanent_cuts: &'a [&'a FaultPeriod]) -> ConnectedComponents<'a> {
+        const UNVISITED: u32 = u32::MAX;
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
         let nodes = live.to_vec();
         let id_count = nodes.last().map_or(0, |last| last.index() + 1);
-        let mut components = ConnectedComponents { permanent_cuts, component_of: vec![u32::MAX; id_count] };
+        let mut components = ConnectedComponents { permanent_cuts, component_of: vec![UNVISITED; id_count] };
         for (component, start) in (0..).zip(&nodes) {
-            if components.component_of[start.index()] != u32::MAX {
+            if components.component_of[start.index()] != UNVISITED {
                 continue;
             }
             components.component_of[start.index()] = component;
             let mut stack = vec![*start];
             while let Some(node) = stack.pop() {
                 for peer in &nodes {
-                    let is_unvisited = components.component_of[peer.index()] == u32::MAX;
+                    let is_unvisited = components.component_of[peer.index()] == UNVISITED;
                     if is_unvisited && components.is_linked(node, *peer) {
                         components.component_of[peer.index()] = component;
                         stack.push(*peer);

@@ -1,8 +1,8 @@
 //! Judge for transactions: computes the verdicts, the figures and the problems. Other modules define the anomalies.
 //!
-//! Maelstrom's verdict is Elle's, including the anomalies that Elle misses. The strict verdict decides whether the run passes. It also
-//! rejects invented values, responses that do not match their requests, and anomalies marked [`InElle::Missed`]. For registers, it also
-//! orders versions by real time or by session order, if a consistency model guarantees that order.
+//! There are two verdicts. Maelstrom's verdict imitates its checker Elle, and so overlooks what Elle overlooks. The strict verdict decides
+//! whether the run passes: it also rejects invented values, responses that do not match their requests, and anomalies marked
+//! [`InElle::Missed`]. For registers, it orders versions by real time or session order if a consistency model guarantees that order.
 
 use super::config::Config;
 use super::evidence::{Anomaly, Evidence, InElle, Rigour, VersionOrder};
@@ -45,7 +45,7 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// Judges a history by the consistency models of the settings.
+/// Judges a history against the consistency models in `config`.
 pub(super) fn judge<S: Store>(
     config: &Config,
     entries: &[Entry<Request<S>, Response<S>>],
@@ -91,6 +91,7 @@ fn find_anomalies<S: Store>(
     ordering: TxnOrdering,
     mut evidence: Evidence<'_>,
 ) -> TxnFindings {
+    // For some stores, Elle ignores a transaction's dependency on itself when it decides whether its graph is empty.
     evidence.has_self_link &= S::KEEPS_SELF_LINKS;
     TxnFindings::new(txns, ordering, evidence, S::WROTE)
 }
@@ -101,8 +102,8 @@ fn latencies(txns: &[Transaction]) -> Times {
     Times::new("time_to_answer", acknowledged.map(|txn| Some(txn.completed.at.since(txn.invoked.at))))
 }
 
-/// Finds the anomalies for the strict verdict. Unlike Elle, orders versions by real time or session order if the models guarantee that
-/// order. `find` returns the anomalies for one way of ordering versions.
+/// Returns the anomalies for the strict verdict. Unlike Elle, it infers the order of versions from real time or session order, if the
+/// models guarantee that order. `find` returns the anomalies under one rule for ordering versions.
 fn strict_findings(
     models: &[Model],
     ordering: TxnOrdering,
@@ -153,7 +154,8 @@ fn problems(violations: &[&Anomaly], duplicate_write: Option<(&Value, &Value)>) 
         };
         let (summary, steps) =
             anomalies[0].description.split_first().expect("every anomaly has a description");
-        let steps = if problems.is_empty() { steps } else { &[] };
+        let is_worst_kind = problems.is_empty();
+        let steps = if is_worst_kind { steps } else { &[] };
         problems.push(Problem::new(kind.clone(), format!("{kind}: {summary}{more_note}")));
         steps.iter().for_each(|step| problems.push(Problem::new(kind.clone(), step.clone())));
     }

@@ -19,8 +19,8 @@ use super::sockets::SOCKET_CALLS;
 use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::caveat::Caveat;
 
-/// Makes this process stop for its tracer at system calls that wait, or ask for the time or random numbers, and at the instruction RDTSC.
-/// Also turns off the randomization of memory addresses for the program that it executes, because some programs sort by address.
+/// Makes this process stop for its tracer whenever it waits, reads the time (including by RDTSC) or requests random numbers.
+/// Also turns off address randomization for the program that it will execute, because some programs sort by address.
 ///
 /// # Errors
 /// If the system refuses the filter. [`sandbox_caveat`] later finds out what the system has refused.
@@ -32,17 +32,17 @@ pub(in crate::process) fn trap_environment_calls() -> io::Result<()> {
 
 /// Installs the filter for the calls of [`Syscall::is_trapped`](super::calls::Syscall::is_trapped).
 fn install_environment_filter() -> Result<(), seccompiler::Error> {
-    let rules_for_condition = |argument, width, comparison, value| {
-        SeccompRule::new(vec![SeccompCondition::new(argument, width, comparison, value)?])
-            .map(|rule| vec![rule])
+    let trap_if = |argument_index, width, comparison, value| {
+        let condition = SeccompCondition::new(argument_index, width, comparison, value)?;
+        SeccompRule::new(vec![condition]).map(|rule| vec![rule])
     };
     let mut rules = BTreeMap::new();
     for number in PID_CALLS {
         // Virtual pids must be translated to real ones before the kernel sees them.
-        rules.insert(*number, rules_for_condition(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
+        rules.insert(*number, trap_if(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
     }
-    rules.insert(SYS_write, rules_for_condition(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
-    rules.insert(SYS_mmap, rules_for_condition(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
+    rules.insert(SYS_write, trap_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
+    rules.insert(SYS_mmap, trap_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
     install_trap_filter(rules)
 }
@@ -52,12 +52,11 @@ fn install_environment_filter() -> Result<(), seccompiler::Error> {
 /// # Errors
 /// If the system refuses the filter. The program must not run then, because its sockets would be real.
 pub(crate) fn trap_socket_calls() -> io::Result<()> {
-    let mut rules = BTreeMap::new();
-    rules.extend(SOCKET_CALLS.iter().map(|number| (*number, Vec::new())));
+    let rules = SOCKET_CALLS.iter().map(|number| (*number, Vec::new())).collect();
     install_trap_filter(rules).map_err(io::Error::other)
 }
 
-/// Installs a filter for these calls. A call with rules is trapped only if its arguments match one of them.
+/// Installs a filter that traps the system calls in `rules`: always if a call has no rules, otherwise if its arguments match one.
 fn install_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error> {
     let filter =
         SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64)?;
@@ -66,10 +65,10 @@ fn install_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), sec
 
 /// Returns a caveat if the process runs without the seccomp filter, or with address space randomization (ASLR).
 pub(super) fn sandbox_caveat(pid: i32) -> Option<Caveat> {
-    // The number of filters includes those of a container. Older kernels do not report this number.
+    // A container may add filters, so compare with this process: an equal count means that ours is missing. Older kernels report no count.
     let filter_count = |status: &str| find_field(&read_proc(status), "Seccomp_filters:")?.parse::<u32>().ok();
-    if filter_count(&format!("{pid}/status")).is_some_and(|count| Some(count) == filter_count("self/status"))
-    {
+    let node_filter_count = filter_count(&format!("{pid}/status"));
+    if node_filter_count.is_some() && node_filter_count == filter_count("self/status") {
         return Some(Caveat::NoSeccomp);
     }
     let persona = u32::from_str_radix(read_proc(&format!("{pid}/personality")).trim(), 16).ok()?;

@@ -31,7 +31,7 @@ pub(super) struct Scheduler {
     /// The original deadline of each polling thread whose sleep was extended.
     original_deadlines: IndexMap<ThreadId, u64>,
     last_input_at: u64,
-    /// Whether any thread has overslept.
+    /// Whether the sleep of any polling thread was ever extended.
     pub(super) has_overslept: bool,
 }
 
@@ -67,8 +67,8 @@ pub(super) enum WaitKind {
     Blocked,
     /// A forced sleep of a thread that busy-polls or spins on the clock.
     Throttled,
-    /// A wait for the process with this pid. Either a vfork(2) parent waits for the child's exec or exit, or an exiting main thread waits
-    /// for the other threads.
+    /// A wait for the process with this pid: after vfork(2), until the child execs or exits; in an exiting main thread, until the
+    /// other threads have ended.
     Process(i32),
 }
 
@@ -130,15 +130,12 @@ impl Scheduler {
         self.ready.pop_front()
     }
 
-    /// Wakes the oldest blocked thread that is due for a retry and has a wanted call. Returns whether a thread was woken.
+    /// Wakes the oldest blocked thread that is due for a retry and whose call satisfies `is_wanted_call`. Returns `false` if there is none.
     pub(super) fn wake_for_retry(&mut self, is_wanted_call: fn(&Syscall) -> bool) -> bool {
         let has_wanted_call =
             |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| is_wanted_call(&pending.call));
-        let Some((id, _)) =
-            self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_wanted_call(id))
-        else {
-            return false;
-        };
+        let due = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_wanted_call(id));
+        let Some((id, _)) = due else { return false };
         self.wake(*id, Action::Continue);
         true
     }
@@ -155,7 +152,7 @@ impl Scheduler {
         self.ready.push_back((id, action));
     }
 
-    /// Suspends a thread in its pending system call. Polling detection counts the call only once, however often it is retried.
+    /// Suspends a thread in its pending system call. Only the call's first wait counts towards the detection of polling loops.
     pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);

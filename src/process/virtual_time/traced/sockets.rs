@@ -34,7 +34,7 @@ use tcp::Connection;
 /// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
 
-/// Each restart shifts a node's first ephemeral port by this number, so that new connections are not mistaken for old ones.
+/// Distance between a node's first ephemeral ports before and after a restart. It keeps peers from mistaking new connections for old ones.
 const PORTS_PER_INCARNATION: u32 = 2_003;
 
 /// Maximum number of datagrams or connections that wait at one socket. Further ones are dropped.
@@ -59,7 +59,7 @@ pub(super) struct SocketTable {
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
     ids_by_name: IndexMap<String, SocketId>,
-    /// The simulator's end of each open socket pair, sorted by id. For a TCP connection, the `Connection` owns the end instead.
+    /// The simulator's end of each open socket pair, sorted by id. Excludes TCP connections: each `Connection` owns its end.
     simulator_ends: IndexMap<SocketId, UnixStream>,
     connections: BTreeMap<Endpoints, Connection>,
     /// Counter from which ephemeral ports are taken.
@@ -90,7 +90,7 @@ enum SocketState {
     Unconnected,
     Listening,
     Connecting,
-    /// The connection is established, and no call of connect(2) has reported this yet.
+    /// The connection is established, but connect(2) has not yet reported that to the program.
     JustConnected,
     Connected,
 }
@@ -140,7 +140,7 @@ impl SocketTable {
         self.connections.values().filter_map(|connection| connection.retransmit_at).min()
     }
 
-    /// Adapts the timers after virtual time has been reset to 0.
+    /// Restarts all retransmission timers, after virtual time has been reset to 0.
     pub(super) fn reset_time(&mut self) {
         self.connections.values_mut().for_each(|connection| connection.restart_timer(0));
     }
@@ -180,8 +180,8 @@ impl SocketTable {
             return false;
         }
         if !self.is_local(*packet.to.ip()) {
-            self.outgoing
-                .extend(names::address_to_node(*packet.to.ip()).map(|node| (node, packet.to_body())));
+            let destination = names::address_to_node(*packet.to.ip());
+            self.outgoing.extend(destination.map(|node| (node, packet.to_body())));
             return false;
         }
         let endpoints = (packet.to, packet.from);
@@ -197,21 +197,20 @@ impl SocketTable {
             (PacketType::Udp, _, Some(id)) => self.enqueue(id, packet),
             (PacketType::Udp, _, None) | (PacketType::Ack | PacketType::Reset, None, _) => {}
             (_, Some(connection), _) => {
-                let (was_established, connection_notice) =
-                    (connection.is_established, Packet { data: Vec::new(), ..packet });
+                let was_established = connection.is_established;
+                let accept_queue_entry = Packet { data: Vec::new(), ..packet };
                 connection.receive(packet, now, &mut self.routing_queue);
+                // An incoming connection has no socket yet. When its handshake completes, it waits at the listener for accept(2).
                 if connection.socket.is_none() && connection.is_established && !was_established {
                     match receiver {
-                        Some(id) => self.enqueue(id, connection_notice),
+                        Some(id) => self.enqueue(id, accept_queue_entry),
                         None => connection.reset(&mut self.routing_queue),
                     }
                 }
             }
             (PacketType::Open, None, Some(_)) => {
-                self.connections.insert(
-                    endpoints,
-                    Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue),
-                );
+                let connection = Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue);
+                self.connections.insert(endpoints, connection);
             }
             // The local program has closed the connection first, and has nothing left to send.
             (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),
@@ -225,7 +224,7 @@ impl SocketTable {
     /// Queues a packet at a socket, and makes the socket readable.
     fn enqueue(&mut self, id: SocketId, packet: Packet) {
         self.sockets[id].queue.push_back(packet);
-        // If the buffer is full, the socket is readable already.
+        // One marker byte makes the socket readable. If the write fails on a full buffer, the socket is readable anyway.
         _ = (&self.simulator_ends[&id]).write(&[0]);
     }
 

@@ -39,7 +39,7 @@ pub(super) enum TraceStop {
     Exited(ExitStatus),
 }
 
-/// Events that the kernel reports. If the simulator ends, the kernel kills the traced processes.
+/// The ptrace options: report exec, new threads and processes, and trapped calls; kill the traced processes if the simulator ends.
 const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
     .union(Options::PTRACE_O_TRACECLONE)
     .union(Options::PTRACE_O_TRACEFORK)
@@ -48,10 +48,13 @@ const OPTIONS: Options = Options::PTRACE_O_TRACEEXEC
     .union(Options::PTRACE_O_TRACESYSGOOD)
     .union(Options::PTRACE_O_EXITKILL);
 
-/// Kernel-internal results of interrupted calls. In order: ERESTARTSYS, ERESTARTNOINTR, ERESTARTNOHAND, ERESTART_RESTARTBLOCK.
+/// ERESTARTSYS: the kernel restarts the interrupted call, unless a signal handler without SA_RESTART runs.
 pub(super) const RESTART_AFTER_HANDLER: i64 = -512;
+/// ERESTARTNOINTR: the kernel always restarts the interrupted call.
 pub(super) const RESTART_ALWAYS: i64 = -513;
+/// ERESTARTNOHAND: the kernel restarts the interrupted call, unless any signal handler runs.
 const RESTART_WITHOUT_HANDLER: i64 = -514;
+/// ERESTART_RESTARTBLOCK: the kernel continues the interrupted call with its original deadline in real time.
 const RESTART_WITH_REAL_DEADLINE: i64 = -516;
 const INTERRUPTED: i64 = -libc::EINTR as i64;
 
@@ -61,18 +64,15 @@ const SYSCALL_INSTRUCTION_BYTES: u64 = 2;
 /// Size of the x86-64 red zone: the bytes below the stack pointer that the program may be using.
 const RED_ZONE_BYTES: u64 = 128;
 
-/// Returns whether a thread is stopped before the kernel has begun its system call.
+/// Returns whether a thread is stopped before the kernel has begun its system call. At that point `rax` holds -ENOSYS.
 pub(super) fn is_at_entry(registers: &user_regs_struct) -> bool {
     registers.orig_rax.cast_signed() >= 0 && registers.rax.cast_signed() == -i64::from(libc::ENOSYS)
 }
 
 /// Returns whether a thread was interrupted in a system call that had to wait.
 pub(super) fn would_block(registers: &user_regs_struct) -> bool {
-    registers.orig_rax.cast_signed() >= 0
-        && matches!(
-            registers.rax.cast_signed(),
-            INTERRUPTED | RESTART_AFTER_HANDLER | RESTART_WITHOUT_HANDLER | RESTART_WITH_REAL_DEADLINE
-        )
+    let codes = [INTERRUPTED, RESTART_AFTER_HANDLER, RESTART_WITHOUT_HANDLER, RESTART_WITH_REAL_DEADLINE];
+    registers.orig_rax.cast_signed() >= 0 && codes.contains(&registers.rax.cast_signed())
 }
 
 impl Tracee {
@@ -106,10 +106,9 @@ impl Tracee {
             libc::PTRACE_EVENT_EXEC => TraceStop::Exec,
             libc::PTRACE_EVENT_STOP => TraceStop::Interrupted,
             event => {
-                ptrace::getevent(self.pid()).map_or(TraceStop::Interrupted, |child| TraceStop::Spawned {
-                    child: Tracee(child as i32),
-                    is_vfork: event == libc::PTRACE_EVENT_VFORK,
-                })
+                let Ok(child) = ptrace::getevent(self.pid()) else { return TraceStop::Interrupted };
+                let is_vfork = event == libc::PTRACE_EVENT_VFORK;
+                TraceStop::Spawned { child: Tracee(child as i32), is_vfork }
             }
         }
     }
@@ -146,7 +145,7 @@ impl Tracee {
         _ = ptrace::write_user(self.pid(), offset as ptrace::AddressType, value);
     }
 
-    /// Sets the result of the thread's system call. The kernel then neither begins nor restarts the call.
+    /// Sets the result of the thread's system call. Also sets the call number to -1, so that the kernel neither begins nor restarts it.
     pub(super) fn set_result(self, result: i64) {
         self.set_register(offset_of!(user_regs_struct, rax), result);
         self.set_register(offset_of!(user_regs_struct, orig_rax), -1);
@@ -173,7 +172,7 @@ impl Tracee {
         self.stop_outside_call(user_regs_struct { rax: RESTART_AFTER_HANDLER.cast_unsigned(), ..registers });
     }
 
-    /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, from which the kernel can restart calls, and sets its registers.
+    /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, then sets its registers. From there the kernel can restart a call.
     fn stop_outside_call(self, registers: user_regs_struct) {
         self.interrupt();
         self.resume(0);
@@ -181,7 +180,7 @@ impl Tracee {
         self.set_registers(registers);
     }
 
-    /// Returns the 16-byte aligned address of `length` scratch bytes below the stack's red zone. Valid while the thread is stopped.
+    /// Returns the address of `length` unused bytes on the thread's stack, aligned to 16. They are free only while the thread is stopped.
     pub(super) fn scratch_address(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE_BYTES - length as u64) & !15)
     }
@@ -194,13 +193,14 @@ impl Tracee {
         let mut saved_registers = ptrace::getregs(self.pid())?;
         if is_at_entry(&saved_registers) {
             let has_timeout = Syscall::from_registers(&saved_registers).has_timeout();
-            saved_registers.rax =
-                if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }.cast_unsigned();
+            let restart_code = if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER };
+            saved_registers.rax = restart_code.cast_unsigned();
         }
         self.execute(call, rewind_to_syscall(saved_registers), saved_registers)
     }
 
-    /// Makes the thread execute `call`. `initial.rip` must point to a `syscall` instruction. Afterwards the registers are `restored`.
+    /// Makes the thread execute `call` from the registers `initial`, whose `rip` must point to a `syscall` instruction.
+    /// Afterwards sets the registers to `restored`, and resends the signals that arrived meanwhile.
     fn execute(
         self,
         call: &Syscall,
@@ -216,11 +216,10 @@ impl Tracee {
             self.resume_until_call(0);
             let stop = self.wait();
             let registers = ptrace::getregs(self.pid())?;
+            let result = registers.rax.cast_signed();
             let has_returned = registers.rip != initial.rip && !is_at_entry(&registers);
             match stop {
-                TraceStop::Syscall if has_returned && registers.rax.cast_signed() != RESTART_ALWAYS => {
-                    break registers.rax.cast_signed();
-                }
+                TraceStop::Syscall if has_returned && result != RESTART_ALWAYS => break result,
                 TraceStop::Signal(signal) if signal != libc::SIGSTOP => deferred_signals.push(signal),
                 _ => {}
             }

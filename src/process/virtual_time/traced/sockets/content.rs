@@ -13,7 +13,7 @@ const MAX_DEPTH: u32 = 8;
 /// The search for embedded JSON stops after this many opening brackets that do not start valid JSON.
 const MAX_FALSE_STARTS: u32 = 32;
 
-/// Returns the data if they are readable text of a moderate length.
+/// Returns the data as a string if it is UTF-8 of 1 to [`MAX_DECODED_BYTES`] bytes, with no control bytes except white space.
 pub(super) fn as_text(data: &[u8]) -> Option<&str> {
     let is_readable = (1..=MAX_DECODED_BYTES).contains(&data.len())
         && data.iter().all(|byte| *byte >= b' ' || byte.is_ascii_whitespace());
@@ -33,18 +33,16 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
     if data.is_empty() || data.len() > MAX_DECODED_BYTES {
         return None;
     }
-    find_embedded_json(data).or_else(|| match as_text(data) {
-        Some(text) => split_words(text),
-        None => {
-            let mut unparsed_data = data;
-            let document = parse_message_pack(&mut unparsed_data, 0)
-                .filter(|document| unparsed_data.is_empty() && (document.is_array() || document.is_object()));
-            document.or_else(|| parse_protobuf(data, 0))
-        }
-    })
+    let parse_binary = || {
+        let mut rest = data;
+        let document = parse_message_pack(&mut rest, 0);
+        let is_complete = |json: &Json| rest.is_empty() && (json.is_array() || json.is_object());
+        document.filter(is_complete).or_else(|| parse_protobuf(data, 0))
+    };
+    find_embedded_json(data).or_else(|| as_text(data).map_or_else(parse_binary, split_words))
 }
 
-/// Returns the JSON objects and arrays in the data, whatever surrounds them.
+/// Finds the JSON objects and arrays in the data, ignoring other bytes. Returns a single one as it is, and several as an array.
 fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
     let (mut documents, mut false_starts) = (Vec::new(), 0);
     while false_starts < MAX_FALSE_STARTS
@@ -64,7 +62,7 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
 fn split_words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
-    // Numbers get their own field, because reports ignore a field that mixes workload values with other data.
+    // Numbers are kept apart from words. They may be workload values, and reports ignore a field that also holds other data.
     let (mut numbers, mut words) = (Vec::<Json>::new(), Vec::<Json>::new());
     for word in text.split(|c: char| c.is_whitespace() || ",;:=|".contains(c)) {
         match word.parse::<i64>() {
@@ -94,6 +92,7 @@ fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
         0xa0..=0xbf => u64::from(marker & 0x1f),
         _ => data.split_off(..width)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)),
     };
+    // In order: small, unsigned and signed integers; nil and floats; booleans; strings and bytes; arrays; maps.
     match marker {
         ..=0x7f | 0xe0.. => Some(marker.cast_signed().into()),
         0xcc..=0xcf => Some(number.into()),
@@ -117,7 +116,7 @@ fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
     }
 }
 
-/// Reads a message of Protocol Buffers without its schema: the values of each field, by its number.
+/// Parses a Protocol Buffers message without a schema. Returns an object from field numbers to their values, such as `{"1": [7]}`.
 fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     const MAX_FIELD: u64 = 64;
     let mut fields = Map::new();

@@ -16,25 +16,26 @@ use super::packet::{Packet, PacketType};
 use super::{Endpoints, MAX_PAYLOAD_BYTES, SocketId, poll_now};
 use crate::base::hash::IndexMap;
 
-/// Initial retransmission timeout, in nanoseconds. Exponential backoff has a low cap, so that connections recover while a cluster settles.
+/// The first retransmission timeout. It doubles after each retransmission.
 const INITIAL_RETRANSMIT_NANOS: u64 = NANOS_PER_SECOND * 2 / 5;
+/// The cap on the retransmission timeout. It is low, so that connections recover while a cluster settles after its faults.
 const MAX_RETRANSMIT_NANOS: u64 = 8 * INITIAL_RETRANSMIT_NANOS;
 
-/// Nanoseconds without a reply until a handshake or an established connection fails with ETIMEDOUT, as on Linux.
+/// Time without a reply after which a handshake fails with ETIMEDOUT, as on Linux.
 const CONNECT_TIMEOUT_NANOS: u64 = 127 * NANOS_PER_SECOND;
+/// Time without a reply after which an established connection fails with ETIMEDOUT, as on Linux.
 const DATA_TIMEOUT_NANOS: u64 = 925 * NANOS_PER_SECOND;
 
-/// Maximum number of unacknowledged bytes, and of unacknowledged segments.
-const WINDOW_BYTES: usize = 1 << 20;
-const WINDOW_SEGMENTS: usize = 1_024;
+const MAX_UNACKED_BYTES: usize = 1 << 20;
+const MAX_UNACKED_SEGMENTS: usize = 1_024;
 
 #[derive(Debug)]
 pub(super) struct Connection {
     endpoints: Endpoints,
-    /// The program's socket, and the simulator's end of the socket pair. `None` until the program accepts the connection.
+    /// The program's socket. Like `simulator_end`, it is `None` until the program accepts the connection.
     pub(super) socket: Option<SocketId>,
     pub(super) simulator_end: Option<UnixStream>,
-    /// Padding bytes still to discard. They were written to the program's socket to keep it unwritable during the handshake.
+    /// Number of padding bytes still to discard. They filled the program's send buffer, to keep its socket unwritable while connecting.
     pub(super) padding_bytes_left: usize,
     pub(super) is_established: bool,
     pub(super) has_ended: bool,
@@ -87,7 +88,7 @@ impl Connection {
         connection
     }
 
-    /// Handles a packet of the peer.
+    /// Handles a packet from the peer: applies its reset or acknowledgement, and buffers its segment for `deliver`.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
         self.unanswered_nanos = 0;
         if packet.kind == PacketType::Reset {
@@ -100,7 +101,8 @@ impl Connection {
         if acks_new_segments && has_peer_handshake {
             self.unacked.retain(|segment| segment.seq >= packet.ack);
             self.is_established = true;
-            if self.retransmit_timeout > INITIAL_RETRANSMIT_NANOS {
+            let has_retransmitted = self.retransmit_timeout > INITIAL_RETRANSMIT_NANOS;
+            if has_retransmitted {
                 // The link works again, and the later segments were probably lost as well.
                 outbox.extend(self.unacked.iter().cloned());
             }
@@ -125,9 +127,9 @@ impl Connection {
             if self.is_established {
                 has_changed = self.deliver(&simulator_end, outbox);
                 has_changed |=
-                    events.contains(PollFlags::IN) && self.send_program_data(&simulator_end, now, outbox);
+                    events.contains(PollFlags::IN) && self.send_new_data(&simulator_end, now, outbox);
             }
-            let has_more_to_send = self.is_established && !(self.has_sent_close && self.unacked.is_empty());
+            let has_more_to_send = self.is_established && !self.has_finished_sending();
             self.has_ended |= events.contains(PollFlags::HUP) && !has_more_to_send;
             self.simulator_end = Some(simulator_end);
         }
@@ -153,7 +155,7 @@ impl Connection {
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                     // The program has closed its socket. Send the reset only after all its data is acknowledged.
                     Err(_) => {
-                        if self.has_sent_close && self.unacked.is_empty() {
+                        if self.has_finished_sending() {
                             self.reset(outbox);
                         }
                         break;
@@ -170,12 +172,7 @@ impl Connection {
     }
 
     /// Sends the data that the program has written, until the window is full. Returns whether anything was read from the socket.
-    fn send_program_data(
-        &mut self,
-        mut stream: &UnixStream,
-        now: u64,
-        outbox: &mut VecDeque<Packet>,
-    ) -> bool {
+    fn send_new_data(&mut self, mut stream: &UnixStream, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let (mut buffer, mut has_read) = (vec![0; MAX_PAYLOAD_BYTES], false);
         while !self.has_sent_close && !self.is_window_full() {
             match stream.read(&mut buffer) {
@@ -195,9 +192,13 @@ impl Connection {
         has_read
     }
 
+    fn has_finished_sending(&self) -> bool {
+        self.has_sent_close && self.unacked.is_empty()
+    }
+
     fn is_window_full(&self) -> bool {
-        self.unacked.len() >= WINDOW_SEGMENTS
-            || self.unacked.iter().map(|segment| segment.data.len()).sum::<usize>() >= WINDOW_BYTES
+        self.unacked.len() >= MAX_UNACKED_SEGMENTS
+            || self.unacked.iter().map(|segment| segment.data.len()).sum::<usize>() >= MAX_UNACKED_BYTES
     }
 
     /// Sends the oldest unacknowledged segment again, or gives the connection up.
@@ -218,13 +219,13 @@ impl Connection {
         self.retransmit_at = (!self.unacked.is_empty()).then_some(now + INITIAL_RETRANSMIT_NANOS);
     }
 
-    /// Aborts the connection.
+    /// Aborts the connection, and sends the peer a reset.
     pub(super) fn reset(&mut self, outbox: &mut VecDeque<Packet>) {
         outbox.push_back(self.build_packet(PacketType::Reset, Vec::new()));
         (self.has_ended, self.is_ack_pending) = (true, false);
     }
 
-    /// Sends the next segment.
+    /// Sends a new segment, and keeps it for retransmission until it is acknowledged.
     fn send(&mut self, kind: PacketType, data: Vec<u8>, now: u64, outbox: &mut VecDeque<Packet>) {
         let segment = self.build_packet(kind, data);
         (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);

@@ -12,7 +12,7 @@ use super::super::tracee::{RESTART_AFTER_HANDLER, RESTART_ALWAYS, TraceStop, wou
 use super::Ptracer;
 
 impl Ptracer {
-    /// Records the call that a thread begins. A repeated call keeps its deadline.
+    /// Records `call` as the thread's pending call and returns it. If a call is pending already, this is a retry, which keeps its deadline.
     pub(super) fn begin_call(&mut self, id: ThreadId, call: Syscall) -> PendingCall {
         if let Some(pending) = self.scheduler.thread(id).pending {
             return pending;
@@ -35,7 +35,7 @@ impl Ptracer {
         Action::Attempt
     }
 
-    /// Carries out a call with a timeout of zero. An empty result counts as a poll.
+    /// Begins a call whose timeout is zero. If the call finds nothing, it counts towards the detection of polling loops.
     pub(super) fn poll_without_waiting(&mut self, id: ThreadId, call: Syscall) -> Action {
         // A deadline of 0 marks the call as a poll: `attempt_call` then treats an interrupted call as an empty result.
         let pending = PendingCall { call, deadline: Some(0), bytes_done: 0, has_waited: false };
@@ -43,7 +43,8 @@ impl Ptracer {
         Action::Attempt
     }
 
-    /// Lets the kernel carry out the pending call of a thread that is stopped at its entry.
+    /// Lets the kernel attempt a thread's pending call, without blocking. The thread must be stopped at the entry of that call.
+    /// The call ends in one of four ways: as an empty poll, blocked, partly transferred, or complete.
     pub(super) fn attempt_call(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
@@ -70,28 +71,26 @@ impl Ptracer {
             return self.scheduler.wait_in_call(id, WaitKind::Blocked);
         }
         if let Some(remaining_call) = call.remaining_transfer(result) {
-            // The interrupt may have cut the transfer short.
+            // The interrupt may have cut the transfer short, so continue with the rest of the buffer.
             thread.pending = Some(PendingCall { bytes_done: pending.bytes_done + result as u64, ..pending });
             thread.stops_at_next_call = !remaining_call.is_trapped();
             remaining_call.write_arguments(&mut registers);
+            // This result code makes the kernel restart the call, now with the new arguments.
             registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
             tracee.set_registers(registers);
             self.scheduler.retry_blocked();
             return Action::Continue;
         }
         self.end_call(id, result);
-        match call.number {
-            libc::SYS_mmap => self.environment(id).on_code_mapped(&call, result),
-            _ if result == -i64::from(EAGAIN) || (result == 0 && call.number == libc::SYS_wait4) => {
-                return self.count_poll(id);
-            }
-            _ => {}
+        if call.number == libc::SYS_mmap {
+            self.environment(id).on_code_mapped(&call, result);
+            return Action::Continue;
         }
-        Action::Continue
+        let found_nothing = result == -i64::from(EAGAIN) || (result == 0 && call.number == libc::SYS_wait4);
+        if found_nothing { self.count_poll(id) } else { Action::Continue }
     }
 
-    /// Clears a thread's pending call. If the call was split into several transfers, restores its arguments and returns the total to the
-    /// program.
+    /// Clears a thread's pending call. After a transfer in several parts, the program gets its original arguments and the total byte count.
     pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
         thread.stops_at_next_call = false;
@@ -111,7 +110,7 @@ impl Ptracer {
         self.end_call(id, 0);
     }
 
-    /// Ends the wait of a thread at its deadline.
+    /// Ends a thread's pending call at its deadline. A partial transfer returns its byte count; any other call returns as timed out.
     pub(super) fn time_out(&mut self, id: ThreadId) -> Action {
         let Some(pending) = self.scheduler.thread(id).pending else { return Action::Continue };
         if pending.bytes_done > 0 {
@@ -126,11 +125,9 @@ impl Ptracer {
 
     /// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and select(2).
     fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
-        if let (Some((address, unit_nanos)), Some(deadline)) =
-            (pending.call.remaining_time_address(), pending.deadline)
-        {
-            let environment = self.environment(id);
-            _ = environment.memory.write_nanos(address, environment.time_until(deadline), unit_nanos);
-        }
+        let Some((address, unit_nanos)) = pending.call.remaining_time_address() else { return };
+        let Some(deadline) = pending.deadline else { return };
+        let environment = self.environment(id);
+        _ = environment.memory.write_nanos(address, environment.time_until(deadline), unit_nanos);
     }
 }
