@@ -65,8 +65,8 @@ fn add_scenario_completions(script: String, shell: Shell) -> String {
     }
 }
 
-/// Adds the possible values of arguments to clap's definition. Only completion scripts use them, because the commands give better errors
-/// for unknown names than clap does.
+/// Adds the possible values of arguments to clap's definition, for the completion scripts. The parser is built without them, because
+/// the commands explain an unknown name better than clap does.
 fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> clap::Command {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
     let protocols: Vec<&str> = protocols.iter().map(|protocol| protocol.name).collect();

@@ -54,7 +54,7 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         return Err(Failure::interrupted(text));
     }
     args.exports.check_figures_stored(&summary, &args.out)?;
-    let results =
+    let sweep =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
-    summary::print_summary(protocols, &args.exports, &results, String::new(), out)
+    summary::print_summary(protocols, &args.exports, &sweep, String::new(), out)
 }

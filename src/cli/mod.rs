@@ -71,7 +71,7 @@ enum Exit {
     Interrupted = 130,
 }
 
-/// Headings that group the options in the help of commands.
+// Headings that group the options in the help of commands.
 const CHANGES: &str = "Change the scenario";
 const PROGRAM: &str = "Your own program as the nodes";
 const WINDOW: &str = "A part of the run";
@@ -114,7 +114,6 @@ impl Failure {
         Failure { exit: Exit::Io, text: format!("{context}: {error}") }
     }
 
-    /// Converts an error of an operation on the file at `path`.
     fn file(path: &Path, error: &io::Error) -> Failure {
         Failure::io(&path.display().to_string(), error)
     }
@@ -308,7 +307,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     }
 }
 
-/// Commands that take a scenario as their first argument, and after `--` the arguments of the program in `--bin`.
+/// Commands that take a scenario and accept `--bin PROGRAM -- ARGS`.
 const COMMANDS_WITH_BIN: [&str; 7] = ["run", "replay", "view", "why", "sweep", "shrink", "explore"];
 
 /// Rewrites `run -- FILE` to `run FILE`. With `--bin` nothing changes, because the arguments after `--` belong to that program.
@@ -327,8 +326,7 @@ fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
 
 /// Prints clap's message. Returns the exit code: 0 for `--help` and `--version`, and 64 (instead of clap's 2) for a usage error.
 fn print_clap_error(error: &clap::Error) -> u8 {
-    let result = ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush()));
-    match result {
+    match ignore_closed_pipe(error.print().and_then(|()| io::stdout().flush())) {
         _ if error.use_stderr() => Exit::Usage as u8,
         Ok(()) => 0,
         Err(error) => {
@@ -348,8 +346,7 @@ fn choose_colour_mode(colour: Colour) -> ColourMode {
     }
 }
 
-/// Returns whether a stream is a terminal that supports escape sequences. Emacs and many build logs set `TERM=dumb` to say that they do
-/// not.
+/// Returns whether a stream is a terminal that supports escape sequences. Emacs and many build logs opt out with `TERM=dumb`.
 fn supports_ansi(stream: &impl IsTerminal) -> bool {
     #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
     let is_dumb = std::env::var("TERM").is_ok_and(|terminal| terminal == "dumb");
@@ -358,11 +355,10 @@ fn supports_ansi(stream: &impl IsTerminal) -> bool {
 
 /// Writes to stdout. Bidirectional control characters are escaped. A closed pipe does not change the exit code.
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
-    ignore_closed_pipe(out.write_all(escape_invisible(text).as_bytes()))
-        .map_err(|error| Failure::stdout(&error))
+    let result = out.write_all(escape_invisible(text).as_bytes());
+    ignore_closed_pipe(result).map_err(|error| Failure::stdout(&error))
 }
 
-/// Prints a line to stderr.
 fn print_note(text: &str) {
     // A failed write to stderr cannot be reported anywhere.
     _ = writeln!(io::stderr(), "{}", printable(text));

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::base::ratio::Chance;
 use crate::epidemic::{Answer, Method};
 
-/// Maximum cluster size.
+/// Maximum number of nodes that `fanout` and `spread` accept.
 const MAX_CALCULATED_NODES: u64 = 1_000_000_000_000;
 
 pub(super) fn parse_nodes(text: &str) -> Result<u64, String> {
@@ -44,7 +44,6 @@ pub(super) fn method_and_bound(answer: &Answer) -> (&'static str, f64) {
 /// Smallest probability that is distinguished from 0. The calculation discards smaller ones.
 const MIN_PROBABILITY: f64 = 1e-22;
 
-/// Formats the method and its error bound.
 pub(super) fn format_method(method: &str, bound: f64) -> String {
     match bound {
         0.0 => method.to_owned(),
@@ -91,8 +90,8 @@ pub(super) fn format_percent(share: f64) -> String {
 
 /// Formats an answer as JSON, with its keys in the order of the fields.
 pub(super) fn format_json(answer: &impl Serialize) -> String {
-    serde_json::to_string_pretty(answer).expect("all numbers in an answer are finite, so JSON can hold them")
-        + "\n"
+    let json = serde_json::to_string_pretty(answer);
+    json.expect("all numbers in an answer are finite, so JSON can hold them") + "\n"
 }
 
 #[cfg(test)]

@@ -85,12 +85,12 @@ impl Exports {
         self.all.check_conflicts(&reserved, &outputs)
     }
 
-    /// Returns options for which [`Exports::empty_summary`] includes the figures of the charts. The path of `html` is only a placeholder.
+    /// Returns options that make [`Exports::empty_summary`] collect the figures for charts. The path in `html` is a dummy.
     pub(super) fn for_charts(within: Option<Span>) -> Exports {
         Exports { html: Html { html: Some(PathBuf::new()) }, within, fail_exit: 1, ..Exports::default() }
     }
 
-    /// Returns an error if some stored runs lack a figure that `--figures` asks for. Missing default figures only leave their cells empty.
+    /// Returns an error if `--figures` names a figure that some stored runs lack. Without `--figures`, such cells just stay empty.
     pub(super) fn check_figures_stored(&self, summary: &SweepSummary, folder: &Path) -> Result<(), Failure> {
         let Some(name) = summary.lacking.as_ref().filter(|_| !self.figures.is_empty()) else { return Ok(()) };
         let text = format!(
@@ -118,13 +118,9 @@ impl Exports {
             || self.all.export_all.is_some()
             || self.within.is_some()
             || point_count > 1;
-        let summary = SweepSummary::new(point_count, columns);
         let is_needed = needs_chart_figures && !chart_figures.is_empty();
-        Ok(summary.with_chart_columns(if is_needed {
-            load::columns(&chart_figures, base)?
-        } else {
-            Vec::new()
-        }))
+        let chart_columns = if is_needed { load::columns(&chart_figures, base)? } else { Vec::new() };
+        Ok(SweepSummary::new(point_count, columns).with_chart_columns(chart_columns))
     }
 }
 
@@ -202,24 +198,24 @@ pub(super) fn print_summary(
             "--within is ignored: the workload {name} has no values that spread; bound one of its figures in `expect` instead"
         ));
     }
-    let report = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
-    let svg = || drawing(&report).file(960, &report.scenario.name);
-    print(out, &if exports.json { report.json() } else { report.text() })?;
+    let findings = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
+    let svg = || drawing(&findings).file(960, &findings.scenario.name);
+    print(out, &if exports.json { findings.json() } else { findings.text() })?;
     let print_paths = |lines: String| print(out, if exports.json { "" } else { &lines });
     // All exports are tried before the first error is returned.
     let exported = [
-        export(exports.export_json.as_deref(), "--export-json", &|| report.json()),
-        export(exports.export_csv.as_deref(), "--export-csv", &|| report.csv()),
-        export(exports.export_markdown.as_deref(), "--export-markdown", &|| report.markdown()),
-        export(exports.html.html.as_deref(), "--html", &|| page(&report)),
+        export(exports.export_json.as_deref(), "--export-json", &|| findings.json()),
+        export(exports.export_csv.as_deref(), "--export-csv", &|| findings.csv()),
+        export(exports.export_markdown.as_deref(), "--export-markdown", &|| findings.markdown()),
+        export(exports.html.html.as_deref(), "--html", &|| page(&findings)),
         export(exports.svg.as_deref(), "--svg", &svg),
-        exports.all.write(&|| [report.csv(), svg(), page(&report)]).and_then(print_paths),
+        exports.all.write(&|| [findings.csv(), svg(), page(&findings)]).and_then(print_paths),
     ];
     exported.into_iter().collect::<Result<(), Failure>>()?;
     Ok(if summary.failures() == 0 { 0 } else { exports.fail_exit })
 }
 
-/// Writes a file if `path` is given. The error advises to choose another path for `option`.
+/// Writes `text` to `path`, if one is given. `option` is the flag that gave the path, such as "--svg", for the error message.
 pub(super) fn export(path: Option<&Path>, option: &str, text: &dyn Fn() -> String) -> Result<(), Failure> {
     let Some(path) = path else { return Ok(()) };
     let context = format!("{}: cannot be written; choose another {option} FILE", path.display());
@@ -234,7 +230,7 @@ fn save_first_failure(
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.protocol();
-    // `merge` has no `--bin`, so only the base scenario has the program's name.
+    // The program is not part of the scenario document. `merge` has no `--bin` to supply it, so fall back to the base scenario.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(protocol, &scenario)?;

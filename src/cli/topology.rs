@@ -8,7 +8,7 @@ pub(super) fn to_json(text: &str) -> String {
     if text.trim_start().starts_with('{') { text.to_owned() } else { serde_json::json!(text).to_string() }
 }
 
-/// Parses a topology, as in [`to_json`].
+/// Parses the value of `--topology`, such as `grid` or `{"random-regular": 8}`.
 pub(super) fn parse(text: &str) -> Result<Topology, String> {
     serde_json::from_str(&to_json(text)).map_err(|_| {
         "write line, grid, ring, total, tree, tree2, tree3, tree4, {\"random-regular\": 8}, {\"random\": {\"outbound\": 8, \"inbound\": 125}} \

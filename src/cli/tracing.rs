@@ -20,14 +20,14 @@ use crate::watch::transcript::Window;
 pub(super) struct RecordOptions<'a> {
     /// The path of the trace.
     pub(super) trace: Option<&'a Path>,
-    /// If given, the trace ends with the report of the run, which depends on whether options changed the scenario. Traces that are only
-    /// compared need no report.
+    /// If `Some`, the trace ends with the run's report; the value says whether command-line options changed the scenario.
+    /// `None` for traces that are only compared with each other.
     pub(super) final_report: Option<Overridden>,
-    /// If given, the run is recorded for a page, with the contents of messages in this window.
+    /// If `Some`, the run is recorded in memory for an HTML page. The contents of messages are kept only within this window.
     pub(super) page_window: Option<Window>,
 }
 
-/// A finished run. An error in writing the trace is deferred, so that the command can print the result first.
+/// A finished run. An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
 pub(super) struct TracedRun {
     pub(super) summary: Summary,
     pub(super) trace_result: Result<(), Failure>,
@@ -53,7 +53,7 @@ pub(super) fn run(
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
             tracer.result(summary.ended, &serialize_report(&report));
         }
-        // Writing to a `LineSender` cannot fail. `Interrupt::run_with_output` returns the errors of the file.
+        // The tracer only sends lines to the writing thread, which cannot fail. File errors come back in `write_result` below.
         _ = tracer.map(Tracer::finish);
         (summary, recorder.map(Recorder::finish))
     };
@@ -94,7 +94,7 @@ fn serialize_report(report: &ReportSummary) -> String {
     serde_json::to_string(&report).expect("a result can be written as JSON")
 }
 
-/// The end of the error for an interrupted run. The run cannot be judged, since the final reads are missing.
+/// Suffix of the error message for an interrupted run. Such a run lacks its final reads, so it cannot be judged.
 pub(super) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be judged";
 
 /// An observer that writes a trace to a file.

@@ -14,7 +14,7 @@ use crate::picture::svg::Drawing;
 use crate::run::sweep::columns::Column;
 use crate::run::sweep::compare::{Change, Comparison};
 
-/// Input for the page.
+/// The content of the page that compares two sweeps.
 #[derive(Clone, Copy, Debug)]
 pub struct ComparisonPage<'a> {
     /// Names of the two sweeps: before and after.
@@ -37,23 +37,23 @@ pub struct ComparisonPage<'a> {
 const MAX_COMPARED_POINTS: usize = 30;
 
 /// Returns a chart for each figure, in descending order of the largest significant change.
-fn charts(input: &ComparisonPage<'_>) -> Vec<Chart> {
-    let ComparisonPage { columns, comparison, .. } = input;
+fn charts(content: &ComparisonPage<'_>) -> Vec<Chart> {
+    let ComparisonPage { columns, comparison, .. } = content;
     let significant = significant_changes(columns, comparison);
     let mut order: Vec<usize> = (0..columns.len()).collect();
     sort::by_key(&mut order, |index| {
         significant.iter().position(|change| change.column == *index).unwrap_or(usize::MAX)
     });
-    order.into_iter().filter_map(|index| figure_chart(input, index)).collect()
+    order.into_iter().filter_map(|index| figure_chart(content, index)).collect()
 }
 
 /// Returns the chart of the figure with this column index: two rows for each point, before and after.
-fn figure_chart(input: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
-    let ([before, after], column) = (input.names, &input.columns[index]);
-    let changes: Vec<_> = input.comparison.changes.iter().filter(|change| change.column == index).collect();
+fn figure_chart(content: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
+    let ([before, after], column) = (content.names, &content.columns[index]);
+    let changes: Vec<_> = content.comparison.changes.iter().filter(|change| change.column == index).collect();
     let title = match changes.as_slice() {
         [] => return None,
-        [change] => format!("{}: {}", figure_title(column), describe_pairs(input.comparison, change)),
+        [change] => format!("{}: {}", figure_title(column), describe_pairs(content.comparison, change)),
         _ => figure_title(column),
     };
     let mut rows = Vec::new();
@@ -65,7 +65,7 @@ fn figure_chart(input: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
     Some(Chart { title, caption: caption(&rows), drawing: strip_chart(column, &rows) })
 }
 
-/// Returns a phrase that says with how many seeds a figure got better or worse.
+/// Describes how a figure changed seed by seed, such as "better with 18 of 20 seeds, worse with 1".
 fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
     let Change { better, worse, before, .. } = change;
     match comparison.is_significant(change) {
@@ -79,27 +79,27 @@ fn describe_pairs(comparison: &Comparison, change: &Change) -> String {
 }
 
 /// Returns the page as HTML.
-pub fn page(input: &ComparisonPage<'_>) -> String {
-    let [before, after] = input.names;
-    let (verdict, class) = (input.word, if input.is_worse { "fail" } else { "pass" });
-    let (_, figures_text) = input.text.split_once("\n\n").unwrap_or_default();
+pub fn page(content: &ComparisonPage<'_>) -> String {
+    let [before, after] = content.names;
+    let (verdict, class) = (content.word, if content.is_worse { "fail" } else { "pass" });
+    let (_, figures_text) = content.text.split_once("\n\n").unwrap_or_default();
     let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
-    let answer = sentence(input.names, input.columns, input.comparison);
-    let mut body = header_html(&badge, &answer, &describe_conditions(input), input.repeat);
-    charts(input).iter().for_each(|chart| body.push_str(&section_html(chart)));
+    let answer = sentence(content.names, content.columns, content.comparison);
+    let mut body = header_html(&badge, &answer, &describe_conditions(content), content.repeat);
+    charts(content).iter().for_each(|chart| body.push_str(&section_html(chart)));
     let figures_html = text_lines(figures_text);
     _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{figures_html}</pre>\n</section>");
     finish_page(&format!("{before} and {after}"), body)
 }
 
 /// Returns all charts in one drawing.
-pub fn drawing(input: &ComparisonPage<'_>) -> Drawing {
-    let answer = sentence(input.names, input.columns, input.comparison);
-    stack_charts(&answer, &describe_conditions(input), &charts(input), input.repeat)
+pub fn drawing(content: &ComparisonPage<'_>) -> Drawing {
+    let answer = sentence(content.names, content.columns, content.comparison);
+    stack_charts(&answer, &describe_conditions(content), &charts(content), content.repeat)
 }
 
-fn describe_conditions(input: &ComparisonPage<'_>) -> String {
-    let ([before, after], pairs) = (input.names, format_count(input.comparison.pairs, "pair"));
+fn describe_conditions(content: &ComparisonPage<'_>) -> String {
+    let ([before, after], pairs) = (content.names, format_count(content.comparison.pairs, "pair"));
     format!("{pairs} of runs with the same seed. Grey: {before}; blue: {after}.")
 }
 

@@ -20,7 +20,7 @@ use crate::watch::recording::{Message, UpdateKind};
 pub(super) const MAX_DRAWN_MESSAGES: usize = 600;
 /// Number of rows in a cluster with more than [`MAX_VISIBLE_LANES`] nodes. Adjacent nodes then share a row.
 pub(super) const SHARED_ROWS: u32 = 30;
-/// Maximum number of nodes with a visible lane.
+/// Maximum cluster size at which each node gets a horizontal line of its own.
 pub(super) const MAX_VISIBLE_LANES: u32 = 60;
 /// Height of the space for the names of faults, in pixels.
 const HEADER_HEIGHT: u32 = 16;
@@ -104,7 +104,7 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
     path
 }
 
-/// Draws the times at which nodes lacked old values, were down or were paused.
+/// Draws the lanes, with bars for the periods in which a node was down, was paused, or lacked values that it should have had.
 fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let stale = period_bars(view, lanes, &stale_periods(view));
     let paused = period_bars(view, lanes, &pauses(view));
@@ -179,14 +179,14 @@ fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
         let until = view.fault_end(fault);
         let groups = partition_groups(fault, view.members);
         let Some(groups) = groups.filter(|_| view.stretch.overlaps(fault.from, until)) else { continue };
-        let (x, end) = (view.stretch.x(fault.from), view.stretch.x(until));
+        let (left, right) = (view.stretch.x(fault.from), view.stretch.x(until));
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =
             (1..lanes.order.len()).filter(|lane| is_split(&lanes.order[lane - 1..=*lane])).collect();
-        // If the nodes are not sorted by this partition, there would be too many lines to be useful.
+        // The lanes are sorted by the longest partition. The groups of another one may interleave, which would need too many lines.
         if borders.len() <= 4 {
             for lane in borders {
-                _ = write!(path, "M{x} {}H{end}", lane as u32 * lanes.pitch / 100);
+                _ = write!(path, "M{left} {}H{right}", lane as u32 * lanes.pitch / 100);
             }
         }
     }
@@ -204,6 +204,7 @@ fn draw_names(drawing: &mut Drawing, lanes: &Lanes) {
         }
         return;
     }
+    // Names must be 12 pixels apart; `pitch` is in hundredths of a pixel.
     let step = 1_200_u32.div_ceil(lanes.pitch).max(1);
     for lane in (0..lanes.count()).step_by(step as usize) {
         let name = lanes.order[lane as usize].to_string();

@@ -19,7 +19,7 @@ use crate::run::sweep::vary::{Point, format_unquoted, label};
 use crate::scenario::document::Raw;
 use crate::scenario::expect::valid_bounds;
 
-/// A chart with its title and a description.
+/// A drawing with its title and caption.
 #[derive(Debug)]
 pub(super) struct Chart {
     pub(super) title: String,
@@ -61,7 +61,7 @@ pub fn drawing(findings: &Findings<'_>) -> Drawing {
     stack_charts(&findings.answer(), &describe_conditions(findings), &charts, &findings.repeat)
 }
 
-/// Returns the conditions under which the runs were made, in a phrase.
+/// Describes the setup of the runs, such as "quickstart, 25 nodes, gossip, no faults, 100 runs".
 fn describe_conditions(findings: &Findings<'_>) -> String {
     let scenario = findings.scenario;
     let mut phrases = vec![scenario.name.clone()];
@@ -84,7 +84,7 @@ fn describe_conditions(findings: &Findings<'_>) -> String {
     phrases.join(", ")
 }
 
-/// Places charts below each other, each with its title and description, under a summary sentence. `command` repeats the runs.
+/// Stacks charts in one drawing, below `sentence` and `conditions`. The footer shows `command`, which repeats the runs.
 pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], command: &str) -> Drawing {
     let mut stack = Drawing::default();
     stack.paragraph("large", sentence, 100);
@@ -117,7 +117,7 @@ pub(super) fn header_html(badge: &str, answer: &str, conditions: &str, command: 
     html + "</header>\n"
 }
 
-/// Returns the title of the chart of a figure: its meaning and its name.
+/// Returns the title of a figure's chart: the figure in plain words, then its name in parentheses.
 pub(super) fn figure_title(column: &Column) -> String {
     match figure_label(&column.name) {
         label if *label == column.name => label.into_owned(),
@@ -182,7 +182,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
 
 /// Returns the chart of cost against latency.
 fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
-    // Several environments have no single cheapest setting.
+    // A cheapest setting is marked only if all points share one environment, such as the same loss and latency.
     let environment = findings.points.first()?.environment();
     let has_one_environment = findings.points.iter().all(|point| point.environment() == environment);
     let best = if has_one_environment { findings.best(&environment) } else { None };
@@ -200,13 +200,8 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
         {
             let meets_requirements = findings.meets_requirements(row);
             let is_cheapest = best.is_some_and(|(best, _)| best == index);
-            choices.push(CostPoint {
-                name: point.short_label(),
-                cost,
-                latency,
-                meets_requirements,
-                is_cheapest,
-            });
+            let name = point.short_label();
+            choices.push(CostPoint { name, cost, latency, meets_requirements, is_cheapest });
         }
     }
     let error_bars = match choices.iter().any(|choice| choice.latency.interval.is_some()) {
@@ -224,7 +219,7 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
     })
 }
 
-/// Returns the chart of a figure over the seeds: a line if one number is varied, or else a row for each setting.
+/// Returns a chart of a figure's values in all runs: a line chart if the sweep varies one numeric setting, otherwise a row for each point.
 fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart {
     let (rows, title) = (&findings.survey.points, figure_title(column));
     if let [axis] = findings.manifest.vary.as_slice()
@@ -255,15 +250,14 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
     Chart { title, caption, drawing: strip_chart(column, &settings) }
 }
 
-/// Returns the heat map of a figure, if two settings are varied and their values fit.
+/// Returns the heat map of a figure. `None` unless exactly two settings are varied, each with few enough values to draw.
 fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Option<Chart> {
     let [y_axis, x_axis] = findings.manifest.vary.as_slice() else { return None };
     if x_axis.values.len() > 20 || y_axis.values.len() > 40 {
         return None;
     }
-    let bound = valid_bounds(&findings.scenario.expect.bounds)
-        .find(|(name, _)| *name == column.name)
-        .map(|(_, bound)| bound);
+    let mut bounds = valid_bounds(&findings.scenario.expect.bounds);
+    let bound = bounds.find(|(name, _)| *name == column.name).map(|(_, bound)| bound);
     let misses_bound =
         |value: f64| bound.is_some_and(|bound| !bound.is_satisfied_by(to_metric(column, value)));
     let cell =
@@ -311,12 +305,10 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             let settings = findings.points[kind.point].short_label();
             if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
+        let (count, fingerprint, replay) = (kind.count, escaped(fingerprint), escaped(&replay));
         _ = writeln!(
             body,
-            "<tr><td class=\"number\">{}</td><td>{}</td><td><code>{}</code></td></tr>",
-            kind.count,
-            escaped(fingerprint),
-            escaped(&replay)
+            "<tr><td class=\"number\">{count}</td><td>{fingerprint}</td><td><code>{replay}</code></td></tr>"
         );
     }
     body.push_str("</table></div>\n</section>\n");

@@ -36,10 +36,10 @@ pub(super) enum NodeInput {
 #[derive(Clone, Debug)]
 pub(super) struct PeerMessage {
     envelope: Envelope,
-    /// The message's `src` field. As in Maelstrom, link faults do not apply if it names a client or a service.
+    /// The `src` field that the node wrote. As in Maelstrom, a message that claims to be from a client or a service escapes link faults.
     sender: Address,
     body: Body,
-    /// Counts the message against its sender's byte budget until it arrives.
+    /// Reserves the message's size in the sender's limit of bytes in flight. Dropping it frees these bytes.
     _permit: Arc<Permit>,
 }
 
@@ -71,7 +71,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Adds a message or request to `in_flight`, and returns its key, the slot.
+    /// Stores a message or request in `in_flight`, and returns its slot (the key in that map).
     pub(super) fn add_in_flight(&mut self, message: InFlight) -> u32 {
         self.last_slot = self.last_slot.wrapping_add(1);
         self.in_flight.insert(self.last_slot, message);
@@ -104,7 +104,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Delivers the message that the node's deliverer holds, and starts the next delivery.
+    /// Delivers the message at the head of the node's delivery queue, and schedules the next one.
     pub(super) fn finish_delivery(&mut self, node: NodeId) {
         let delivery = self.deliverers().take_held(node);
         self.deliver(message_slot(delivery));
@@ -146,7 +146,7 @@ impl Runner<'_> {
             NodeInput::Request(operation) => self.clients.entry(*operation).node,
         };
         let has_process = self.host(dst).process.is_some();
-        // Inputs for a restarted process are buffered until the process answers `init`. The buffer is as large as the stdin queue.
+        // A killed node keeps its backlog until its new process answers `init`. Once that process exists, the limit is that of its stdin.
         let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
         if let Some(queue) = self.backlogs.queue(dst, capacity) {
             return queue.push(input);

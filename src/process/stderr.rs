@@ -60,7 +60,7 @@ pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: LogSink) -> 
 pub(super) struct StderrLog {
     /// The node and its log. `None` while the process is not assigned to a node.
     log: Option<(NodeId, LogSink)>,
-    /// Text from before the process was assigned to a node, at most [`MAX_UNASSIGNED_BYTES`] bytes.
+    /// Output of a process that was spawned ahead of use and has no log yet, at most [`MAX_UNASSIGNED_BYTES`] bytes.
     unassigned_text: Vec<u8>,
     /// Text of the current line that has not been written yet.
     partial_line: Vec<u8>,
@@ -168,7 +168,7 @@ pub(super) fn format_excerpt(heading: &str, lines: &[String]) -> String {
     format!("{heading}:\n  {}", lines.join("\n  "))
 }
 
-/// Non-fatal errors from the nodes' stderr, as `(heading, lines)`, deduplicated by their last line.
+/// Non-fatal errors from the nodes' stderr, as `(heading, lines)`. Errors with the same last line are kept only once.
 #[derive(Debug, Default)]
 pub(super) struct NodeErrors(Vec<(String, Vec<String>)>);
 
@@ -181,7 +181,7 @@ impl NodeErrors {
         {
             lines.drain(..=previous_occurrence);
         }
-        // Reports show few errors, and a node may write a new one for each message.
+        // The number of errors is limited, because a node may write a different one for each message.
         let is_new = self.0.iter().all(|(_, known_lines)| known_lines.last() != lines.last());
         if is_new && self.0.len() < MAX_ERRORS {
             self.0.push((heading.to_owned(), lines));
@@ -205,8 +205,7 @@ pub(super) fn looks_like_error(line: &str) -> bool {
 
 /// Returns the line of a log that names the cause of a program's exit.
 ///
-/// Most languages print a stack trace after the cause. So this function returns the last line that looks like an error, or if there is
-/// none, the last line of the log.
+/// Most languages print a stack trace after the cause. So the last line is used only if no line looks like an error.
 pub(super) fn exit_cause(lines: &[String]) -> Option<String> {
     let index = lines.iter().rposition(|line| looks_like_error(line)).or(lines.len().checked_sub(1))?;
     // Rust prints the panic message on the line after the location.

@@ -27,8 +27,8 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
         (0, _, _) => 0.0,
         (_, 0, _) => 1.0,
         (_, _, 0) => 0.0,
-        // With many rounds the rounding error of the quotient would grow with the exponent, so the logarithm is used.
         (_, 1..1_000, _) => libm::pow(not_contacted as f64 / peer_count as f64, f64::from(rounds)),
+        // A large exponent would amplify the rounding error of the quotient, so compute with logarithms.
         _ => libm::exp(f64::from(rounds) * libm::log1p(-(fanout as f64) / peer_count as f64)),
     }
 }
@@ -52,7 +52,7 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
     }
-    // A miss probability that underflows to 0 is still positive. Only a fanout of `nodes - 1` is certain to reach all nodes.
+    // Only a fanout of `nodes - 1` is certain to reach all nodes. The search below could stop earlier, where `miss` underflows to 0.
     if target == Chance::ALWAYS {
         return Ok(with_fanout(peer_count));
     }
@@ -70,7 +70,7 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
 
 /// Returns the highest probability of failure that a target allows.
 ///
-/// The result includes a tolerance for rounding, so that an exact tie counts as success. Example: one round, N = 101, K = 99, target 0.99.
+/// The result is slightly increased, so that rounding cannot reject an exact tie, such as a miss probability of 1/100 for a target of 0.99.
 pub(super) fn max_failure(target: Chance) -> f64 {
     (1.0 - target.as_f64()) * (1.0 + 1e-12)
 }

@@ -64,13 +64,12 @@ impl Rejection {
     /// Maelstrom reserves codes from 1000 up for applications. Such a code becomes [`Crash`](ErrorCode::Crash), since the request may have been
     /// executed. The original code is kept as a prefix of the text: `error 1001: out of stock`.
     pub fn from_code(code: u64, text: String) -> Rejection {
+        // A `Crash` whose text already looks like "error 1001: ..." also needs a prefix, or `code_and_text` would return 1001 for it.
+        let needs_prefix = |known: ErrorCode| known == ErrorCode::Crash && parse_custom_code(&text).is_some();
         match ErrorCode::from_number(code) {
-            // The text already looks like a custom code. It gets a prefix, too, so that `code_and_text` can restore it.
-            Some(ErrorCode::Crash) if parse_custom_code(&text).is_some() => {}
-            Some(code) => return Rejection { code, text },
-            None => {}
+            Some(known) if !needs_prefix(known) => Rejection { code: known, text },
+            Some(_) | None => Rejection { code: ErrorCode::Crash, text: format!("error {code}: {text}") },
         }
-        Rejection { code: ErrorCode::Crash, text: format!("error {code}: {text}") }
     }
 
     /// Returns the code and the text of the error response, as [`from_code`](Rejection::from_code) got them.

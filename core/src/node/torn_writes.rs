@@ -14,7 +14,7 @@ pub(crate) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a
     &versions[if keeps_unsynced { 1 + stream.below(unsynced_count) as usize } else { 0 }]
 }
 
-/// Treats each field as a file, and picks its surviving version independently. Falls back to the synced state if the mix is not a valid `D`.
+/// Treats each field as a file, and picks its surviving version independently. Returns the synced state if the mix is not a valid `D`.
 pub(crate) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
     let to_json = |state| {
         serde_json::to_value(state)
@@ -42,8 +42,8 @@ fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
 fn pick_file(versions: &[Option<&Json>], stream: &mut Stream) -> Option<Json> {
     match (versions[0], *pick_version(versions, stream)) {
         (Some(Json::Array(old)), Some(Json::Array(new))) if new.len() > old.len() && new.starts_with(old) => {
-            let lost = stream.below((new.len() - old.len()) as u64) as usize;
-            Some(new[..new.len() - lost].into())
+            let lost_count = stream.below((new.len() - old.len()) as u64) as usize;
+            Some(new[..new.len() - lost_count].into())
         }
         (_, picked) => picked.cloned(),
     }

@@ -95,15 +95,14 @@ impl<'a> Line<'a> {
     }
 }
 
-/// Returns the text if it starts like a JSON object. Without this check, serde's derived code would also accept an array of the field
-/// values.
+/// Returns the text if it starts like a JSON object. serde's derived code alone would also accept an array of the field values.
 fn require_object(text: &str) -> Result<&str, serde_json::Error> {
     if text.trim_start().starts_with('{') { Ok(text) } else { Err(de::Error::custom("not an object")) }
 }
 
 /// A type-erased request, response, message or event.
 pub trait Payload: fmt::Debug {
-    /// Returns the payload as JSON: the flat body of a message, if the type allows it.
+    /// Returns the payload as JSON. A message becomes a flat body, such as `{"type": "echo", "echo": 1}`.
     fn body(&self) -> String {
         let mut text = Vec::new();
         self.write(&mut text);
@@ -126,7 +125,7 @@ pub trait Payload: fmt::Debug {
     /// Returns whether the payload contains a value.
     fn mentions(&self, value: &Value) -> bool;
 
-    /// Returns whether the payload has parts that may contain values, but cannot be read.
+    /// Returns whether [`mentions`](Payload::mentions) may miss a value, because it cannot look into some parts of the payload.
     fn may_hide_values(&self) -> bool {
         false
     }
@@ -134,7 +133,7 @@ pub trait Payload: fmt::Debug {
     /// Returns the hash of the payload. Two payloads of one type with the same hash count as equal.
     fn hashed(&self) -> u64;
 
-    /// Passes the payload to a hasher, which can then find its values.
+    /// Feeds the payload to `hasher`. A special hasher uses this to visit each [`Value`] in the payload.
     #[doc(hidden)]
     fn hash_into(&self, _hasher: &mut dyn Hasher) {}
 
@@ -144,7 +143,7 @@ pub trait Payload: fmt::Debug {
         self.send_failure().is_none()
     }
 
-    /// Returns the limit because of which a message was dropped, if any.
+    /// Returns why the message could not be sent, or `None` if it was sent.
     #[doc(hidden)]
     fn send_failure(&self) -> Option<SendFailure> {
         None
@@ -167,7 +166,7 @@ pub enum SendFailure {
 }
 
 impl SendFailure {
-    /// Returns what happened to the message, as the predicate of a sentence.
+    /// Returns the reason as a phrase that can follow "the message", such as "waited too long for bandwidth".
     pub const fn describe(self) -> &'static str {
         match self {
             SendFailure::QueueFull => "waited too long for bandwidth",
@@ -250,7 +249,7 @@ impl<T: Data> Payload for T {
     }
 }
 
-/// Hashes a payload through `dyn Hasher`, so that its type's `Hash` is compiled only once for all searches of values.
+/// Hashes a payload through `dyn Hasher`, so that the payload's `Hash` is not compiled again for each hasher that searches for values.
 struct ErasedHash<'a>(&'a dyn Payload);
 
 impl Hash for ErasedHash<'_> {
@@ -259,7 +258,7 @@ impl Hash for ErasedHash<'_> {
     }
 }
 
-/// Returns the simulated sizes of a message's values, in bytes. Messages of external programs have none, because they contain real texts.
+/// Returns the total simulated size of a message's values, in bytes. It is 0 for external programs, whose messages have their real size.
 pub fn value_bytes(message: &dyn Payload, sizes: &ValueSizes) -> u64 {
     if message.printed_length().is_some() { 0 } else { sizes.total(&|hasher| message.hash_into(hasher)) }
 }
@@ -400,8 +399,8 @@ pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     line.extend_from_slice(text.as_bytes());
 }
 
-/// Returns the length in bytes of a message's JSON line, without the newline. If an external program printed the message, that is the printed
-/// length; otherwise it is the length that `serve` would write. Leaves the serialized body in `body`.
+/// Returns the length in bytes of a message's JSON line, without the newline, and overwrites `body` with the serialized body.
+/// The line is the one that an external program printed, or else the one that `serve` would write.
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
     /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;

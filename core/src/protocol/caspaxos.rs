@@ -130,14 +130,14 @@ pub struct Proposed {
     pub register: Register,
 }
 
-/// Timers of caspaxos. Each holds the index of its key in `keys`.
+/// A timer of a CASPaxos node. Each variant holds the index of the key that it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// The leader has not answered: submit the requests to the next leader.
     Submit(u32),
     /// The requests have taken too long: reject them with a timeout.
     GiveUp(u32),
-    /// Repeat the messages of the proposal, or start again after a defeat.
+    /// Repeat the messages of the proposal, or restart it with a greater ballot if too many nodes refused it.
     Propose(u32),
     /// No majority has answered in time: abandon the proposal.
     Leave(u32),
@@ -162,7 +162,7 @@ struct KeyState {
 /// A CASPaxos node. It is a proposer and an acceptor.
 #[derive(Debug)]
 pub struct CasPaxos {
-    /// A random number that is drawn at each start. It is below 2^53, so that JSON readers that use floats do not round it.
+    /// Identifies this start of the node. It is random, and below 2^53 so that JSON readers that use floats do not round it.
     incarnation: u64,
     acceptor: Acceptor,
     /// The state of each key. Timers identify a key by its index here.
@@ -298,7 +298,7 @@ impl CasPaxos {
         self.start_phase_2(key_index, ctx);
     }
 
-    /// Restarts a defeated proposal with a greater ballot, or else repeats the proposal's messages.
+    /// Repeats the messages of the current proposal. If too many nodes refused it, restarts it with a greater ballot instead.
     fn retry_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         match self.keys[key_index].proposal {
             Some(Proposal { phase: PaxosPhase::Defeated, .. }) => self.start_phase_1(key_index, ctx),
@@ -323,10 +323,8 @@ impl CasPaxos {
 
     /// Starts phase 2: this node votes on its own proposal, and then sends the proposal to all other nodes.
     fn start_phase_2(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index_mut(key_index)
-        else {
-            return;
-        };
+        let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
+        let Some(proposal) = &mut state.proposal else { return };
         let PaxosPhase::Accepting { register, .. } = &proposal.phase else { return };
         let vote = self.acceptor.accept(key, proposal.ballot, register);
         if vote.is_ok() {
@@ -341,9 +339,8 @@ impl CasPaxos {
 
     /// Sends the current message of the proposal to all nodes that have not answered it.
     fn send_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
-        let Some((key, KeyState { proposal: Some(proposal), .. })) = self.keys.get_index(key_index) else {
-            return;
-        };
+        let Some((key, state)) = self.keys.get_index(key_index) else { return };
+        let Some(proposal) = &state.proposal else { return };
         let Some((message, responders)) = proposal.current_message(key) else { return };
         for peer in ctx.peers().filter(|peer| !responders.contains(peer)) {
             ctx.send(peer, message.clone());
@@ -365,11 +362,8 @@ impl CasPaxos {
     /// Completes a decided proposal: sends each batch's answers to the node that submitted it, then proposes the queued batches.
     fn complete_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
-        let Some(Proposal { batches, ballot, phase: PaxosPhase::Accepting { register, .. }, .. }) =
-            state.proposal.take()
-        else {
-            return;
-        };
+        let Some(Proposal { batches, ballot, phase, .. }) = state.proposal.take() else { return };
+        let PaxosPhase::Accepting { register, .. } = phase else { return };
         let key = key.clone();
         ctx.cancel_timer(Timer::Propose(key_index as u32));
         ctx.cancel_timer(Timer::Leave(key_index as u32));
@@ -403,11 +397,10 @@ impl CasPaxos {
         state.round = state.round.max(promised.round);
         let Some(proposal) = &mut state.proposal else { return };
         let max_refusals = (ctx.nodes().present_count() - ctx.nodes().majority()) as usize;
-        let Some(max_backoff) = proposal.record_refusal(from, max_refusals, ctx.config().retry) else {
-            return;
-        };
-        let backoff = ctx.rng().span(Span::from_nanos(1), max_backoff);
-        ctx.set_timer(Timer::Propose(key_index as u32), backoff);
+        if let Some(max_backoff) = proposal.record_refusal(from, max_refusals, ctx.config().retry) {
+            let backoff = ctx.rng().span(Span::from_nanos(1), max_backoff);
+            ctx.set_timer(Timer::Propose(key_index as u32), backoff);
+        }
     }
 }
 

@@ -23,7 +23,7 @@ pub enum Message {
     Rumor {
         /// The value.
         message: Value,
-        /// Number of hops from the node that received the value from a client, including the hop of this message.
+        /// Number of messages that have carried the value since a node got it from a client, including this one.
         hops: u32,
     },
     /// The sums of the fingerprints of the sender's values, by bucket. A value is in the bucket `fingerprint % sums.len()`.
@@ -31,7 +31,7 @@ pub enum Message {
         /// One sum for each bucket.
         sums: Box<[u64]>,
     },
-    /// Reply to a digest whose sums differ.
+    /// The reply to a `Digest` whose sums differ from those of the replying node.
     Differ(Box<Differ>),
     /// Values that the receiver lacks, and a request for values that the sender lacks.
     Repair(Box<Repair>),
@@ -64,7 +64,7 @@ impl<N: Node<Config = Config, Message = Message, Timer = Timer, Workload: Interf
 {
 }
 
-/// A node's replica of the set. It has no copy of the settings, to save memory in very large clusters.
+/// A node's replica of the set. To save memory in very large clusters, it reads the settings from the context instead of storing them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Rumors {
     /// All values, in order of arrival. A value is on disk before its client receives an acknowledgement.

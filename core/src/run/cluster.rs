@@ -102,8 +102,8 @@ struct Trigger<N: Node<Workload: Workload>> {
 }
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns a cluster of `nodes` nodes, without latency, loss, load and faults. Their neighbours are those in a grid, as in Maelstrom;
-    /// [`Builder::topology`] changes this.
+    /// Returns a builder for a cluster of `nodes` nodes without latency, loss, load or faults. The topology is a grid, as in Maelstrom;
+    /// see [`Builder::topology`].
     ///
     /// # Panics
     /// If there are no nodes or too many.
@@ -111,7 +111,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[expect(clippy::new_ret_no_self, reason = "a cluster is configured before it starts")]
     pub fn new(nodes: u32) -> Builder<N> {
         let protocol = kebab(type_name::<N>());
-        // The settings are checked when the cluster starts, as they may have no defaults.
+        // The empty protocol settings may be invalid if some have no default. They are checked only when the cluster starts.
         let text = format!(
             r#"{{ "name": "{protocol}", "nodes": {nodes}, "protocol": {{ "{protocol}": {{}} }},
                 "workload": {{ "{}": {{}} }}, "operations": [] }}"#,
@@ -122,7 +122,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         Builder::new(or_panic(scenario))
     }
 
-    /// Returns a cluster with the settings, the load and the faults of a scenario file.
+    /// Returns a builder for a cluster with the settings, the load and the faults of a scenario file.
     ///
     /// # Panics
     /// If the text is not a valid scenario for the node. The message contains the error with its position.
@@ -148,7 +148,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         running
     }
 
-    /// Returns the nodes with their ids, as invariants see them. The time of the view is that of the last event.
+    /// Returns the view of the cluster that invariants get. Its time is that of the last event, which may be before [`now`](Cluster::now).
     pub fn view(&self) -> View<'_, N> {
         View(&self.sim)
     }
@@ -253,8 +253,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     pub fn call(&mut self, node: u32, request: RequestOf<N>) -> Result<ResponseOf<N>, Reason> {
         let operation = self.send(node, request);
-        let is_open = |cluster: &Cluster<N>| cluster.outcome(&operation).is_none();
-        self.run_while(self.now + self.scenario.timeout, is_open);
+        let is_waiting = |cluster: &Cluster<N>| cluster.outcome(&operation).is_none();
+        self.run_while(self.now + self.scenario.timeout, is_waiting);
         self.outcome(&operation).unwrap_or(Err(Reason::TimedOut))
     }
 
@@ -352,11 +352,11 @@ impl<N: Node<Workload: Workload>> fmt::Debug for Cluster<N> {
     }
 }
 
-/// A request that a client has sent.
+/// A handle to a request that was sent. Pass it to [`Cluster::outcome`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sent(usize);
 
-/// A condition did not hold within its time limit.
+/// The error for a condition that did not hold within its time limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the condition did not hold within {limit}, and the time is {at}")]
 pub struct ConditionNotMet {

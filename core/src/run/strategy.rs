@@ -44,7 +44,7 @@ use crate::run::{Protocol, Summary, explicit, of, read};
 use crate::scenario::Scenario;
 use crate::workload::Workload;
 
-/// A proptest strategy that draws storms from a scenario. See [`storms`].
+/// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
     checks_determinism: bool,
     is_first_storm: AtomicBool,
@@ -145,8 +145,8 @@ impl fmt::Debug for StormTree {
 }
 
 impl StormTree {
-    /// Runs the storm, and starts shrinking. If the workload's judge rejects the run, the storm is shrunk completely here. Otherwise only the
-    /// test's own assertions fail, so proptest must drive the search.
+    /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too, it is shrunk completely here.
+    /// Otherwise only the test can tell whether a candidate fails, so proptest must drive the search.
     fn start_search(&self) -> StormSearch {
         let Storm { protocol, ref scenario, .. } = self.original;
         if self.checks_determinism {

@@ -15,10 +15,10 @@ pub const CAPACITY: usize = 10;
 pub struct Backlogs<T> {
     /// Index in `queues` of the queue of each node that was killed and has not started again.
     killed: BTreeMap<NodeId, usize>,
-    /// Pool of queues for killed nodes. Kept outside the map, so that `BTreeMap` is not monomorphized for each `T`.
+    /// Pool of queues for killed nodes. They are not stored in `killed`, so that the code of `BTreeMap` is not compiled again for each `T`.
     queues: Vec<Vec<T>>,
     free_queues: Vec<usize>,
-    /// Nodes that are suspended. Their messages wait in other queues, and are only counted here.
+    /// Nodes that are suspended. The caller stores their waiting messages; this map only counts them.
     suspended: IndexMap<NodeId, Suspended>,
 }
 
@@ -76,9 +76,7 @@ impl<T> Backlogs<T> {
     /// Visits the messages that wait for killed nodes, ordered by node and then by arrival.
     pub fn for_each<'a>(&'a self, visit: &mut dyn FnMut(NodeId, &'a T)) {
         for (&node, &queue) in &self.killed {
-            for message in &self.queues[queue] {
-                visit(node, message);
-            }
+            self.queues[queue].iter().for_each(|message| visit(node, message));
         }
     }
 

@@ -20,7 +20,7 @@ pub struct Counters {
     /// Messages dropped because they would have waited too long for bandwidth. `lost` includes them.
     pub overflows: u64,
     /// Messages dropped because they were too long. `lost` includes them.
-    // Digests cover the serialized counters, so a further field would change all of them. They cover these drops as events.
+    // Not serialized: the digest hashes the serialized counters, so a new field would change every digest. Each drop is hashed as an event.
     #[serde(skip)]
     pub too_long: u64,
     /// Messages dropped at cut links.
@@ -51,7 +51,7 @@ pub struct Counters {
     pub late: u64,
     /// Operations that a fresh client began, because the scheduled client still waited for a response.
     pub stand_ins: u64,
-    /// How much of the load clients have sent in a closed loop, or `None` in an open loop.
+    /// How much of the planned load the clients have sent. `None` unless they wait for responses before they send more (a closed loop).
     pub pace: Option<Pace>,
 }
 

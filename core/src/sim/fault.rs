@@ -117,7 +117,7 @@ pub struct Busy {
 }
 
 impl Fault {
-    /// Returns the (start, end) of the fault; the end is [`Time::MAX`] if it is permanent. For `Join`, this is the period before joining.
+    /// Returns the (start, end) of the fault. A permanent fault ends at [`Time::MAX`]. A `Join` lasts from time 0 until its nodes join.
     pub fn period(&self, storm_end: Time) -> (Time, Time) {
         let end = match self.lasts {
             _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),
@@ -147,12 +147,8 @@ impl Fault {
             FaultKind::Cut { from, to } => FaultKind::Cut { from: map_set(from), to: map_set(to) },
             FaultKind::Link(change) => {
                 let between = change.between.map(|groups| groups.map(map_set));
-                FaultKind::Link(LinkOverride {
-                    between,
-                    from: change.from.map(map_set),
-                    to: change.to.map(map_set),
-                    ..change
-                })
+                let (from, to) = (change.from.map(map_set), change.to.map(map_set));
+                FaultKind::Link(LinkOverride { between, from, to, ..change })
             }
             FaultKind::Crash(nodes) => FaultKind::Crash(map_set(nodes)),
             FaultKind::Wipe(nodes) => FaultKind::Wipe(map_set(nodes)),
@@ -174,8 +170,8 @@ impl Fault {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }
 
-    /// Returns the nodes that the fault takes down or pauses permanently. `Busy` does not count, because busy nodes still answer. `Join` does not
-    /// count, because its nodes are not members before they join.
+    /// Returns the nodes that the fault takes down or pauses forever. `None` for `Busy`, whose nodes still answer, and for `Join`, whose
+    /// nodes are not members until they join.
     pub fn permanently_down(&self) -> Option<&NodeSet> {
         let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
         self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::FOREVER))

@@ -1,5 +1,5 @@
-//! The way of a message between nodes, from top to bottom: sent, delayed by bandwidth and deviations, passed through Maelstrom's pipe and
-//! deliverer, and then delivered, queued or dropped.
+//! The path of a message between nodes, in the order of this file: it is sent, delayed by bandwidth limits and deviations, passed through
+//! Maelstrom's stdout pipe and delivery queue (the *deliverer*), and finally delivered, queued or dropped.
 //!
 //! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`, `injection`, `pipes` and `deliverer`.
 
@@ -23,14 +23,8 @@ use crate::workload::EventCollector;
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Sends one copy of a multicast message, cloning it directly into its `in_flight` slot.
     #[inline(always)]
-    pub(super) fn send_copy(
-        &mut self,
-        src: NodeId,
-        dst: NodeId,
-        may_repeat: MayRepeat,
-        message: &N::Message,
-    ) {
-        self.send_with(src, dst, may_repeat, message, Clone::clone);
+    pub(super) fn send_copy(&mut self, src: NodeId, dst: NodeId, repeat: MayRepeat, message: &N::Message) {
+        self.send_with(src, dst, repeat, message, Clone::clone);
     }
 
     /// Sends a message that has one receiver. The message is moved, because a copy may be expensive.
@@ -90,7 +84,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             // A deviation may deliver a message that would have been dropped.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
-        let message = match (delivery, queued) {
+        let stored = match (delivery, queued) {
             (Delivery::Lost, Some(Err(failure))) => return self.drop_unsent(envelope, &message, failure),
             (Delivery::Lost, None | Some(Ok(_))) => {
                 self.drop_message(envelope, Cause::Loss, &message);
@@ -100,14 +94,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Some((self.in_flight.insert((envelope, message)), delivery))
             }
         };
-        match (queued, message) {
-            (Some(Ok((transit, _))), _) => self.forward(transit.with_message(message)),
+        match (queued, stored) {
+            (Some(Ok((transit, _))), _) => self.forward(transit.with_message(stored)),
             (_, Some((slot, delivery))) => self.schedule_slot(slot, delivery),
             (_, None) => {}
         }
     }
 
-    /// Passes a message through the next queue on its way. `ticket` identifies the message in `send_queues`.
+    /// Moves a message into the next bandwidth queue on its route. `ticket` identifies the message in `send_queues`.
     pub(super) fn reach_link(&mut self, ticket: u32) {
         let Some(queues) = &mut self.send_queues else { return };
         let (transit, delivery) = queues.enter_next_queue(ticket, self.now, &mut self.network);
@@ -122,7 +116,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.forward(transit.with_message(Some((slot, delivery))));
     }
 
-    /// Schedules the arrival of a message at its next queue, or else its delivery.
+    /// Schedules the arrival of a message at its next bandwidth queue, or its delivery if it has passed the last one.
     fn forward(&mut self, transit: Transit) {
         let Some(queues) = &mut self.send_queues else { return };
         if let Some((slot, delivery)) = queues.forward(transit, self.now, &mut self.queue) {
@@ -139,9 +133,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Delivery::Twice(due, copy_due) => {
                 self.counters.duplicated += 1;
                 self.schedule_stored(due, envelope, slot);
-                let copy = self.in_flight.get(slot).clone();
-                let copy = self.in_flight.insert(copy);
-                self.schedule_stored(copy_due, envelope, copy);
+                let copy_slot = self.in_flight.insert(self.in_flight.get(slot).clone());
+                self.schedule_stored(copy_due, envelope, copy_slot);
             }
         }
     }
@@ -177,12 +170,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Queues an item at the node's deliverer, and starts delivering if the deliverer is idle.
     pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
         if self.deliverers().enqueue(node, deadline, item) {
-            self.take_next(node);
+            self.start_next_delivery(node);
         }
     }
 
     /// Takes the next item from the queue of an idle deliverer and schedules its delivery. Drops messages whose link is cut.
-    fn take_next(&mut self, node: NodeId) {
+    fn start_next_delivery(&mut self, node: NodeId) {
         while let Some((deadline, item)) = self.deliverers().next(node) {
             if let DeliveryItem::Message(slot) = item {
                 let src = self.in_flight.get(slot).0.src;
@@ -208,11 +201,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             DeliveryItem::ServiceRequest(slot) => self.answer_service_request(slot),
             DeliveryItem::ServiceResponse(slot) => self.deliver_service_response(slot),
         }
-        self.take_next(node);
+        self.start_next_delivery(node);
     }
 
-    /// Delivers a message that is due. On the fast path, without active faults, the message is read in its slot and moved only once, to
-    /// the node.
+    /// Delivers a message that is due. If no fault can interfere, it is recorded in place and moved only once, from its slot to the node.
     #[inline(always)]
     pub(super) fn deliver_fast_path(&mut self, slot: u32, dst: NodeId) {
         let is_direct = self.network.is_direct() && self.fault_injector.is_none();
@@ -243,7 +235,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.handle_arrival(envelope, message);
     }
 
-    /// Handles a message that is due on a link which a fault has cut.
+    /// Handles a message on a link that the fault with index `fault` has cut: a `hold` fault keeps it for later, any other drops it.
     #[inline(never)]
     fn hold_or_drop(&mut self, slot: u32, fault: usize) {
         if !self.faults.try_hold(fault, slot) {
@@ -252,7 +244,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Delivers a message at the end of a `hold`, unless another fault stops it.
+    /// Delivers a message that a `hold` fault kept back, unless another fault still cuts its link.
     pub(super) fn release_held(&mut self, slot: u32) {
         self.deliver_slow_path(slot, self.in_flight.get(slot).0.dst);
     }
@@ -290,18 +282,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     #[inline(never)]
     pub(super) fn drop_message(&mut self, envelope: Envelope, cause: Cause, message: &N::Message) {
-        *match cause {
-            Cause::Loss => &mut self.counters.lost,
-            Cause::Cut(_) => &mut self.counters.cut,
+        match cause {
+            Cause::Loss => self.counters.lost += 1,
+            Cause::Cut(fault) => {
+                self.counters.cut += 1;
+                self.faults.drops_by_fault[fault] += 1;
+            }
             Cause::Down | Cause::CrashedWhilePaused | Cause::Absent | Cause::Unread => {
-                &mut self.counters.down
+                self.counters.down += 1
             }
             Cause::UnderWay => {
                 unreachable!("a message gets the cause `UnderWay` only after the end of the run")
             }
-        } += 1;
-        if let Cause::Cut(fault) = cause {
-            self.faults.drops_by_fault[fault] += 1;
         }
         self.record_rare(TraceEvent::Drop(envelope, cause, message), &(cause, message));
     }
@@ -310,16 +302,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message, failure: SendFailure) {
-        // The codes distinguish these drops in digests, where the variants of `Cause` have the numbers 0 to 6.
+        // The digest hashes `code` in place of a `Cause`. The variants of `Cause` hash as 0 to 6, so these two continue with 7 and 8.
         let (counter, code) = match failure {
             SendFailure::QueueFull => (&mut self.counters.overflows, 7_u32),
             SendFailure::TooLong => (&mut self.counters.too_long, 8),
         };
         *counter += 1;
         self.counters.lost += 1;
-        self.record_rare(
-            TraceEvent::Drop(envelope, Cause::Loss, &Unsent(message, failure)),
-            &(code, message),
-        );
+        let unsent = Unsent(message, failure);
+        self.record_rare(TraceEvent::Drop(envelope, Cause::Loss, &unsent), &(code, message));
     }
 }

@@ -92,9 +92,9 @@ use queue::Queue;
 pub use serialization_check::SerializationCheck;
 use services::ServiceQueue;
 
-/// Version of everything that determines a digest: the simulator, the protocols and workloads of this crate, and the way in which
-/// events are hashed. Increase it when an unchanged scenario gets another digest. Version 1 is commit c4fe1c9, version 2 is 4655519, version 3
-/// is f3a9ab5.
+/// Version of the code that determines digests: the simulator, the protocols and workloads of this crate, and the hashing of events.
+///
+/// Increase it when an unchanged scenario gets another digest. Versions 1 to 3 are the commits c4fe1c9, 4655519 and f3a9ab5.
 pub const ENGINE: u32 = 4;
 
 /// A simulated cluster in virtual time.
@@ -120,12 +120,12 @@ pub struct Sim<'a, N: Node, W = ()> {
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
     network: Network,
-    /// Whether there is a fault injector, or a limit of bandwidth or size.
+    /// Whether sending takes the slow path, because there is a fault injector, or a limit on bandwidth or message size.
     adjusts_deliveries: bool,
     send_queues: Option<Box<SendQueues>>,
     in_flight: Slab<(Envelope, N::Message)>,
     pipes: Pipes,
-    /// `None` in the ideal profile.
+    /// Maelstrom's per-node delivery queues. `None` in the ideal profile.
     deliverers: Option<Deliverers>,
     backlogs: Backlogs<QueuedInput<N>>,
 
@@ -150,15 +150,15 @@ pub struct Sim<'a, N: Node, W = ()> {
 /// When the event loop stops. [`Time::MAX`] means never.
 #[derive(Clone, Copy)]
 struct RunBounds {
-    /// The run ends at this instant, or when the last operation has ended.
+    /// The run ends at this instant, or later if client operations are still unfinished.
     end: Time,
     max_events: u64,
     /// The loop stops after the first event at this instant or later.
     stops_at: Time,
     /// The loop stops before the first event at this instant or later.
     pauses_at: Time,
-    /// Events before this instant can be taken without checking for faults, for client operations or for the end of the run. Handling
-    /// a message does not change it, except when an injected fault begins.
+    /// Events before this instant take the fast path, which does not check for faults, client operations or the end of the run.
+    /// Delivering a message moves this instant only if the delivery starts an injected fault.
     next_check: Time,
 }
 
@@ -174,8 +174,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             assert!(operation.node.0 < count, "every operation is for a node of the cluster");
         }
         let network = Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed);
-        let clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
+        let mut clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers);
+        if is_closed_loop {
+            clients = clients.in_closed_loop(setup.load_start..setup.storm_end);
+        }
         Sim {
             now: Time::ZERO,
             hosts: (0..count).map(|_| Host::new()).collect(),
@@ -187,11 +190,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             in_flight: Slab::new(),
             alarms: Slab::new(),
             responses: Slab::new(),
-            clients: if is_closed_loop {
-                clients.in_closed_loop(setup.load_start..setup.storm_end)
-            } else {
-                clients
-            },
+            clients,
             faults: FaultSchedule::new(setup.faults, setup.storm_end),
             env: NodeEnvironment {
                 adjacency: adjacency(setup.neighbours, setup.topology, &setup.members),
@@ -235,7 +234,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self
     }
 
-    /// Omits the hashes of events, which take up to a quarter of the time. The run then has no digest.
+    /// Turns off the hashing of events, which takes up to a quarter of a run's time. The run then has no digest.
     #[must_use]
     pub fn without_digest(mut self) -> Self {
         self.digest.is_skipped = true;
@@ -256,10 +255,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.start_nodes();
         while self.now < self.bounds.stops_at {
             if self.counters.events >= self.bounds.max_events {
-                return self
-                    .serialization_check
-                    .error()
-                    .map_or(RunOutcome::MaxEvents(self.now), RunOutcome::Stranded);
+                let serialization_error = self.serialization_check.error();
+                return serialization_error.map_or(RunOutcome::MaxEvents(self.now), RunOutcome::Stranded);
             }
             if self.livelock.instant_events > self.livelock.threshold && self.is_livelocked() {
                 return RunOutcome::Livelock(self.now);
@@ -307,7 +304,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.next_transition().min(self.clients.next_due()).min(end).min(self.bounds.pauses_at);
     }
 
-    /// Processes the next event, fault transition or operation of a closed loop. Returns `false` if the run is over.
+    /// Processes a queued event, the start or end of a fault, or a closed-loop client's request. Returns `false` if the run is over.
     fn step(&mut self) -> bool {
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.prefetch();
@@ -386,7 +383,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.notify_observer(event);
     }
 
-    /// Like [`record`](Sim::record), for infrequent events. Slower, but all node types share its code.
+    /// Like [`record`](Sim::record), for infrequent events. It is slower, but its hashing code is not compiled again for each node type.
     fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
         self.counters.events += 1;
         self.digest.add_rare(&event, payload);
@@ -402,7 +399,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     }
 }
 
-/// Returns the given neighbours of all nodes, or else those of the topology.
+/// Returns each node's neighbours: `neighbours` if given, otherwise derived from `topology`.
 fn adjacency(neighbours: Option<Arc<Adjacency>>, topology: Topology, members: &Members) -> Adjacency {
     neighbours.map_or_else(|| Adjacency::new(topology, members), Arc::unwrap_or_clone)
 }

@@ -1,4 +1,4 @@
-//! Prefetching: in a large cluster, nearly every message needs a host that is not in the cache, and waits for memory.
+//! Prefetching: in a large cluster, nearly every delivery causes a cache miss on the state of its receiver (its host).
 //!
 //! The event queue sorts upcoming events in batches. After each batch, all its messages and hosts are read at once, so that the cache
 //! misses overlap. This changes no result.

@@ -29,7 +29,7 @@ pub struct Setup<N: Node> {
     pub config: N::Config,
     /// Topology that is announced to the nodes.
     pub topology: Topology,
-    /// Neighbours of each node in place of those of the topology.
+    /// Explicit neighbours of each node. If given, they override `topology`.
     pub neighbours: Option<Arc<Adjacency>>,
     /// Latency, loss and duplication of messages.
     pub network: NetworkConfig,
@@ -39,15 +39,15 @@ pub struct Setup<N: Node> {
     pub disk: DiskConfig,
     /// Model of message delivery.
     pub profile: Profile,
-    /// Faults, with nothing left to be drawn ([`Fault::resolve`]).
+    /// Faults whose random choices have all been made by [`Fault::resolve`].
     pub faults: Vec<Fault>,
     /// Faults that are injected at single messages or inputs.
     pub deviations: Vec<Deviation>,
     /// Planned operations of clients.
     pub operations: Vec<Operation<RequestOf<N>>>,
-    /// Number of clients that take turns.
+    /// Number of clients that the operations are scheduled on.
     pub workers: u32,
-    /// Which client sends the request if the scheduled worker still waits for a response.
+    /// Which client sends a request if the scheduled client still waits for a response.
     pub when_busy: WhenBusy,
     /// Constructor for the state of clients, if the workload needs one.
     pub memory: SessionFactory<RequestOf<N>, ResponseOf<N>>,
@@ -107,18 +107,15 @@ impl<N: Node> Setup<N> {
         }
     }
 
-    /// Replaces the nodes n0, n1, and so on of a run by the given nodes, because Maelstrom numbers the nodes from 1 by default.
+    /// Renames the nodes: n0 becomes `nodes[0]`, and so on. This allows Maelstrom's default names, which begin at n1.
     ///
     /// # Panics
     /// If the number of nodes differs from that of the run.
     #[cfg(all(unix, feature = "cli"))]
     #[must_use]
     pub fn with_node_ids(self, nodes: &[NodeId]) -> Setup<N> {
-        assert_eq!(
-            nodes.len() as u32,
-            self.members.id_count(),
-            "the number of node names must equal the number of nodes in the run"
-        );
+        let (given, expected) = (nodes.len() as u32, self.members.id_count());
+        assert_eq!(given, expected, "the number of node names must equal the number of nodes in the run");
         let rename = |node: NodeId| nodes[node.index()];
         let (count, absent) = size_and_absent(nodes);
         let mut operations = self.operations;
@@ -133,7 +130,7 @@ impl<N: Node> Setup<N> {
     }
 }
 
-/// Returns the size of a cluster that contains the given nodes, and the node numbers that are unused.
+/// Returns the size of the smallest cluster that has these nodes, and its other nodes. For n1 and n3, these are 4, and n0 and n2.
 #[cfg(all(unix, feature = "cli"))]
 pub fn size_and_absent(nodes: &[NodeId]) -> (u32, NodeSet) {
     let count = nodes.iter().map(|node| node.0 + 1).max().unwrap_or_default();

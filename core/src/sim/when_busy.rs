@@ -11,20 +11,19 @@ pub enum WhenBusy {
     /// A fresh client, in every profile. It sends the request to the scheduled node, so busy clients do not change which node gets a request.
     #[default]
     StandIn,
-    /// The next idle client in numerical order, or else the idle client with the lowest number. The client sends the request to the node with
-    /// the client's own number, as in Maelstrom 0.2.5.
+    /// The next idle client by number, wrapping around. Each client sends to its own node, as in Maelstrom 0.2.5.
     NextFree,
-    /// A random idle client. The client sends the request to the node with the client's own number, as in Maelstrom in 2021.
+    /// A random idle client. Each client sends to its own node, as in the Maelstrom of 2021.
     AnyFree,
     /// The scheduled client, as soon as it is idle. The operation may then begin later than scheduled.
     Waits,
 }
 
 impl WhenBusy {
-    /// Picks the idle worker that replaces the busy worker `scheduled`. Returns `None` if none is idle, or if this policy picks none.
+    /// Picks an idle client to replace the busy client `scheduled`. Returns `None` if none is idle, or if this policy never picks one.
     pub(super) fn pick_idle_worker(
         self,
-        worker_count: u32,
+        client_count: u32,
         is_idle: &dyn Fn(u32) -> bool,
         scheduled: u32,
         key: Key,
@@ -32,10 +31,10 @@ impl WhenBusy {
         match self {
             WhenBusy::StandIn | WhenBusy::Waits => None,
             WhenBusy::NextFree => {
-                (scheduled + 1..worker_count).chain(0..worker_count).find(|worker| is_idle(*worker))
+                (scheduled + 1..client_count).chain(0..client_count).find(|client| is_idle(*client))
             }
             WhenBusy::AnyFree => {
-                let idle: Vec<u32> = (0..worker_count).filter(|worker| is_idle(*worker)).collect();
+                let idle: Vec<u32> = (0..client_count).filter(|client| is_idle(*client)).collect();
                 (!idle.is_empty()).then(|| idle[key.stream().below(idle.len() as u64) as usize])
             }
         }

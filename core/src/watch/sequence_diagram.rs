@@ -1,8 +1,8 @@
 //! A sequence diagram of a small run for the terminal: a column for each node, time from top to bottom, and only the relevant events.
 //!
-//! This module knows no protocol. A diagram can follow certain values. Then a message is relevant if it carries one of them. The next
-//! message in the opposite direction is relevant, too: it may be a wrong acknowledgement, which often causes a failure.
-//! Without values to follow, all messages are relevant. Repeated lines are folded, and omitted lines are counted.
+//! A diagram can *follow* some values, such as the lost ones. It then prefers the messages that carry one of them, and the next message
+//! in the opposite direction, which may be the wrong acknowledgement that caused the failure. Otherwise all messages are equally relevant.
+//! Repeated lines are folded, and omitted lines are counted. This module knows no protocol.
 
 use std::fmt::Write as _;
 
@@ -26,16 +26,17 @@ mod labels;
 use fold::fold_repeats;
 
 const MAX_DIAGRAM_LINES: usize = 40;
-/// A diagram that follows values also shows unrelated delivered messages if everything fits in this many lines.
+/// Maximum length in lines of a diagram that is about certain values but also shows the delivered messages without them.
 const MAX_UNFILTERED_LINES: usize = 20;
 const MAX_LABEL_CHARS: usize = 44;
 
 /// An observer that collects the events of a run and draws the relevant ones.
 #[derive(Debug)]
 pub struct SequenceDiagram<'a> {
+    /// The followed values: those that the diagram is about. Empty if it is about all messages.
     values: &'a [Value],
     operations: IndexMap<usize, InvokedOperation>,
-    /// Nodes that have one of the values, according to messages and requests.
+    /// Nodes that have a followed value, as far as messages and requests show.
     holders: IndexSet<NodeId>,
     /// For each (sender, receiver): the number of messages with a followed value that the receiver has not replied to.
     unanswered: IndexMap<(NodeId, NodeId), u32>,
@@ -43,7 +44,7 @@ pub struct SequenceDiagram<'a> {
     /// Nodes that were up at the beginning of the run.
     initially_up: Vec<NodeId>,
     lines: Vec<DiagramLine>,
-    /// Number of lines before the gap, if the middle of the diagram must be omitted.
+    /// Number of lines that are kept at the top when a diagram is too long and its middle is cut out.
     head_lines: usize,
 }
 
@@ -119,14 +120,14 @@ enum LaneState {
 #[derive(Clone, Debug)]
 enum DiagramRow<'a> {
     Line(&'a DiagramLine),
-    /// The number of further lines that repeat the lines above, and the time of the last one.
+    /// Replaces lines that repeat the lines above. Holds their number, and the time of the last one.
     Folded(usize, Time),
     /// The number of lines that are omitted here.
     Gap(usize),
 }
 
 impl<'a> SequenceDiagram<'a> {
-    /// Creates a diagram that follows these values, or shows all messages if `values` is empty.
+    /// Creates a diagram about the events that involve these values. With no values, it is about all messages.
     pub fn new(values: &'a [Value]) -> SequenceDiagram<'a> {
         SequenceDiagram {
             values,
@@ -140,7 +141,7 @@ impl<'a> SequenceDiagram<'a> {
         }
     }
 
-    /// Makes a long diagram keep its last distinct messages. In a run that stopped at its failure, these messages led to the failure.
+    /// Ensures that the last distinct messages are shown even if the diagram is cut. In a run that stopped at a failure, they led up to it.
     pub fn keep_last_messages(&mut self) {
         let mut kept: Vec<&LineKind> = Vec::new();
         for DiagramLine { relevance, kind, .. } in self.lines.iter_mut().rev() {
@@ -184,7 +185,7 @@ impl<'a> SequenceDiagram<'a> {
         text
     }
 
-    /// Returns how many events of each kind are omitted because they are less relevant than `cutoff`.
+    /// Describes the events that are less relevant than `cutoff`, such as "12 messages delivered, 3 replies". `None` if there are none.
     fn describe_omitted(&self, cutoff: Relevance) -> Option<String> {
         let count = |kind| self.lines.iter().filter(|line| line.relevance == kind && kind > cutoff).count();
         let counts = [
@@ -207,17 +208,9 @@ impl<'a> SequenceDiagram<'a> {
         self.lines.push(DiagramLine { time, relevance, kind });
     }
 
-    /// Adds a note that ends with a payload. The note is `Essential` if the payload mentions a followed value, otherwise `default`.
-    fn add_payload_note(
-        &mut self,
-        time: Time,
-        default: Relevance,
-        node: NodeId,
-        prefix: &str,
-        payload: &dyn Payload,
-    ) {
-        let relevance =
-            if self.followed_values_in(payload).is_some() { Relevance::Essential } else { default };
+    /// Adds the note "`prefix`: `payload`". Its relevance is `base`, or `Essential` if the payload has a followed value.
+    fn add_note(&mut self, time: Time, base: Relevance, node: NodeId, prefix: &str, payload: &dyn Payload) {
+        let relevance = if self.followed_values_in(payload).is_some() { Relevance::Essential } else { base };
         let text = format!("{prefix}: {}", describe_payload(payload, MAX_LABEL_CHARS));
         self.add(time, relevance, LineKind::Note(node, text));
     }
@@ -236,16 +229,9 @@ impl<'a> SequenceDiagram<'a> {
         self.add(time, Relevance::Essential, LineKind::State(node, state, format!("{node} {text}")));
     }
 
-    /// Adds the outcome of an operation. It is appended to the line of the request if both have the same timestamp.
-    fn add_outcome(
-        &mut self,
-        time: Time,
-        operation: usize,
-        node: NodeId,
-        text: String,
-        relevance: Relevance,
-    ) {
-        let InvokedOperation { relevance: request_relevance, line, .. } = self.operations[&operation];
+    /// Adds the outcome of the operation with index `op`. If no time has passed since the request, both share one line.
+    fn add_outcome(&mut self, time: Time, op: usize, node: NodeId, text: String, relevance: Relevance) {
+        let InvokedOperation { relevance: request_relevance, line, .. } = self.operations[&op];
         let relevance = relevance.min(request_relevance);
         match &mut self.lines[line] {
             DiagramLine { time: invoked_at, relevance: line_relevance, kind: LineKind::Note(_, note) }
@@ -353,34 +339,26 @@ impl Observer for SequenceDiagram<'_> {
                 self.add(time, relevance, kind);
             }
             TraceEvent::Request(operation, _, node) => {
-                if let Some(InvokedOperation {
-                    relevance: Relevance::Essential,
-                    access: ReadOrWrite::Changes,
-                    ..
-                }) = self.operations.get(operation)
+                if let Some(invoked) = self.operations.get(operation)
+                    && invoked.relevance == Relevance::Essential
+                    && invoked.access == ReadOrWrite::Changes
                 {
                     self.holders.insert(*node);
                 }
             }
             TraceEvent::Asks(node, service, request) => {
-                self.add_payload_note(
-                    time,
-                    Relevance::Message,
-                    *node,
-                    &format!("{node} asks {service}"),
-                    *request,
-                );
+                self.add_note(time, Relevance::Message, *node, &format!("{node} asks {service}"), *request);
             }
             TraceEvent::Told(node, service, answer) => {
                 let prefix = format!("{service} answers {node}");
-                self.add_payload_note(time, Relevance::Message, *node, &prefix, *answer);
+                self.add_note(time, Relevance::Message, *node, &prefix, *answer);
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
                 let prefix = format!("answer of {service} dropped, {node} is down");
-                self.add_payload_note(time, Relevance::Message, *node, &prefix, *answer);
+                self.add_note(time, Relevance::Message, *node, &prefix, *answer);
             }
             TraceEvent::Event(node, event) if !is_about_values(*event) => {
-                self.add_payload_note(time, Relevance::Request, *node, &node.to_string(), *event);
+                self.add_note(time, Relevance::Request, *node, &node.to_string(), *event);
             }
             TraceEvent::Sync { node, .. } => {
                 self.add(time, Relevance::Sync, LineKind::Note(*node, format!("{node} begins a sync")))

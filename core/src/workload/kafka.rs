@@ -1,6 +1,6 @@
 //! Kafka: clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).
 //!
-//! Each client subscribes to (*follows*) some keys, and polls their logs from its next offsets. After each response it commits the offsets
+//! Each client subscribes to some keys, and polls their logs from its next offsets. After each response it commits the offsets
 //! that it has reached. The poll and the commit are one operation in the history. The workload knows no protocol.
 
 use std::collections::BTreeMap;
@@ -49,8 +49,8 @@ pub enum Request {
         /// Any JSON value.
         msg: Value,
     },
-    /// Return messages of these logs. In a scenario file, the offsets apply only to a client that follows no key yet. A client that
-    /// already follows keys continues from its own position.
+    /// Return messages of these logs. A client that has already subscribed to keys ignores the offsets given in a scenario file, and
+    /// continues from its own position.
     Poll {
         /// The first offset to return, for each key.
         offsets: Offsets,
@@ -60,7 +60,7 @@ pub enum Request {
         /// The greatest processed offset of each key.
         offsets: Offsets,
     },
-    /// Return the committed offsets of these keys. From then on the client follows these keys, and no others.
+    /// Return the committed offsets of these keys. The client also replaces its subscription by these keys.
     ListCommittedOffsets {
         /// The keys.
         keys: Vec<String>,
@@ -78,7 +78,7 @@ pub enum Response {
     },
     /// Messages of the requested logs.
     PollOk {
-        /// For each key some consecutive messages. Keys without messages may be missing.
+        /// Consecutive messages from the log of each key. A key without messages may be left out.
         #[serde(deserialize_with = "deserialize_messages")]
         msgs: BTreeMap<String, Entries>,
     },
@@ -86,7 +86,7 @@ pub enum Response {
     CommitOffsetsOk,
     /// The committed offsets.
     ListCommittedOffsetsOk {
-        /// Keys without a committed offset are missing.
+        /// The committed offset of each requested key that has one.
         offsets: Offsets,
     },
 }
@@ -102,7 +102,7 @@ fn deserialize_messages<'de, D: Deserializer<'de>>(
     Ok(messages_by_key)
 }
 
-/// Nodes emit no events.
+/// The type of node events. It has no values, because this workload needs none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Event {}
 
@@ -164,7 +164,6 @@ impl Workload for Kafka {
 /// An operation in the history.
 type Entry = EntryOf<Kafka>;
 
-/// Returns the highest offset among polled messages, or `None` if there are no messages.
 fn max_offset(messages: &Entries) -> Option<i64> {
     messages.iter().map(|(offset, _)| *offset).max()
 }

@@ -79,7 +79,7 @@ pub enum Response {
     CasOk,
 }
 
-/// Nodes emit no events.
+/// The type of node events. It has no values, because this workload needs none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Event {}
 
@@ -95,8 +95,8 @@ impl Workload for LinKv {
     const ABOUT: &'static str =
         "clients read, write, and compare-and-set keys; each key must behave like one shared register";
     const METRICS: &'static [Figure] = figures::METRICS;
-    /// All classes except lost disks. A node without its disk has forgotten its votes, so it could vote for two conflicting values. To
-    /// notice the loss it would have to ask other nodes, which may be unreachable.
+    /// All classes of faults except lost disks. A node that has lost its disk has forgotten its votes, so it could vote for two
+    /// conflicting values. It could notice the loss only by asking other nodes, which may be unreachable.
     const SURVIVES: &'static [FaultClass] = &[
         FaultClass::Partition,
         FaultClass::Crash,

@@ -1,6 +1,6 @@
 //! Judge and figures for workloads whose clients see a set of values.
 //!
-//! The JSON report uses Maelstrom's names for the figures. The scenario key `expect` uses our own names.
+//! A figure may have two names: Maelstrom's in the JSON report (`stable_count`), and ours in the scenario key `expect` (`stable`).
 
 use crate::base::figure::concat;
 use crate::base::hash::IndexMap;
@@ -17,7 +17,7 @@ mod results;
 
 pub use results::Figures;
 
-/// Explains the words in the descriptions of the figures.
+/// A note for the glossary: the nodes and values that the figures leave out.
 #[cfg(feature = "cli")]
 pub const TERMS: &str = "Nodes that go down or hang, and never return, are left out. Values that count as `forgiven` have no `time_to_all`.";
 
@@ -25,7 +25,7 @@ pub const TERMS: &str = "Nodes that go down or hang, and never return, are left 
 pub(super) const METRICS: &[Figure] =
     &concat::<{ time_to_all::FIGURES.len() + SET_METRICS.len() }>(time_to_all::FIGURES, SET_METRICS);
 
-/// Declares the figure for one quantile of the stable latency.
+/// Declares the figure for one quantile of the stable latency, such as "p95". `$ending` completes its description.
 macro_rules! stable_latency {
     ($quantile:literal, $ending:literal) => {
         Figure::span(
@@ -96,7 +96,7 @@ const SET_METRICS: &[Figure] = &[
     Figure::count("redundant", "the deliveries of a value to a node that had it already"),
 ];
 
-/// The figures of [`METRICS`] that depend on events of nodes.
+/// The figures of [`METRICS`] that can be computed only if nodes emit an event for each delivery of a value.
 pub(super) const ANNOUNCED: &[&str] = &["last_hop", "rmr", "repaired", "redundant"];
 
 /// Returns whether a figure of [`METRICS`] needs Jepsen's set-full checker.
@@ -104,8 +104,8 @@ fn needs_set_full(figure: &str) -> bool {
     figure.starts_with("stable") || ["stale", "never_read"].contains(&figure)
 }
 
-/// Judges adds and reads by the strict rules and by Jepsen's set-full checker.
-/// Skips the set-full checker if none of the `requested_figures` needs it. `None` requests all figures.
+/// Judges adds and reads by the strict rules (no value is lost, duplicated or invented) and by Jepsen's set-full checker.
+/// The set-full checker is skipped if no figure in `requested_figures` needs it; `None` requests all figures.
 pub(super) fn judge(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
@@ -113,12 +113,10 @@ pub(super) fn judge(
     run_context: &RunContext<'_>,
     requested_figures: Option<&[&str]>,
 ) -> Judged<Figures> {
-    let set = match requested_figures {
-        Some(names) if !names.iter().any(|name| needs_set_full(name)) => {
-            SetHistory::for_strict_rules(adds, reads)
-        }
-        _ => SetHistory::new(adds, reads),
-    };
+    let skips_set_full =
+        requested_figures.is_some_and(|names| !names.iter().any(|name| needs_set_full(name)));
+    let set =
+        if skips_set_full { SetHistory::for_strict_rules(adds, reads) } else { SetHistory::new(adds, reads) };
     let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
@@ -140,7 +138,7 @@ pub(super) fn judge(
     build_report(&set.set_full(), &strict, log, &evidence, to_all, run_context)
 }
 
-/// Returns only the verdict of the strict rules for acknowledged values.
+/// Returns the same strict verdict as [`judge`], without computing figures or describing problems.
 pub(super) fn verdict(
     adds: &[Add<'_>],
     reads: &[Read<'_>],
@@ -152,7 +150,7 @@ pub(super) fn verdict(
     strict.verdict(adds.iter().filter(|add| add.acknowledged.is_some()).count() as u64)
 }
 
-/// Looks up when a value reached its first two nodes. It is a trait object, so that the strict rules are compiled only once.
+/// Looks up when a value reached its first two nodes. A trait object, so that the code that calls it is compiled only once.
 type FirstTwoLookup<'a> = &'a dyn Fn(&Value) -> Option<FirstTwo>;
 
 /// Assembles the verdicts, problems, figures and report lines from the results of both checkers.
@@ -192,9 +190,9 @@ struct Findings<'a> {
     share_latencies: [ShareLatency; SHARES.len()],
 }
 
-/// The source of information about which nodes had a value.
+/// What the judge uses to tell whether a node ever had a value.
 pub(super) enum HoldingEvidence<'a> {
-    /// Events of nodes.
+    /// The events that nodes emit when they receive a value.
     Events(&'a PropagationLog),
     /// Client reads, used when nodes could have emitted events but did not.
     NativeReads(&'a [Read<'a>]),
@@ -203,7 +201,7 @@ pub(super) enum HoldingEvidence<'a> {
 }
 
 impl HoldingEvidence<'_> {
-    /// Counts for each lost value how many of the nodes that lack it have never had it.
+    /// `lost` pairs each lost value with the nodes that lack it. Returns for each pair how many of these nodes never had the value.
     fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
         let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
         let reads = match self {
@@ -240,17 +238,17 @@ impl HoldingEvidence<'_> {
     /// Returns the problem kind and an explanation for a lost value.
     /// The value is missing at `lacking_count` nodes, and `never_held_count` of these nodes never had it.
     fn explain_loss(&self, never_held_count: usize, lacking_count: usize) -> (&'static str, String) {
-        let is_everywhere = never_held_count == lacking_count;
+        let none_held_it = never_held_count == lacking_count;
         let some_nodes = format!("{never_held_count} of them");
-        // Native reads and events give the same kind, because shrinking may lead to a run in which no node emits an event.
+        // Shrinking must preserve the kind, and may turn a run with events into one without. So `Events` and `NativeReads` share a kind.
         let is_external = matches!(self, HoldingEvidence::ExternalReads(_));
         let kind = if is_external { "never shown" } else { "never arrived" };
         match (self, never_held_count) {
             (HoldingEvidence::Events(_), 0) => ("vanished", "it had arrived there earlier".to_owned()),
-            (HoldingEvidence::Events(_), _) if is_everywhere => (kind, "it never arrived there".to_owned()),
+            (HoldingEvidence::Events(_), _) if none_held_it => (kind, "it never arrived there".to_owned()),
             (HoldingEvidence::Events(_), _) => (kind, format!("it never arrived at {some_nodes}")),
             (_, 0) => ("vanished", "earlier reads there had shown it".to_owned()),
-            _ if is_everywhere => (kind, "no read there ever showed it".to_owned()),
+            _ if none_held_it => (kind, "no read there ever showed it".to_owned()),
             _ => (kind, format!("no read of {some_nodes} ever showed it")),
         }
     }
@@ -267,9 +265,8 @@ fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
             }
         }
     }
-    for ((value, lacking), never_held_count) in
-        strict.lost.iter().zip(evidence.count_never_held(&strict.lost))
-    {
+    let never_held_counts = evidence.count_never_held(&strict.lost);
+    for ((value, lacking), never_held_count) in strict.lost.iter().zip(never_held_counts) {
         let (kind, cause) = evidence.explain_loss(never_held_count, lacking.len());
         let same_number = value.number().and_then(|number| invented_by_number.get(&number));
         let lookalike = same_number.and_then(|invented| {
@@ -341,16 +338,13 @@ impl Findings<'_> {
     /// Returns the mean share of the live nodes that have an acknowledged value in the end.
     fn reach(&self) -> Metric {
         let Findings { set_full, strict, run_context, .. } = *self;
-        let answering_nodes =
-            run_context.survivors().present_count().saturating_sub(strict.silent.len() as u32);
-        let expected_copies = set_full.acknowledged as f64 * f64::from(answering_nodes);
+        let survivor_count = run_context.survivors().present_count();
+        let answering_count = survivor_count.saturating_sub(strict.silent.len() as u32);
+        let expected_copies = set_full.acknowledged as f64 * f64::from(answering_count);
         let missing_copies: usize =
             strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
-        if expected_copies > 0.0 {
-            Metric::Number(1.0 - missing_copies as f64 / expected_copies)
-        } else {
-            Metric::None
-        }
+        let share = (expected_copies > 0.0).then(|| 1.0 - missing_copies as f64 / expected_copies);
+        share.map_or(Metric::None, Metric::Number)
     }
 
     /// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and deliveries.
@@ -410,11 +404,9 @@ fn describe_shares(latencies: &[ShareLatency]) -> String {
 
 fn describe_deliveries(log: &PropagationLog) -> String {
     let hops = log.last_hop().map_or("-".to_owned(), |hop| hop.to_string());
+    let (first, repaired, redundant) = (log.deliveries(), log.repaired, log.redundant);
     let rmr = redundancy(log).as_f64();
     format!(
-        "{} first deliveries, {} of them by repair; {} redundant ({rmr:.2} per first delivery); maximum hops {hops}",
-        log.deliveries(),
-        log.repaired,
-        log.redundant
+        "{first} first deliveries, {repaired} of them by repair; {redundant} redundant ({rmr:.2} per first delivery); maximum hops {hops}"
     )
 }

@@ -44,7 +44,7 @@ pub enum Response {
     },
 }
 
-/// Nodes emit no events.
+/// The type of node events. It has no values, because this workload needs none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Event {}
 
@@ -142,8 +142,8 @@ struct IdReceipt {
     received: HistoryIndex,
 }
 
-/// Returns the ids that were handed out more than once: most frequent first, then by the time of the first repetition.
-/// The receipts of each id are in order of time.
+/// Returns each repeated id with its receipts, oldest receipt first. The most frequent id comes first; of equally frequent ids, the one
+/// that was repeated first.
 fn find_duplicates<'a>(
     receipts_by_id: &IndexMap<&'a Value, Vec<IdReceipt>>,
 ) -> Vec<(&'a Value, Vec<IdReceipt>)> {
@@ -208,10 +208,7 @@ fn compare_types(a: &Json, b: &Json) -> Ordering {
 }
 
 fn duplicate_problem(id: &Value, receipts: &[IdReceipt]) -> Problem {
-    let times = match receipts.len() {
-        2 => "twice".to_owned(),
-        count => format!("{count} times"),
-    };
+    let times = if receipts.len() == 2 { "twice".to_owned() } else { format!("{} times", receipts.len()) };
     let (first, second) = (receipts[0], receipts[1]);
     let text = format!(
         "id {id} was given {times}, first by {} at {} and again by {} at {}",

@@ -35,8 +35,7 @@ impl RemainingRuns {
             if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
-        // A level is started but incomplete only if the budget ran out. `COUNT_TIMEOUT` applies only in that case, so that all other
-        // output is independent of timing.
+        // The timeout applies only to a started level. There the time budget has run out, so the output depends on timing anyway.
         let should_continue =
             || !scope.interrupt.is_set() && (!is_started || now() - started_at < COUNT_TIMEOUT);
         if !should_continue() {
@@ -65,9 +64,9 @@ impl RemainingRuns {
         let completed = results.0[&deviations].runs;
         let (Size::Exactly(total) | Size::About(total)) = runs;
         let elapsed = durations.get(&deviations).filter(|_| completed > 0);
-        let secs = elapsed.map(|elapsed| elapsed.as_secs_f64() * total as f64 / completed as f64);
-        let eta = secs
-            .map_or(String::new(), |secs| format!(", and all would take about {}", format_duration(secs)));
+        let estimate = elapsed.map(|elapsed| elapsed.as_secs_f64() * total as f64 / completed as f64);
+        let estimate = estimate.map(format_duration);
+        let eta = estimate.map_or(String::new(), |duration| format!(", and all would take about {duration}"));
         format!("{subject}; {} were made{eta}; give a longer --budget", format_thousands(completed))
     }
 

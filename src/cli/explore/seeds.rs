@@ -27,7 +27,7 @@ pub(super) struct SeedCounts {
     groups: Vec<SeedGroup>,
     /// Number of seeds with a result.
     decided_count: u64,
-    /// Number of explorations that prove nothing, and the reason of the last one.
+    /// Number of seeds whose exploration was inconclusive, and the reason for the last of them.
     inconclusive: Option<(u64, VacuousReason)>,
 }
 
@@ -43,9 +43,9 @@ struct SeedGroup {
 enum SeedResult {
     /// The smallest number of deviations that breaks the protocol; `None` if no run within the bounds does.
     FewestDeviations(Option<u32>),
-    /// The exploration proves nothing.
+    /// No run failed, but for the given reason that is no evidence that the protocol is correct.
     Inconclusive(VacuousReason),
-    /// The budget was used up, or a signal came.
+    /// The time budget ran out, or the user interrupted the command.
     Unfinished,
 }
 
@@ -113,7 +113,7 @@ impl SeedCounts {
         self.seeds.end - self.seeds.start
     }
 
-    /// Returns 1 if any seed breaks the protocol, 0 if none does, and 2 if some seeds have no result.
+    /// Returns 1 if the protocol broke with any seed. Otherwise returns 0, or 2 if some seeds have no result.
     pub(super) fn exit_code(&self) -> u8 {
         let is_broken = self.groups.iter().any(|group| group.fewest_deviations.is_some());
         match (is_broken, self.decided_count == self.total()) {
@@ -141,9 +141,9 @@ impl SeedCounts {
         if let Some((count, reason)) = self.inconclusive {
             text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
         }
-        let missing = self.total() - self.decided_count - self.inconclusive.map_or(0, |(count, _)| count);
-        if missing > 0 {
-            text += &format!("{:<15} {missing} seeds; give a longer --budget\n", "unknown");
+        let unfinished = self.total() - self.decided_count - self.inconclusive.map_or(0, |(count, _)| count);
+        if unfinished > 0 {
+            text += &format!("{:<15} {unfinished} seeds; give a longer --budget\n", "unknown");
         }
         text
     }

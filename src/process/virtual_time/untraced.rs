@@ -1,5 +1,4 @@
-//! Stub of `traced` for systems on which programs cannot be traced. There, only programs that speak the lockstep protocol run in virtual
-//! time.
+//! Stub of `traced` for systems that cannot trace programs. On these, virtual time needs a program that speaks the lockstep protocol.
 
 use std::convert::Infallible;
 

@@ -29,7 +29,7 @@ const KEYWORD_KEYS: [&str; 7] =
     ["valid", "outcome", "anomaly_types", "not", "also_not", "bad_error_types", "error_types"];
 /// Keys whose numbers are 32-bit floats in Maelstrom.
 const FLOAT_KEYS: [&str; 2] = ["msgs_per_op", "ok_fraction"];
-/// Keys that hold values from clients and nodes.
+/// Keys that hold data from clients or nodes. Such data is printed as it is, without conversion of units.
 const VALUE_KEYS: [&str; 10] = [
     "element",
     "lost",
@@ -42,7 +42,7 @@ const VALUE_KEYS: [&str; 10] = [
     "failures",
     "value",
 ];
-/// The key whose list of pairs is printed as a map.
+/// The key that holds a list of `[value, count]` pairs, which is printed as a map.
 const PAIRS_KEY: &str = "duplicated";
 /// Keys whose lists are printed as vectors.
 const VECTOR_KEYS: [&str; 3] = ["range", "failures", "value"];
@@ -71,7 +71,7 @@ enum Edn {
 type Element = (Option<Edn>, Edn);
 
 impl Edn {
-    /// Converts a value of the results; `key` is the key that holds it.
+    /// Converts any part of the JSON results. `key` is the JSON key above it, which selects units and collection types.
     fn from_json(json: &str, key: &str) -> Edn {
         if VALUE_KEYS.contains(&key) {
             return Edn::convert_value(json, key);
@@ -122,11 +122,8 @@ impl Edn {
                 elements.push((Some(value::convert(value.get())), value::convert(count.get())));
             }
         }
-        if key == PAIRS_KEY {
-            Edn::map(truncate(elements))
-        } else {
-            Edn::Collection("(", truncate(elements), ")")
-        }
+        let elements = truncate(elements);
+        if key == PAIRS_KEY { Edn::map(elements) } else { Edn::Collection("(", elements, ")") }
     }
 
     /// Creates a map. EDN forbids duplicate keys, so the last value wins.

@@ -42,11 +42,11 @@ pub struct Manifest {
     pub vary: Vec<Vary>,
     /// Which shard of the sweep this is, or `None` for the whole sweep.
     pub shard: Option<Shard>,
-    /// The bounds of an exploration; `None` for a sweep. In an exploration, `seeds` are the indices of the partitions,
-    /// and `vary` has the number of deviations.
+    /// The bounds of an exploration; `None` for a sweep. An exploration reuses two other fields: `seeds` numbers the parts into which its
+    /// runs are split, and `vary` lists the numbers of deviations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explore: Option<Raw>,
-    /// The protocol, or the program that replaces it. Missing in manifests of early versions.
+    /// Name of the protocol, or of the external program that ran as the nodes. Missing in manifests of early versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<String>,
     /// The scenario as it was read, including changes by `--set`.
@@ -170,7 +170,7 @@ impl Manifest {
         let bounds =
             |manifest: &Manifest| manifest.explore.as_ref().map_or(Value::Null, parse_json).to_string();
         add_if_different("bounds of the exploration", bounds(self), bounds(current));
-        // Another version of the program may compute another id for the same scenario, so compare the scenarios themselves.
+        // Another version may compute another id for the same scenario. So if the ids differ, compare the scenarios themselves.
         if self.id != current.id {
             let (stored_json, current_json) = (parse_json(&self.scenario), parse_json(&current.scenario));
             diff_json("", Some(&stored_json), Some(&current_json), &mut lines);

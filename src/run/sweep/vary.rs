@@ -140,7 +140,7 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
 }
 
-/// Parses a comma-separated list of JSON values. If that fails, splits at every comma, and takes items that are not JSON as strings.
+/// Parses a comma-separated list of JSON values, such as `1,[2,3]`. In other lists, such as `grid,ring`, non-JSON items become strings.
 fn parse_list(text: &str) -> Vec<Raw> {
     // Replace line ends inside JSON, because each run is stored on one line.
     let to_single_line = |raw: &RawValue| Raw(raw.get().replace(['\n', '\r'], " "));
@@ -180,20 +180,20 @@ impl Point {
         values.collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the environment of this point: the settings that an operator cannot choose, which are all but `protocol` and `topology`.
+    /// Returns only the settings that describe the environment, such as `network.loss`: all except `protocol` and `topology`.
     pub fn environment(&self) -> Point {
         let is_environment =
             |key: &str| !["protocol", "topology"].contains(&key.split('.').next().unwrap_or(key));
         Point(self.0.iter().filter(|(key, _)| is_environment(key)).cloned().collect())
     }
 
-    /// Returns the point with each value in normal form, so that equal points of two sweeps have the same text.
+    /// Returns the point with each value as canonical JSON, so that equal points of two sweeps have the same text.
     #[must_use]
     pub fn in_normal_form(&self) -> Point {
         Point(self.0.iter().map(|(key, value)| (key.clone(), Raw(normal_form(&value.0)))).collect())
     }
 
-    /// Returns whether `set`, the settings field of a stored run, equals this point as canonical JSON.
+    /// Returns whether a stored run was made at this point. `set` is the run's JSON object of varied settings; formatting is ignored.
     pub fn is_stored_as(&self, set: Option<&RawValue>) -> bool {
         match (self.json(), set.map(RawValue::get)) {
             (Some(json), Some(stored)) => json.0 == stored || normal_form(&json.0) == normal_form(stored),

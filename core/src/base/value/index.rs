@@ -15,9 +15,9 @@ pub(super) struct Index {
     heads: Vec<u32>,
     /// For each position, the previous position in its chain.
     prev: Vec<u32>,
-    /// For each group of chains, the wrapping sum of its fingerprints. Wrapping is harmless, because [`FINGERPRINTS`] divides 2^64.
+    /// For each group of chains, the sum of its fingerprints. It may wrap: it is used modulo [`FINGERPRINTS`], which divides 2^64.
     sums: Vec<u64>,
-    /// Buffer for the result of [`sums`](Index::sums).
+    /// Buffer for the result of [`bucket_sums`](Index::bucket_sums).
     bucket_sums: Vec<u64>,
     /// Reused buffer for the positions that the last search found.
     matches: PositionSet,
@@ -29,8 +29,8 @@ const END: u32 = u32::MAX;
 /// Maximum number of chains. Below this limit there are more chains than values, so most chains have at most one value.
 const MAX_CHAINS: usize = 8_192;
 
-/// Number of chains that share one entry of `sums`. Peers use one bucket per eight values, up to 1,024 buckets, so each bucket is a union of
-/// whole groups.
+/// Number of chains that share one entry of `sums`. Peers use one bucket per eight values and at most 1,024 buckets. So there are at
+/// least as many groups as buckets, and a bucket's sum can be added up from whole groups.
 const CHAINS_PER_GROUP: usize = 8;
 
 impl Index {
@@ -140,7 +140,7 @@ impl Index {
         /// Cost of visiting a chain, relative to scanning one fingerprint. It is high because of branch mispredictions.
         const COST_PER_CHAIN: usize = 16;
         const COST_PER_CHAIN_ENTRY: usize = 4;
-        /// Maximum number of buckets for a scan.
+        /// Maximum `modulus` for a scan, which needs a table with a flag for each bucket.
         const MAX_SCAN_BUCKETS: usize = 1_024;
         let len = self.hashes.len();
         let chains_to_walk = self.heads.len() * buckets.len() / modulus as usize;

@@ -18,8 +18,8 @@ pub(super) struct EarlyPhase {
     next: Mass,
     /// States with more informed nodes than this leave the early phase.
     max_informed: usize,
-    /// Number of rows of the kernel. At most this many nodes can be informed after one more round. Row r stands for `row_count - r`
-    /// informed nodes.
+    /// Number of rows of the kernel, which is also the most nodes that can be informed after the next round.
+    /// Row r is the state with `row_count - r` informed nodes.
     row_count: usize,
 }
 

@@ -25,10 +25,8 @@ impl NotSerializable {
             "it contains node number {}, which is not in the cluster; use an `Option<NodeId>` if there may be no node",
             node.0
         );
-        NotSerializable {
-            type_path: variant_path(std::any::type_name::<T>(), &format!("{message:?}")),
-            reason,
-        }
+        let type_path = variant_path(std::any::type_name::<T>(), &format!("{message:?}"));
+        NotSerializable { type_path, reason }
     }
 }
 
@@ -46,7 +44,7 @@ pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable>
     round_trip.check(encoded(payload)).map_err(|reason| NotSerializable { type_path: type_path(), reason })
 }
 
-/// The type-erased part of the round-trip check, so that this part is compiled only once.
+/// The part of [`check_round_trip`] that is not generic, so that it is compiled once instead of for each payload type.
 struct RoundTripCheck<'a> {
     payload: &'a dyn fmt::Debug,
     hash: u64,
@@ -56,7 +54,7 @@ struct RoundTripCheck<'a> {
 
 type PayloadParser<'a> = &'a dyn Fn(&str, &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError>;
 
-/// Message types that Maelstrom and the hosts use. Messages between nodes must not have them.
+/// Values of `type` that Maelstrom's own protocol uses, and that messages between nodes must therefore avoid.
 const RESERVED_TYPES: [&str; 5] = ["init", "init_ok", "topology", "topology_ok", "error"];
 
 impl RoundTripCheck<'_> {

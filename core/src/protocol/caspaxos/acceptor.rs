@@ -6,16 +6,16 @@ use super::register::Register;
 use crate::base::id::NodeId;
 use crate::base::value::Value;
 
-/// The ballot of a proposal; the greater ballot wins. It includes a random incarnation id, so it is unique even after a disk is lost.
+/// The rank of a proposal: the greater ballot wins. No ballot is used twice, even after a lost disk, because `life` is random.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
-    /// Greater than all rounds that the proposer had seen.
+    /// The round number. A proposer picks one above all rounds that it has seen.
     pub round: u64,
     /// The proposer.
     pub node: NodeId,
-    /// The incarnation of the proposer; below 2^53.
+    /// The proposer's incarnation: a random number below 2^53 that it draws at each start.
     pub life: u64,
-    /// Sequence number among the proposals that share one round of promises.
+    /// Numbers the consecutive proposals that reuse the promises of one phase 1.
     pub step: u64,
 }
 

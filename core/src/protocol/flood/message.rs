@@ -18,17 +18,17 @@ pub enum Message {
     },
     /// Acknowledges a Tell: its values are on the sender's disk.
     Ack {
-        /// The sequence numbers of the Tell.
+        /// The sequence numbers from the [`Receipt`] of the acknowledged `Tell`.
         numbers: InlineList<u64>,
     },
     /// The sender started with a blank disk and requests all values.
     Hello {
-        /// The nonce of the blank disk.
+        /// Random id of the blank disk.
         disk: u64,
     },
     /// Acknowledges a Hello.
     Welcome {
-        /// The disk nonce from the Hello that this message answers.
+        /// The disk id from the `Hello` that this message answers.
         disk: u64,
     },
 }
@@ -45,7 +45,7 @@ pub struct Told {
 /// Identifies a Tell for its acknowledgement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Receipt {
-    /// The nonce of the sender's disk.
+    /// Random id of the sender's disk. A new id shows that the sender has lost its disk.
     pub disk: u64,
     /// The sequence numbers to acknowledge. There are several if a retransmission merges several messages.
     pub numbers: InlineList<u64>,
@@ -60,7 +60,7 @@ pub(super) fn encoded_size(value: &Told) -> usize {
     value.message.size() + JSON_OVERHEAD_BYTES
 }
 
-/// Splits the values into as few messages as possible.
+/// Splits the values, in order, into chunks of at most [`MAX_TELL_BYTES`], one for each message.
 pub(super) fn split_by_size(values: InlineList<Told>) -> Vec<Vec<Told>> {
     let (mut chunks, mut bytes_left) = (Vec::new(), 0);
     for value in values {

@@ -18,26 +18,26 @@ pub enum Message {
 /// Values, acknowledgements and queries, combined in one message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Relayed {
-    /// The nonce of the sender's disk.
+    /// Random id of the sender's disk. A new id shows that the sender has lost its disk.
     pub disk: u64,
     /// The hub of the sender; the sender itself if it has no hub.
     pub hub: NodeId,
     /// Total number of values that the sender has.
     pub count: u64,
-    /// Acknowledgement: how many values of each stream the sender has, as (node, disk, number of values). A stream is left out if the
-    /// receiver knows the number from an earlier message or from `data`.
+    /// Acknowledgement: for each stream (see [`Batch`]), its node, its disk id, and how many of its values the sender has.
+    /// A stream is left out if the receiver already knows that count from an earlier message or from `data`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub have: Vec<(NodeId, u64, u64)>,
     /// Values that the receiver may lack.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub data: Vec<Batch>,
-    /// A query with this id. The receiver must answer at once, with all values that the sender lacks according to `have`.
+    /// The id of a query. If set, the receiver must answer at once with all values that the sender lacks according to `have`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub want: Option<u64>,
     /// The id of the query that this message answers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answer: Option<u64>,
-    /// Set in a flush: the minimum time until the hub's next flush. Zero marks an extra (follow-up) flush outside the schedule.
+    /// Set when a hub sends its collected values (a flush): the minimum time until its next flush, or zero for an extra, unscheduled flush.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flush: Option<Span>,
     /// The sender's clock at the time of sending. Only messages to the hub have it.
@@ -53,7 +53,7 @@ pub struct Relayed {
 pub struct Batch {
     /// The node that received the values from clients.
     pub node: NodeId,
-    /// The nonce of the disk that this node had then.
+    /// Random id of the disk that `node` had when it received the values.
     pub disk: u64,
     /// Index of the first value in the stream.
     pub start: u64,

@@ -2,7 +2,7 @@
 
 use crate::base::time::{Span, Time};
 
-/// The observed timing of the hub's flushes.
+/// A node's estimate of when its hub flushes, that is, sends out the values that it has collected.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct FlushSchedule {
     /// Arrival time of the last flush, and the minimum time until the hub sends the next one.
@@ -17,7 +17,7 @@ pub(super) struct FlushSchedule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SendTime {
     Now,
-    /// After this time, so that the message arrives just before a flush of the hub.
+    /// After this delay, so that the message arrives just before a flush of the hub.
     InSlot(Span),
     /// The message would miss the hub's next flush. Reschedule when that flush arrives, but wait at most this long.
     Late(Span),
@@ -26,7 +26,7 @@ pub(super) enum SendTime {
 /// Assumed round-trip time before the first measurement.
 const INITIAL_RTT: Span = Span::from_millis(250);
 
-/// For flush periods shorter than this, the assumed round-trip time is too inaccurate to schedule messages.
+/// If the hub flushes more often than this, messages are not timed until the round-trip time has been measured.
 const SHORT_PERIOD: Span = Span::from_secs(1);
 
 /// Maximum plausible round-trip time. A longer measurement means that a clock was set back.
@@ -40,7 +40,7 @@ impl FlushSchedule {
     pub(super) fn record_flush(&mut self, now: Time, period: Span, rtt: Option<Span>) {
         self.last_flush = Some((now, period.max(Span::from_millis(1))));
         if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
-            // Raise the estimate at once, but lower it slowly: a message that arrives just after a flush waits for a whole period.
+            // Raise the estimate at once, but lower it slowly: if it is too low, a message misses the flush and waits a whole period.
             // `smoothed` is a moving average in which the new sample has a weight of one fifth.
             let smoothed = self.rtt.map_or(0, |estimate| estimate.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
             let deviation = self.rtt.map_or(0, |estimate| estimate.as_nanos().abs_diff(rtt.as_nanos()));

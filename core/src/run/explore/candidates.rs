@@ -25,7 +25,7 @@ pub(super) fn possible_deviations(
         match target {
             InjectionTarget::Message { from, to } if is_in_bounds(from) => {
                 let late = |until| Late { from, to, at, nth, until };
-                // Deliver the message just after all other messages that are in flight at the same time, or at the end of the storm.
+                // A late delivery has two possible times: just after the messages that are in flight with it, and the end of the storm.
                 let arrival_times =
                     || delayed_arrival.into_iter().chain([storm_end]).filter(|until| *until > point.due);
                 for kind in &bounds.kinds {
@@ -58,10 +58,10 @@ pub(super) fn possible_deviations(
     candidates
 }
 
-/// For each injection point that is a message, returns the time to which it can be delayed: just after the last message of its group arrives.
+/// Returns for each injection point the time to which its message can be delayed: just after the last message of its group arrives.
 ///
-/// A group is a maximal sequence of messages whose intervals in flight overlap. The last message to arrive gets `None`, because delaying it would not
-/// change the order.
+/// A group is a maximal sequence of messages whose times in flight overlap. A point gets `None` if it is not a message, or if its message
+/// already arrives last in its group.
 fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let is_message = |index: &usize| matches!(points[*index].decided.what, InjectionTarget::Message { .. });
     let messages: Vec<usize> = (0..points.len()).filter(is_message).collect();

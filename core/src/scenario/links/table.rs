@@ -8,11 +8,12 @@ use crate::base::id::{Members, NodeId};
 
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
-/// Words in the headings of the two columns that contain nodes.
+/// Words that mark the heading of the column with the first node of each link.
 const FROM_WORDS: [&str; 4] = ["from", "source", "src", "start"];
+/// Words that mark the heading of the column with the second node of each link.
 const TO_WORDS: [&str; 6] = ["to", "target", "destination", "dest", "dst", "end"];
 
-/// Headings of a first column that identifies the row.
+/// Headings that show that the first column only numbers the rows.
 const ROW_IDS: [&str; 9] = ["", "#", "id", "index", "nr", "no", "number", "row", "link"];
 
 /// A 1-based line number, and the text of a row that is neither empty nor a comment.
@@ -40,7 +41,7 @@ enum Heading {
 /// Parses a CSV edge list, with one pair of neighbours in each row. `nodes` is the size of the cluster.
 ///
 /// # Errors
-/// The number of the first wrong line, from 1, and a description.
+/// Returns the 1-based number of the first invalid line, and what is wrong with it.
 pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
     let mut text = text.replace("\r\n", "\n").replace('\r', "\n");
     if text.matches('"').count() % 2 == 1 {
@@ -73,14 +74,14 @@ pub fn parse_csv(text: &str, nodes: u32) -> Result<Links, (usize, String)> {
         }
         links.extend(pair.0);
     }
-    match links.is_empty() {
-        true => Err((1, "no line has a pair of nodes; write lines such as n0,n1".to_owned())),
-        false => Ok(Links(links)),
+    if links.is_empty() {
+        return Err((1, "no line has a pair of nodes; write lines such as n0,n1".to_owned()));
     }
+    Ok(Links(links))
 }
 
 impl Layout {
-    /// Infers the delimiter, the header and the two node columns from the rows before the first data row.
+    /// Infers the delimiter, the heading and the two node columns from the rows before the first data row.
     fn detect(rows: &[NumberedRow<'_>]) -> Layout {
         // Excel declares the delimiter in a first line such as `sep=;`.
         let separator = rows.first().and_then(|(_, row)| row.trim_matches('"').strip_prefix("sep="));
@@ -108,13 +109,13 @@ impl Layout {
             }
             None => (Heading::Missing, 0),
         };
-        // Treat a second header-like row as data, so that its misspelt node names are reported.
+        // A second row that looks like a heading is probably a link with misspelt nodes. Treat it as data, so that it is reported.
         let first_data_row = start + headings.next().map_or(preamble.len(), |(index, _)| index);
         Layout { delimiter, columns: [column, column + 1], heading, first_data_row }
     }
 
-    /// Returns whether a row may mean something other than one pair, such as an adjacency list. `width` and `first_width` count the non-empty
-    /// cells of this row and of the first data row.
+    /// Returns whether a row may mean more than one link, as `n0,n1,n2` does in an adjacency list.
+    /// `width` is the number of non-empty cells in this row, and `first_width` is that number for the first data row.
     fn is_ambiguous(&self, cells: &[String], width: usize, first_width: usize) -> bool {
         let name_columns = || (0..cells.len()).filter(|column| is_node_name(&cells[*column]));
         let has_names_elsewhere = || name_columns().any(|column| !self.columns.contains(&column));
@@ -154,7 +155,7 @@ fn is_comment(row: &str) -> bool {
     })
 }
 
-/// Returns the characters outside quoted cells with their byte offsets. A quote opens a cell only at its beginning.
+/// Returns the characters outside quoted cells, with their byte offsets. A cell is quoted only if it begins with a quote.
 fn unquoted_chars(text: &str) -> impl Iterator<Item = (usize, char)> {
     let (mut is_quoted, mut at_cell_start) = (false, true);
     text.char_indices().filter(move |(_, c)| {
@@ -198,7 +199,7 @@ fn trim_cell(cell: &str) -> String {
     cell.trim_matches(is_padding).to_owned()
 }
 
-/// Returns the delimiter and the columns of the two nodes, if a heading names them.
+/// Returns the delimiter and the indexes of the two node columns, if `row` is a heading such as `from,to` or `source;target`.
 fn named_columns(row: &str, delimiter: Option<char>) -> Option<(char, [usize; 2])> {
     let delimiters = delimiter.map_or(DELIMITERS.to_vec(), |delimiter| vec![delimiter]);
     delimiters.into_iter().find_map(|delimiter| {

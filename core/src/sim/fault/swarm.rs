@@ -15,7 +15,7 @@ const DEFAULT_KINDS: [NemesisKind; 5] = {
     [Partition, Crash, Pause, Flaky, Slow]
 };
 
-/// Approximate maximum number of faults of one kind in a run. It sets the shortest mean gap between them.
+/// Approximate maximum number of faults of one kind in a run. It is enforced through a lower bound on the mean gap between faults.
 const MAX_FAULTS_OF_A_KIND: u64 = 512;
 
 impl Nemesis {
@@ -23,6 +23,7 @@ impl Nemesis {
     pub(super) fn draw_swarm(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let key = Key::new(seed, "swarm");
         let stream = &mut key.stream();
+        // `self.kinds` includes `Swarm` itself, so a length of 1 means that the scenario lists no other kind.
         let mut kinds = if self.kinds.len() == 1 { DEFAULT_KINDS.to_vec() } else { self.kinds.clone() };
         kinds.retain(|kind| *kind != NemesisKind::Swarm);
         stream.shuffle(&mut kinds);
@@ -35,12 +36,8 @@ impl Nemesis {
                 let churn = Nemesis { kinds: vec![kind], ..*self };
                 faults.extend(churn.draw(seed, fault_window, members, Profile::Ideal));
             } else {
-                faults.extend(self.draw_series(
-                    kind,
-                    fault_window,
-                    members,
-                    &mut key.with(kind as u64).stream(),
-                ));
+                let kind_stream = &mut key.with(kind as u64).stream();
+                faults.extend(self.draw_series(kind, fault_window, members, kind_stream));
             }
         }
         crate::base::sort::by_key(&mut faults, |fault| fault.at);
@@ -58,7 +55,7 @@ impl Nemesis {
         let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
         let shortest_gap = (fault_window.as_nanos() / MAX_FAULTS_OF_A_KIND).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
-        // Crashes may be drawn more often than other faults: a short crash still loses state, but a short partition or pause does little.
+        // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a short partition does little.
         let is_crash = matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe);
         let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
         let mean_gap = longest_gap >> halvings;

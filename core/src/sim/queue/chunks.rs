@@ -9,7 +9,7 @@ use std::slice::SliceIndex;
 /// Number of items in a chunk.
 const CHUNK_LEN: usize = 16;
 
-/// Initial capacity in items. With a capacity of 0, a short run would spend much of its time on growing the vector.
+/// Initial capacity in items. Starting empty, a short run would spend much of its time growing the vector.
 const INITIAL_CAPACITY: usize = 4_096;
 
 /// Marks the end of a chain.
@@ -60,11 +60,11 @@ impl<T: Copy> Chunks<T> {
         chain.len += 1;
     }
 
-    /// Appends a chunk to a chain. A new chunk is filled with copies of `item`, because it must be initialized.
+    /// Appends a free or new chunk to a chain. `filler` only initializes the memory of a new chunk.
     #[inline(never)]
-    fn add_chunk(&mut self, chain: &mut ChunkChain, item: T) {
+    fn add_chunk(&mut self, chain: &mut ChunkChain, filler: T) {
         let chunk = if self.free == NONE {
-            self.items.resize(self.items.len() + CHUNK_LEN, item);
+            self.items.resize(self.items.len() + CHUNK_LEN, filler);
             self.next.push(NONE);
             u32::try_from(self.next.len() - 1).expect("fewer than 2^36 events are pending")
         } else {

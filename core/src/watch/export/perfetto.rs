@@ -18,7 +18,7 @@ use crate::watch::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
 
-/// Process ids of the trace: each one is a group of tracks.
+// The format groups tracks by process, so each group of tracks has a process id.
 const NODES: u32 = 1;
 const CLIENTS: u32 = 2;
 const FAULTS: u32 = 3;
@@ -27,10 +27,10 @@ const FAULTS: u32 = 3;
 const GROUPS: [(u32, &str, &str); 3] =
     [(NODES, "nodes", "n"), (CLIENTS, "clients", "c"), (FAULTS, "faults", "fault ")];
 
-/// A process id and a thread id.
+/// A row of the timeline, as (group, index in the group). The format calls these the process id and the thread id.
 type Track = (u32, u64);
 
-/// The state of an export: slices that have not ended, and the tracks that are in use.
+/// Converts events to slices, the bars on a track. A slice is written when it ends, so the encoder remembers the open ones.
 #[derive(Debug, Default)]
 pub(super) struct PerfettoEncoder {
     /// JSON lines that are not yet passed to the output.
@@ -87,7 +87,7 @@ impl PerfettoEncoder {
                 self.end_pause(now, node);
             }
             TraceEvent::Start(node, _) => {
-                // A pause that began while the node was down is split here, because slices of one track must nest.
+                // Slices of one track must nest. So a pause that began during the downtime and outlasts it becomes two slices.
                 if self.paused_since.contains_key(&node) {
                     self.end_pause(now, node);
                     self.paused_since.insert(node, now);
@@ -111,17 +111,17 @@ impl PerfettoEncoder {
             TraceEvent::Deliver(envelope, message) => self.add_message(now, envelope, &message.body()),
             TraceEvent::Drop(Envelope { src, dst, sent }, cause, message) => {
                 let cause = describe_message_drop(message, cause);
-                self.add_payload(sent, src, message, &|tag| format!("{tag} to {dst}: {cause}"));
+                self.add_body(sent, src, message, &|tag| format!("{tag} to {dst}: {cause}"));
             }
             TraceEvent::Asks(node, service, request) => {
-                self.add_payload(now, node, request, &|tag| format!("{tag} {service}"));
+                self.add_body(now, node, request, &|tag| format!("{tag} {service}"));
             }
             TraceEvent::Told(node, service, answer) => {
-                self.add_payload(now, node, answer, &|tag| format!("{service}: {tag}"));
+                self.add_body(now, node, answer, &|tag| format!("{service}: {tag}"));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
                 let cause = describe_drop(Cause::Down);
-                self.add_payload(now, node, answer, &|tag| format!("{service}: {tag}, {cause}"));
+                self.add_body(now, node, answer, &|tag| format!("{service}: {tag}, {cause}"));
             }
             TraceEvent::RequestDropped(_, client, node) => {
                 self.add_marker(now, node, &format!("request of {client}: {}", describe_drop(Cause::Down)));
@@ -188,27 +188,16 @@ impl PerfettoEncoder {
         self.add_slice(node_track(node), name, time..time, json!({}));
     }
 
-    /// Adds a slice of minimal duration that shows a payload. `name` builds the name of the slice from the payload's type.
-    fn add_payload(
-        &mut self,
-        time: Time,
-        node: NodeId,
-        payload: &dyn Payload,
-        name: &dyn Fn(&str) -> String,
-    ) {
+    /// Adds a slice of minimal duration that shows a payload. `name` maps the payload's `type` to the name of the slice.
+    fn add_body(&mut self, time: Time, node: NodeId, payload: &dyn Payload, name: &dyn Fn(&str) -> String) {
         let body = payload.body();
         self.add_slice(node_track(node), &name(&body_type(&body)), time..time, json!({ "body": body }));
     }
 
     /// Adds a message as a slice at the sender, a slice at the receiver, and a flow arrow between them.
     fn add_message(&mut self, now: Time, Envelope { src, dst, sent }: Envelope, body: &str) {
-        let name = body_type(body);
-        self.add_slice(
-            node_track(src),
-            &format!("sends {name}"),
-            sent..sent,
-            json!({ "to": dst.to_string() }),
-        );
+        let (name, send_args) = (body_type(body), json!({ "to": dst.to_string() }));
+        self.add_slice(node_track(src), &format!("sends {name}"), sent..sent, send_args);
         self.add_slice(node_track(dst), &name, now..now, json!({ "from": src.to_string(), "body": body }));
         self.arrow_count += 1;
         // The phases "s" and "f" are the start and the finish of an arrow.
@@ -222,11 +211,9 @@ impl PerfettoEncoder {
 
     /// Adds the slice of a client operation, unless the operation has already ended.
     fn end_operation(&mut self, now: Time, index: usize, outcome: &str, answer: &str) {
-        if let Some(PendingOperation { invoked_at, client, name, request }) = self.pending.swap_remove(&index)
-        {
-            let args = json!({ "request": request, "how it ended": outcome, "answer": answer });
-            self.add_slice((CLIENTS, client.into()), &name, invoked_at..now, args);
-        }
+        let Some(operation) = self.pending.swap_remove(&index) else { return };
+        let args = json!({ "request": operation.request, "how it ended": outcome, "answer": answer });
+        self.add_slice((CLIENTS, operation.client.into()), &operation.name, operation.invoked_at..now, args);
     }
 
     fn end_fault(&mut self, now: Time, index: usize) {

@@ -50,12 +50,10 @@ impl ValueHistory<'_> {
             sightings.push((time, node, ValueSighting::InRead));
         }
         sort::by_key(&mut sightings, |(time, ..)| *time);
-        let mut lifecycle_changes = recording.lives.iter().peekable();
+        let mut changes = recording.lives.iter().peekable();
         for (time, node, sighting) in sightings {
-            while let Some((time, node, change)) =
-                lifecycle_changes.next_if(|(changed_at, ..)| *changed_at <= time)
-            {
-                self.apply_lifecycle_change(recording, *time, *node, *change);
+            while let Some(&(time, node, change)) = changes.next_if(|(changed_at, ..)| *changed_at <= time) {
+                self.apply_lifecycle_change(recording, time, node, change);
             }
             match sighting {
                 ValueSighting::Update(UpdateKind::New | UpdateKind::Repair | UpdateKind::Known) => {
@@ -69,8 +67,7 @@ impl ValueHistory<'_> {
                 ValueSighting::Update(UpdateKind::Gone) => self.nodes[node.index()].has_value = false,
             }
         }
-        lifecycle_changes
-            .for_each(|(time, node, change)| self.apply_lifecycle_change(recording, *time, *node, *change));
+        changes.for_each(|&(time, node, change)| self.apply_lifecycle_change(recording, time, node, change));
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {

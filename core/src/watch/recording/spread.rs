@@ -1,4 +1,4 @@
-//! Computes from a recording how values spread: how many nodes have each value, how long it takes to reach all, and which nodes lack old values.
+//! Computes from a recording how values spread: how many nodes have each value, when all have it, and which nodes lag behind.
 //!
 //! The time until all nodes have a value has the same definition as in the [figures](crate::workload::time_to_all).
 
@@ -15,11 +15,11 @@ use crate::workload::time_to_all::{Arrivals, Uptimes};
 pub struct Spread {
     /// The spread of each value, by its index in [`Recording::values`].
     pub values: Vec<ValueSpread>,
-    /// Grace period: a value counts as old this long after its acknowledgement. Normal spreading is faster.
+    /// The grace period: how long after its acknowledgement a value becomes *overdue* at the nodes that still lack it.
     pub patience: Span,
-    /// Number of missing copies of old values over time, as a step function.
+    /// Number of (node, value) pairs in which the node lacks the value after [`Spread::patience`], as a step function of time.
     pub missing: Vec<(Time, u64)>,
-    /// The periods in which a node lacked old values, ordered by their beginning.
+    /// The periods in which a node lacked values for longer than [`Spread::patience`], ordered by their beginning.
     pub stale: Vec<Stale>,
     /// The regions of the cluster with their nodes, if it has any. The caller sets them.
     pub regions: Vec<(String, NodeSet)>,
@@ -45,9 +45,9 @@ pub struct ValueSpread {
 pub struct Stale {
     /// The node.
     pub node: NodeId,
-    /// The beginning.
+    /// Start of the period.
     pub from: Time,
-    /// The end.
+    /// End of the period.
     pub until: Time,
 }
 
@@ -107,9 +107,8 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
         }
         let (arrivals, holders) = &mut reached[update.value as usize];
         if holders.insert(update.node) {
-            arrivals
-                .get_or_insert_with(|| Arrivals::new(update.at))
-                .record_arrival(update.at, uptimes.live_since(update.node));
+            let arrivals = arrivals.get_or_insert_with(|| Arrivals::new(update.at));
+            arrivals.record_arrival(update.at, uptimes.live_since(update.node));
         }
     }
     for (spread, (arrivals, _)) in values.iter_mut().zip(reached) {
@@ -119,17 +118,17 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
     }
 }
 
-/// The state of a pass over the recording: which nodes have which values.
+/// Tracks which nodes have which values while a recording is replayed. A value is *overdue* once its grace period has ended.
 struct HolderTracker<'a> {
     members: &'a Members,
     values: Vec<ValueSpread>,
     /// For each value: the nodes that have it.
     holders: Vec<NodeBitSet>,
     /// For each value: whether it was acknowledged longer ago than [`Spread::patience`].
-    is_old: Vec<bool>,
-    /// For each node: the number of old values that it lacks, and the start of its current stale period.
+    is_overdue: Vec<bool>,
+    /// For each node: the number of overdue values that it lacks, and the start of its current stale period.
     lacking: Vec<(u32, Time)>,
-    /// Number of copies of old values that are missing.
+    /// Number of copies of overdue values that are missing.
     missing_copies: u64,
     missing: Vec<(Time, u64)>,
     stale: Vec<Stale>,
@@ -141,7 +140,7 @@ struct HolderTracker<'a> {
 enum PendingChange {
     Wipe(NodeId),
     /// The grace period of the value with this index ends.
-    BecomesOld(usize),
+    BecomesOverdue(usize),
 }
 
 impl HolderTracker<'_> {
@@ -158,17 +157,15 @@ impl HolderTracker<'_> {
             }
         }
         for (index, value) in values.iter().enumerate() {
-            if let Some(time) =
-                value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended)
-            {
-                changes.push((time, PendingChange::BecomesOld(index)));
-            }
+            let overdue_at =
+                value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended);
+            changes.extend(overdue_at.map(|time| (time, PendingChange::BecomesOverdue(index))));
         }
         sort::by_key(&mut changes, |(time, _)| std::cmp::Reverse(*time));
         HolderTracker {
             members,
             holders: vec![NodeBitSet::default(); values.len()],
-            is_old: vec![false; values.len()],
+            is_overdue: vec![false; values.len()],
             values,
             lacking: vec![(0, Time::ZERO); members.id_count() as usize],
             missing_copies: 0,
@@ -178,7 +175,7 @@ impl HolderTracker<'_> {
         }
     }
 
-    /// Replays all arrivals and losses of values, to count the holders of each value over time, and to find the periods in which nodes are stale.
+    /// Replays all arrivals and losses of values. Fills in the holder counts of each value, `missing` and `stale`.
     fn replay(&mut self, recording: &Recording) {
         let changes_holders = |kind: UpdateKind| kind.is_new() || kind == UpdateKind::Gone;
         for update in recording.news.iter().filter(|update| changes_holders(update.how)) {
@@ -188,7 +185,7 @@ impl HolderTracker<'_> {
                 self.remove_holder(update.at, index, update.node);
             } else if self.holders[index].insert(update.node) {
                 self.adjust_holder_count(update.at, index, 1);
-                if self.is_old[index] {
+                if self.is_overdue[index] {
                     self.remove_missing(update.at, update.node);
                 }
             }
@@ -202,13 +199,13 @@ impl HolderTracker<'_> {
         }
     }
 
-    /// Applies the pending changes up to `now`: values become old, and wiped nodes lose their values.
+    /// Applies the pending changes up to `now`: values become overdue, and wiped nodes lose their values.
     fn apply_changes_until(&mut self, now: Time) {
         while let Some((time, change)) = self.changes.pop_if(|(time, _)| *time <= now) {
             match change {
-                PendingChange::BecomesOld(index) if self.values[index].is_forgiven => {}
-                PendingChange::BecomesOld(index) => {
-                    self.is_old[index] = true;
+                PendingChange::BecomesOverdue(index) if self.values[index].is_forgiven => {}
+                PendingChange::BecomesOverdue(index) => {
+                    self.is_overdue[index] = true;
                     for node in self.members.iter() {
                         if !self.holders[index].contains(node) {
                             self.add_missing(time, node);
@@ -231,23 +228,23 @@ impl HolderTracker<'_> {
         let was_holder = self.holders[index].remove(node);
         if was_holder {
             self.adjust_holder_count(time, index, -1);
-            if self.is_old[index] {
+            if self.is_overdue[index] {
                 self.add_missing(time, node);
             }
         }
         was_holder
     }
 
-    /// Excludes a value from the missing copies if only one node ever had it and this node lost its disk.
+    /// Handles the wipe of a node that had this value. If the value was acknowledged and never spread, it no longer counts as missing.
     fn forgive_if_only_copy(&mut self, time: Time, index: usize) {
-        let holders = &self.values[index].holders;
-        if holders.iter().any(|(_, count)| *count > 1)
-            || self.values[index].acknowledged.is_none_or(|acked_at| acked_at > time)
-        {
+        let value = &mut self.values[index];
+        let has_spread = value.holders.iter().any(|(_, count)| *count > 1);
+        let is_acknowledged = value.acknowledged.is_some_and(|acked_at| acked_at <= time);
+        if has_spread || !is_acknowledged {
             return;
         }
-        self.values[index].is_forgiven = true;
-        if std::mem::replace(&mut self.is_old[index], false) {
+        value.is_forgiven = true;
+        if std::mem::replace(&mut self.is_overdue[index], false) {
             let members = self.members;
             members.iter().for_each(|node| self.remove_missing(time, node));
         }
@@ -259,7 +256,7 @@ impl HolderTracker<'_> {
         push_step(holders, time, count);
     }
 
-    /// Records that `node` lacks one more old value. The first one starts a stale period.
+    /// Records that `node` lacks one more overdue value. The first one starts a stale period.
     fn add_missing(&mut self, time: Time, node: NodeId) {
         let (count, since) = &mut self.lacking[node.index()];
         if *count == 0 {
@@ -270,7 +267,7 @@ impl HolderTracker<'_> {
         push_step(&mut self.missing, time, self.missing_copies);
     }
 
-    /// Records that `node` lacks one old value fewer. At zero, the node's stale period ends.
+    /// Records that `node` lacks one overdue value fewer. At zero, the node's stale period ends.
     fn remove_missing(&mut self, time: Time, node: NodeId) {
         let (count, since) = &mut self.lacking[node.index()];
         *count -= 1;

@@ -8,13 +8,12 @@ pub struct Sums {
     ranges: Vec<(i128, i128)>,
 }
 
-/// Maximum number of separate ranges. Above this limit, neighbouring ranges are merged, so the set also contains impossible sums. The small
-/// deltas that clients draw need only one or two ranges.
+/// Maximum number of ranges. Above it, neighbouring ranges are merged, which adds impossible sums to the set.
+/// The small deltas of the built-in load need only one or two ranges.
 const MAX_SUM_RANGES: usize = 1 << 14;
 
 impl Sums {
-    /// Returns every sum of `definite` and a subset of `optional`. Takes time proportional to the number of deltas times the number of
-    /// ranges.
+    /// Returns every sum of `definite` and a subset of `optional`: 10 and `[1, 5]` give 10, 11, 15 and 16. Costs O(deltas x ranges).
     pub fn reachable(definite: i128, optional: impl IntoIterator<Item = i64>) -> Sums {
         Sums::from_deltas(definite, optional.into_iter().collect())
     }

@@ -34,9 +34,9 @@ pub(super) struct LogMessage<'a> {
     pub(super) poll: Option<&'a Entry>,
     /// Offsets at which clients saw the message. In a correct log there is only one.
     pub(super) offsets: Vec<i64>,
-    /// Lowest and highest rank of the offsets that this message owns. An offset belongs to the first message that was seen there.
+    /// Like `all_ranks`, but only over the offsets at which this message was the first one seen. The two differ only if offsets collide.
     pub(super) owned_ranks: Option<(usize, usize)>,
-    /// Lowest and highest rank of all offsets of the message, including offsets that another message owns.
+    /// Lowest and highest rank of the message's offsets. The rank is the position among the used offsets: 3, 7, 9 have the ranks 0, 1, 2.
     pub(super) all_ranks: Option<(usize, usize)>,
 }
 
@@ -118,12 +118,11 @@ impl<'a> KeyLog<'a> {
         }
     }
 
-    /// Returns every message with its index.
     pub(super) fn messages(&self) -> impl Iterator<Item = (usize, &LogMessage<'a>)> {
         self.messages.values().enumerate()
     }
 
-    /// Returns the message indexes of each offset at which clients saw several messages.
+    /// For each offset at which clients saw several messages, returns the indexes of these messages.
     pub(super) fn offset_collisions(&self) -> impl Iterator<Item = Vec<usize>> {
         let collisions =
             self.placements.chunk_by(|a, b| a.0 == b.0).filter(|same_offset| same_offset.len() > 1);

@@ -3,7 +3,7 @@
 //! Path A *dominates* path B if A has placed a superset of B's reads, and has used a subset of B's optional updates. Every continuation of
 //! B is then also possible from A.
 
-/// A bit set of pending operations, indexed by slot.
+/// A bit set of pending operations. Each pending operation has a *slot*, which is the index of its bit.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SlotSet(Box<[u64]>);
 
@@ -35,15 +35,14 @@ impl SlotSet {
 pub(super) struct SearchPath {
     /// Slots of the pending read-only operations that are already linearized.
     pub(super) placed_reads: SlotSet,
-    /// Slots of the pending indeterminate updates that this path assumes to have taken effect.
+    /// Slots of the pending updates with an unknown outcome that this path assumes to have taken effect.
     pub(super) used_updates: SlotSet,
     /// For each group of equal operations that never completed, how many this path has linearized.
     pub(super) used_unended: Box<[u32]>,
 }
 
 impl SearchPath {
-    /// Returns whether this path is at least as good as `other`: it has placed the same reads or more, and used the same optional updates
-    /// or fewer.
+    /// Returns whether this path has placed all reads that `other` has placed, and used only updates that `other` has used too.
     fn dominates(&self, other: &SearchPath) -> bool {
         self.used_unended.iter().zip(&*other.used_unended).all(|(ours, theirs)| ours <= theirs)
             && self.placed_reads.is_superset(&other.placed_reads)

@@ -21,7 +21,7 @@ pub(super) struct VisibilityMatrix {
     present: Vec<PresentRanks>,
     /// For each element, the index of the last processed read that shows it; `u32::MAX` if none.
     last_read: Vec<u32>,
-    /// For each element, 1 + the invocation rank of the last read that lacks it, or 0 if there is none.
+    /// For each element, the latest-invoked read that lacks it, as its position in `by_invocation` plus 1; 0 if there is none.
     last_absent: Vec<u32>,
     by_invocation: Ranks,
     by_completion: Ranks,
@@ -77,12 +77,10 @@ impl VisibilityMatrix {
             return;
         }
         let (rank, completed) = (self.by_invocation.ranks[read_id] + 1, read.completed.index);
-        let read_id = read_id as u32;
-        for ((last_absent, last_read), add_invoked) in
-            self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked)
-        {
+        let elements = self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked);
+        for ((last_absent, last_read), add_invoked) in elements {
             // `&` instead of `&&` keeps the loop free of branches.
-            let is_absent = (*last_read != read_id) & (*add_invoked < completed);
+            let is_absent = (*last_read != read_id as u32) & (*add_invoked < completed);
             *last_absent = (*last_absent).max(if is_absent { rank } else { 0 });
         }
     }

@@ -39,9 +39,9 @@ impl Store for Lists {
             for read in &accesses.reads {
                 let list = observed_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // Elle looks up writers only for the longest list. An invented value crashes Elle there, and goes unnoticed elsewhere.
-                    let is_looked_up = || longest_list(accesses).contains(value);
-                    let elle_if_invented = || if is_looked_up() { InElle::Crash } else { InElle::Missed };
+                    // A value that nobody wrote crashes Elle if it is in the longest list. Elle checks no other list for such values.
+                    let is_in_longest = || longest_list(accesses).contains(value);
+                    let elle_if_invented = || if is_in_longest() { InElle::Crash } else { InElle::Missed };
                     let is_newest = index + 1 == list.len();
                     evidence.check_read(history, (key, accesses), read, (value, is_newest), elle_if_invented);
                 }
@@ -170,7 +170,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
     }
 
     /// Reports transactions whose appends are in the list in another order than in their steps.
-    /// Elle notices this only if some read ends between the two swapped elements.
+    /// Elle notices this only if some read shows the first of the two swapped elements without the second.
     fn check_append_order(&self, evidence: &mut Evidence<'a>) {
         // For each transaction, the step and the value of its latest append so far.
         let mut last_appends: IndexMap<usize, (usize, &Value)> = IndexMap::default();
@@ -215,8 +215,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             let txn = self.accesses.writes.get(value)?.txn;
             (self.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
-        // Adds an edge from the transaction `from` to the writer of the next element. `length` is the length of the list that `from` wrote
-        // or read.
+        // The transaction `from` wrote or read the first `length` elements. Adds an edge from it to the writer of the next element.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
             let before = length.checked_sub(1).map(|last| &self.order[last]);
             let link =

@@ -16,23 +16,23 @@ use crate::node::Data;
 use crate::workload::Verdict;
 use crate::workload::default_value::is_default;
 
-/// The differences between the two workloads: what a key holds, how a write changes it, and what can be inferred from a history.
+/// What differs between the list and the register workload: what a key holds, how it is written, and what a history reveals.
 pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Name of the workload.
     const NAME: &'static str;
     /// Description of the workload in one sentence.
     const ABOUT: &'static str;
-    /// JSON name of a write.
+    /// Name of a write step in JSON, such as "append" or "w".
     const WRITE: &'static str;
-    /// Past tense of a write, for reports.
+    /// The verb for a write in reports, such as "appended".
     const WROTE: &'static str;
     /// Maelstrom's verdict on a history in which no order between transactions is known.
     const EMPTY: Verdict;
-    /// Whether self-dependencies alone make Elle's graph non-empty.
+    /// Whether Elle counts a transaction's dependency on itself as a known order, which avoids the [`EMPTY`](Store::EMPTY) verdict.
     const KEEPS_SELF_LINKS: bool = false;
     /// What Elle does if a read shows a value that its own transaction writes only later.
     const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
-    /// Whether more can be inferred about the order of versions than Elle infers with Maelstrom's options.
+    /// Whether the strict judge infers more about the order of a key's versions than Elle, Maelstrom's checker, does.
     const INFERS_BEYOND_ELLE: bool = false;
     /// Unused; kept for backward compatibility.
     #[doc(hidden)]
@@ -46,7 +46,7 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Returns the content of a key after a value is written to it.
     fn written(current: Option<Self::Held>, value: Value) -> Self::Held;
 
-    /// Returns a hint to append to the error message for a read of this value, which no client wrote. May be empty.
+    /// Returns a hint for the report that a read showed this value although no client wrote it. May be empty.
     fn advice(_value: &Value) -> &'static str {
         ""
     }
