@@ -11,8 +11,8 @@ use crate::base::sort;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// Repeats a failed run of an external program twice, and returns a report line that says whether the two runs were identical. Returns an
-/// empty string for built-in protocols, which are always deterministic.
+/// Repeats a failed run of an external program twice, and returns report lines that say whether the two runs were identical.
+/// Returns "" for built-in protocols, which are always deterministic.
 pub(super) fn check_repeatability(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
@@ -69,12 +69,11 @@ enum DiffKind {
 
 impl DiffKind {
     fn classify(a: &Value, b: &Value) -> DiffKind {
-        let fields = |key: &str| [a, b].map(|event| event.get(key));
-        let is_same = |key: &str| fields(key)[0] == fields(key)[1];
+        let is_same = |key: &str| a.get(key) == b.get(key);
         if !is_same("at_ns") || !is_same("kind") {
             return DiffKind::Schedule;
         }
-        let [Some(a), Some(b)] = fields("body") else { return DiffKind::Order };
+        let (Some(a), Some(b)) = (a.get("body"), b.get("body")) else { return DiffKind::Order };
         let mut sorted_bodies = [a.clone(), b.clone()];
         sorted_bodies.iter_mut().for_each(sort_recursively);
         if sorted_bodies[0] == sorted_bodies[1] || !is_same("src") || !is_same("dst") {
@@ -102,7 +101,7 @@ impl DiffKind {
     }
 }
 
-/// Sorts all lists and keys in a value.
+/// Sorts all arrays and object keys in a JSON value, so that values that differ only in order become equal.
 fn sort_recursively(value: &mut Value) {
     match value {
         Value::Array(elements) => {
@@ -137,7 +136,7 @@ fn differ_only_in_timestamps(a: &Value, b: &Value) -> bool {
 
 /// Returns whether two numbers look like timestamps of about the same time: both are large, and they differ by less than 0.01 %.
 fn are_timestamps(a: &Value, b: &Value) -> bool {
-    /// Smallest Unix timestamp that is recognized, in seconds: September 2001. Timestamps in smaller units are larger.
+    /// September 2001 as a Unix timestamp in seconds. Later times exceed this number in any unit.
     const MIN_TIMESTAMP: f64 = 1e9;
     let (Some(a), Some(b)) = (a.as_f64(), b.as_f64()) else { return false };
     a > MIN_TIMESTAMP && b > MIN_TIMESTAMP && (a - b).abs() / a < 1e-4

@@ -8,7 +8,7 @@ use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
 
 const EXPORT_ALL: &str = "--export-all";
-const FILES: [&str; 4] = ["table.csv", "plot.svg", "page.html", "command.txt"];
+const FILE_NAMES: [&str; 4] = ["table.csv", "plot.svg", "page.html", "command.txt"];
 
 /// The option `--export-all`, which `sweep`, `merge` and `compare` share.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -19,21 +19,19 @@ pub(super) struct ExportAll {
 }
 
 impl ExportAll {
-    /// Returns an error if two outputs have the same path, or one would overwrite a reserved file. The files of `--export-all` count as
-    /// outputs.
+    /// Returns an error if two outputs, including the files of `--export-all`, have the same path, or if one is a reserved file.
     pub(super) fn check_conflicts(
         &self,
         reserved: &[ReservedFile<'_>],
         outputs: &[(&str, Option<&Path>)],
     ) -> Result<(), Failure> {
-        let paths = FILES.map(|name| self.export_all.as_ref().map(|folder| folder.join(name)));
+        let paths = FILE_NAMES.map(|name| self.export_all.as_ref().map(|folder| folder.join(name)));
         let mut outputs = outputs.to_vec();
         outputs.extend(paths.iter().map(|path| (EXPORT_ALL, path.as_deref())));
         check_conflicts(reserved, &outputs)
     }
 
-    /// Writes the files of `--export-all`, if it is given. `render` returns the table, the plot and the page. Returns the lines for the
-    /// report.
+    /// Writes the files of `--export-all`, if it is given, and returns report lines about them. `render` returns `[table, plot, page]`.
     pub(super) fn write(&self, render: &dyn Fn() -> [String; 3]) -> Result<String, Failure> {
         let Some(folder) = &self.export_all else { return Ok(String::new()) };
         let name = folder.display();
@@ -43,15 +41,14 @@ impl ExportAll {
         let command = portable_command_without(&["--jobs"]);
         let script = format!("# rumormill {}\n{command}\n", env!("CARGO_PKG_VERSION"));
         let [table, plot, page] = render();
-        for (file, text) in FILES.iter().zip([table, plot, page, script]) {
+        for (file, text) in FILE_NAMES.iter().zip([table, plot, page, script]) {
             export(Some(&folder.join(file)), EXPORT_ALL, &|| text.clone())?;
         }
-        Ok(format!("\n{:<15} {name}: {}\n{:<15} {command}\n", "written", FILES.join(", "), "repeat"))
+        Ok(format!("\n{:<15} {name}: {}\n{:<15} {command}\n", "written", FILE_NAMES.join(", "), "repeat"))
     }
 }
 
-/// Returns this process's command line for quoting in charts. `--jobs` and output paths are omitted, because charts must not depend on
-/// them.
+/// Returns the command line that charts quote. It omits `--jobs` and output paths, so that they do not change a chart's bytes.
 pub(super) fn command_for_charts() -> String {
     let exports = ["--export-csv", "--export-json", "--export-markdown", EXPORT_ALL];
     portable_command_without(&[["--jobs", "--out", "--html", "--svg"], exports].concat())

@@ -41,18 +41,18 @@ fn respond(
     settings: &Settings,
     runner: &Runner,
 ) -> Result<Response, Response> {
-    let scenario = || {
+    let requested_scenario = || {
         let changes = serde_json::from_slice::<Changes>(&request.body).map_err(|error| error.to_string());
         let scenario = changes.and_then(|changes| settings.apply(&changes));
         scenario.map_err(|text| Response::error(Status::BadRequest, &text))
     };
     match (request.method.as_str(), request.path.as_str()) {
         ("GET", "") => Ok(Response::html(page.to_owned())),
-        ("POST", "run") => runner
-            .run(scenario()?)
-            .map(Response::json)
-            .map_err(|text| Response::error(Status::Conflict, &text)),
-        ("POST", "save") => Ok(Response::json(settings.to_download(&scenario()?).to_string())),
+        ("POST", "run") => match runner.run(requested_scenario()?) {
+            Ok(json) => Ok(Response::json(json)),
+            Err(text) => Err(Response::error(Status::Conflict, &text)),
+        },
+        ("POST", "save") => Ok(Response::json(settings.to_download(&requested_scenario()?).to_string())),
         _ => Err(Response::error(Status::NotFound, "there is no such page")),
     }
 }

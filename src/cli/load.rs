@@ -68,7 +68,7 @@ pub(super) fn parse_millis(text: &str) -> Result<f64, String> {
     parse_duration(text, Span::from_millis(1), "100ms, or 100 for milliseconds")
 }
 
-/// Parses a duration, and returns it in `unit`. A number without a unit is in `unit`, too.
+/// Parses a duration, and returns it as a multiple of `unit`. A bare number is already such a multiple.
 fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> {
     let without_unit = text.parse::<f64>().ok();
     let with_unit = || text.parse::<Span>().ok().map(|span| span.as_nanos() as f64 / unit.as_nanos() as f64);
@@ -92,15 +92,13 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
         Some(last) => last.parse::<u64>().ok().map(|last| u128::from(last) + 1),
         None => last.parse::<u128>().ok(),
     };
-    let end = match end.ok_or_else(usage)? {
-        end if end == u128::from(u64::MAX) + 1 => {
-            let last = u64::MAX;
-            return Err(format!(
-                "a range cannot include the largest seed, {last}; run it alone with run --seed {last}"
-            ));
-        }
-        end => u64::try_from(end).map_err(|_| usage())?,
-    };
+    let (end, max) = (end.ok_or_else(usage)?, u64::MAX);
+    if end == u128::from(max) + 1 {
+        return Err(format!(
+            "a range cannot include the largest seed, {max}; run it alone with run --seed {max}"
+        ));
+    }
+    let end = u64::try_from(end).map_err(|_| usage())?;
     if first < end { Ok(first..end) } else { Err(format!("{text} contains no seed; {}", usage())) }
 }
 
@@ -144,14 +142,14 @@ pub(super) fn columns(requested: &[String], loaded: &LoadedScenario<'_>) -> Resu
     columns.map_err(|text| Failure::usage(format!("--figures: {text}")))
 }
 
-/// Like [`columns()`], for runs stored in these folders. Omits default figures that a folder lacks because an older version wrote it.
+/// Like [`columns()`], for runs stored in these folders. Omits default figures that some folder lacks, as those of older versions may.
 pub(super) fn stored_columns(
     requested: &[String],
     loaded: &LoadedScenario<'_>,
     folders: &[&Path],
 ) -> Result<Vec<Column>, Failure> {
     let keep_common = |a: BTreeSet<String>, b: BTreeSet<String>| {
-        // `collect` would instantiate a sort.
+        // `collect` would compile in a sort, which makes the binary larger.
         let mut common = BTreeSet::new();
         common.extend(a.into_iter().filter(|name| b.contains(name)));
         common
@@ -182,7 +180,7 @@ pub(super) fn table_columns(
     Ok(table)
 }
 
-/// Lets scenario paths and program arguments be invalid UTF-8, by encoding them with [`from_os`]. [`to_path`] decodes them.
+/// Makes clap accept scenario paths and program arguments that are not UTF-8. [`from_os`] encodes them, and [`to_path`] decodes them.
 pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command {
     let parser = || OsStringValueParser::new().map(|text| from_os(&text));
     let set_parser = |arg: clap::Arg| match arg.get_id().as_str() {
@@ -225,7 +223,9 @@ pub(super) fn load_document<'a>(
     overrides: &Overrides,
 ) -> Result<LoadedScenario<'a>, Failure> {
     for assignment in &overrides.set {
-        if assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty)) {
+        let is_malformed =
+            assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty));
+        if is_malformed {
             let error =
                 document.set(assignment).expect_err("an assignment without a key or without `=` is an error");
             return Err(Failure::usage(error));
@@ -305,11 +305,10 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
     base.remove_key(key);
     let is_valid = |path: &str| {
         let mut document = base.clone();
-        document.set(&format!("{path}={value}")).is_ok()
-            && Scenario::read(&document).is_ok_and(|scenario| {
-                let registry_entry = protocols.find(&scenario.protocol.name);
-                registry_entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
-            })
+        let Ok(_) = document.set(&format!("{path}={value}")) else { return false };
+        let Ok(scenario) = Scenario::read(&document) else { return false };
+        let registry_entry = protocols.find(&scenario.protocol.name);
+        registry_entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
     };
     let path = paths.iter().find_map(|path| path.as_deref().filter(|path| is_valid(path)))?;
     Some(format!("--set {assignment}: unknown key `{key}`; did you mean `{path}`?"))
@@ -393,7 +392,7 @@ const MAX_SCENARIO_BYTES: u64 = 256 << 20;
 
 /// Reads a file of at most [`MAX_SCENARIO_BYTES`].
 fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
-    // Opening a FIFO blocks until it has a writer. Process substitution, `<(...)`, is allowed: its pipe has no canonical path.
+    // Refuse a named pipe, because opening it blocks until it has a writer. The pipe of `<(...)` has no canonical path, and passes.
     if path.canonicalize().is_ok_and(|path| is_pipe(&path)) {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
         return Err(Failure { exit: Exit::Io, text });
@@ -405,10 +404,8 @@ fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
         file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(to_failure)?;
     }
     if length.max(bytes.len() as u64) > MAX_SCENARIO_BYTES {
-        let max_mib = MAX_SCENARIO_BYTES >> 20;
-        return Err(Failure::bad_scenario(format!(
-            "{name}: this file is too large; a scenario has at most {max_mib} MiB"
-        )));
+        let limit = format!("a scenario has at most {} MiB", MAX_SCENARIO_BYTES >> 20);
+        return Err(Failure::bad_scenario(format!("{name}: this file is too large; {limit}")));
     }
     Ok(bytes)
 }

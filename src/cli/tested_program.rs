@@ -1,4 +1,5 @@
-//! A scenario saved from a `--bin` run names that program in its `about` text. Commands that run it again require `--bin`.
+//! Tracks which external program a scenario tests. A scenario saved from a `--bin` run names the program in its `about` text, and
+//! commands that run it again require `--bin`.
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::program::ExternalProgramArgs;
@@ -68,7 +69,7 @@ pub(super) fn check_program_given<'a>(
     )))
 }
 
-/// Returns `about` with a note that names the scenario's external program. Without a program, removes any such note.
+/// Returns `about` with a note that names the scenario's external program. If the scenario has no program, removes that note.
 pub(super) fn about_with_program(about: &str, protocol: &dyn Protocol, scenario: &Scenario) -> String {
     match &scenario.program {
         Some(name) => TestedProgram { name, arguments: program_arguments(protocol, scenario) }.add_to(about),
@@ -91,7 +92,8 @@ pub(super) fn unavailable_program<'a>(protocol: &dyn Protocol, scenario: &'a Sce
     scenario.program.as_deref().filter(|_| protocol.arguments().is_empty())
 }
 
-/// Returns an error if the clients' requests depend on the responses of a program that this command cannot run.
+/// Returns an error if the scenario's requests cannot be listed without running its program, and this command has no `--bin`.
+/// That is so if an idle client takes over from a busy one, because response times then decide who sends what.
 pub(super) fn check_requests_drawable(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
     let Some(name) = unavailable_program(protocol, scenario) else { return Ok(()) };
     match protocol.drawn(scenario).when_busy {

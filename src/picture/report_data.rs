@@ -1,4 +1,4 @@
-//! The report in the data of a run's page. Scripts take figures from here, so they agree with the terminal.
+//! The part of the report that is embedded as JSON in a run's page. Scripts read figures from it, so that they agree with the terminal.
 
 use serde::Serialize;
 use serde_json::Value as Json;
@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use super::words::{figure_label, format_duration};
 use crate::run::report::{ReportSummary, ReportedFigure};
 
-/// The figures by which a live page compares two runs, in order. The HTML of a page has all figures.
+/// The figures that the page of `view --live` shows when it compares two runs, in display order.
 const MAIN_FIGURES: [&str; 11] = [
     "lost",
     "false_alarms",
@@ -34,7 +34,7 @@ struct FigureData<'a> {
     key: &'a str,
     /// The value as in the output of `--json`.
     value: &'a Json,
-    /// The value with its unit. Durations are rounded as in the sentence.
+    /// The value with its unit. Durations are rounded as in the page's heading.
     text: String,
     label: String,
 }
@@ -44,10 +44,8 @@ impl<'a> ReportData<'a> {
         let mut figures = Vec::new();
         for key in MAIN_FIGURES {
             let figure = report.figures.iter().find(|figure| figure.key == key);
-            let Some(ReportedFigure { value, text, .. }) = figure.filter(|figure| !figure.value.is_null())
-            else {
-                continue;
-            };
+            let figure = figure.filter(|figure| !figure.value.is_null());
+            let Some(ReportedFigure { value, text, .. }) = figure else { continue };
             let text = match value.as_f64() {
                 Some(nanos) if key.ends_with("_ns") => format_duration(nanos),
                 Some(number) if value.is_f64() && number > 1.0 => format!("{number:.1}"),

@@ -32,7 +32,7 @@ pub struct RunDescription<'a> {
     pub name: &'a str,
     /// Protocol, number of nodes and seed.
     pub subject: &'a str,
-    /// The report. `None` for a trace that ends before the run was judged.
+    /// The report of the run. `None` for a trace that ends before the run was judged.
     pub told: Option<&'a ReportSummary>,
     /// The topology, if it is known.
     pub topology: Option<Topology>,
@@ -42,7 +42,7 @@ pub struct RunDescription<'a> {
     pub value: Option<&'a str>,
     /// Text that the command prints. The page shows a short text above the drawings, and a long text below them.
     pub note: &'a str,
-    /// HTML that the command adds below the drawings.
+    /// Extra HTML that the page shows between the drawings and the footer.
     pub above: &'a str,
     /// The time that is selected when the page opens.
     pub at: Option<Time>,
@@ -74,7 +74,7 @@ pub(super) fn build_page<'a>(
 fn render_page<'a>(
     subject: Subject,
     view: &RunView<'_>,
-    about: &About<'a>,
+    about: &RunDescription<'a>,
     drawings: StaticDrawings,
 ) -> Page<'a> {
     let RunDescription { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
@@ -97,10 +97,8 @@ fn render_page<'a>(
     body.push_str("<footer>\n");
     if !is_short_note(note) {
         let note = text_lines(note);
-        _ = writeln!(
-            body,
-            "<details open><summary>Result</summary>\n<pre class=\"note\">{note}</pre></details>"
-        );
+        body +=
+            &format!("<details open><summary>Result</summary>\n<pre class=\"note\">{note}</pre></details>\n");
     }
     if let Some(report) = report {
         add_report(&mut body, report);
@@ -125,14 +123,14 @@ fn selected_value(view: &RunView<'_>, about: &RunDescription<'_>) -> Option<usiz
     view.run.values.iter().position(|value| *value == selected)
 }
 
-/// Returns what the drawings of a run are about.
+/// Decides whether the drawings show membership, the spread of values, or only requests.
 fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject {
     let has_figure = |key| report.is_some_and(|report| report.figures.iter().any(|figure| figure.key == key));
     let run = view.run;
     if !run.beliefs.is_empty() || has_figure("false_alarms") {
         return Subject::Members;
     }
-    // Requests of other workloads can look like values, too. Without a report, only the names of the requests tell them apart.
+    // Any workload's requests can contain something that looks like a value. So check the figures, or else the request types.
     let tracks_values = match report {
         Some(_) => has_figure("time_to_all_p50_ns"),
         None => run.functions.iter().any(|function| ["broadcast", "add"].contains(&function)),
@@ -143,7 +141,7 @@ fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject
 /// Calls `draw` with a view from which all value tracking is removed, for workloads that do not broadcast values.
 fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -> T {
     let mut run = Cow::Borrowed(view.run);
-    // The copy can have millions of messages, so it is made only if something changes.
+    // Copy the recording only if there is something to remove, because it can have millions of messages.
     if !run.values.is_empty() || run.operations.iter().any(|operation| operation.lacks > 0) {
         let run = run.to_mut();
         (run.news, run.missed, run.values) = Default::default();
@@ -167,22 +165,21 @@ fn add_static_drawings(body: &mut String, view: &RunView<'_>, full_run: &RunView
     add_section("Every node over time", &spacetime(view), "messages between nodes", LANES_LEGEND);
 }
 
-/// Returns a sentence if the page has only a part of the messages.
+/// Returns an HTML note that says how many of the run's messages the page omits, or "" if it omits none.
 fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
+    if thinned.messages.len() == run.messages.len() {
+        return String::new();
+    }
+    let [kept, total] = [thinned, run].map(|recording| format_thousands(recording.messages.len() as u64));
     let suspicions =
         if run.beliefs.is_empty() { "" } else { " Elsewhere, a suspicion has its highest count." };
-    match (thinned.messages.len(), run.messages.len()) {
-        (kept, total) if kept == total => String::new(),
-        (kept, total) => format!(
-            "<p id=\"omitted\" class=\"quiet\">The run has {} messages. The page shows {} of them: those near faults and other changes.{suspicions} \
-             For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n",
-            format_thousands(total as u64),
-            format_thousands(kept as u64)
-        ),
-    }
+    format!(
+        "<p id=\"omitted\" class=\"quiet\">The run has {total} messages. The page shows {kept} of them: those near faults and other \
+         changes.{suspicions} For another part of the run, use <code>--from</code> and <code>--until</code>.</p>\n"
+    )
 }
 
-/// Returns the sequence diagram of a small failure.
+/// Returns a sequence diagram if the run failed and has few enough events to draw one.
 fn failure_diagram(
     view: &RunView<'_>,
     report: Option<&ReportSummary>,
@@ -222,10 +219,10 @@ fn draw_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
     drawing
 }
 
-/// Explanation of the rows of the members.
+/// Caption of the drawing that shows which members were suspected or removed.
 const BELIEFS_CAPTION: &str = "each row is a member that others doubted. Yellow: some suspect it. Red: some have removed it; a cross if by mistake. Grey below: really down";
 
-/// Returns an explanation of the lanes of the nodes, with only the colours that occur.
+/// Returns the caption of the space-time diagram. It explains only the colours that occur.
 fn lanes_caption(view: &RunView<'_>) -> String {
     let nodes = view.members.present_count();
     let (rows, pronoun) = if nodes > MAX_VISIBLE_LANES {
@@ -243,7 +240,8 @@ fn lanes_caption(view: &RunView<'_>) -> String {
         legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }
     let mut visible = view.run.messages.iter().filter(|message| view.stretch.contains(message.at));
-    if visible.nth(MAX_DRAWN_MESSAGES).is_none() {
+    let are_messages_drawn = visible.nth(MAX_DRAWN_MESSAGES).is_none();
+    if are_messages_drawn {
         legend.push("blue: messages".to_owned());
     }
     legend.join("; ")
@@ -310,11 +308,8 @@ fn add_report(body: &mut String, report: &ReportSummary) {
     );
     if !report.stories.is_empty() {
         let stories: Vec<String> = report.stories.iter().map(|story| text_lines(story)).collect();
-        _ = write!(
-            body,
-            "<details><summary>History of the lost values</summary>\n<pre>{}</pre></details>\n",
-            stories.join("\n")
-        );
+        body.push_str("<details><summary>History of the lost values</summary>\n");
+        _ = writeln!(body, "<pre>{}</pre></details>", stories.join("\n"));
     }
 }
 
@@ -323,8 +318,8 @@ const MAX_LINE_CHARS: usize = 400;
 /// Maximum number of problems on the page.
 const MAX_PAGE_PROBLEMS: usize = 100;
 
-/// Adds the problems, missed bounds, warnings and notes. A problem with a value links to the history of that value. The list of problems
-/// is collapsed, because the heading already names the first problem.
+/// Adds the missed bounds, warnings, notes and problems. The page's heading names the first problem, so problems are listed only if
+/// there are several, and collapsed. A problem about a value links to the history of that value.
 fn add_problems(body: &mut String, report: &ReportSummary) {
     let list_item = |ReportedProblem { text, value }: &ReportedProblem| {
         let text = escaped(&truncate_chars(text, MAX_LINE_CHARS));
@@ -343,15 +338,11 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
     let count = report.problems.len();
     if count > 1 {
         let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(list_item).collect();
-        let cutoff = if count > MAX_PAGE_PROBLEMS {
-            format!(", the first {MAX_PAGE_PROBLEMS}")
-        } else {
-            String::new()
-        };
+        let cutoff = if count > MAX_PAGE_PROBLEMS { &format!(", the first {MAX_PAGE_PROBLEMS}") } else { "" };
+        let summary = format!("<summary>{} problems{cutoff}</summary>", format_thousands(count as u64));
         _ = write!(
             body,
-            "<details id=\"problems\"><summary>{} problems{cutoff}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n",
-            format_thousands(count as u64)
+            "<details id=\"problems\">{summary}\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n"
         );
     }
 }
@@ -361,7 +352,6 @@ pub(super) fn text_lines(text: &str) -> String {
     text.lines().map(|line| escaped(&truncate_chars(line, MAX_LINE_CHARS)) + "\n").collect()
 }
 
-/// Encodes a text for use in a URL.
 fn url_encode(text: &str) -> String {
     let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.".contains(&byte) {
         true => char::from(byte).to_string(),
@@ -370,10 +360,10 @@ fn url_encode(text: &str) -> String {
     text.bytes().map(encode).collect()
 }
 
-/// The cluster, its controls, the selected details, and the timeline. Scripts draw them.
+/// The HTML skeleton of the interactive player, which the page's scripts fill in.
 const PLAYER: &str = include_str!("script/player.html");
 
-/// What keys and gestures do.
+/// Help text on the keyboard and mouse controls.
 const SHORTCUTS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
 "#;
 
@@ -383,7 +373,7 @@ const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>reque
 const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
 "#;
 
-/// Adds a table of the first ten values in `slowest`, each given with its index.
+/// Adds a table of the ten values that spread most slowly. `slowest` has all values, slowest first, with their indices in the recording.
 fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &ValueSpread)]) {
     let count = slowest.len();
     if count < 2 {

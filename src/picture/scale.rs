@@ -8,8 +8,8 @@ pub struct Scale {
     is_log: bool,
 }
 
-/// Maximum number of tick marks on a linear scale.
-const MAX_MARKS: f64 = 7.0;
+/// Maximum number of intervals between the ticks of a linear scale.
+const MAX_TICK_GAPS: f64 = 7.0;
 
 impl Scale {
     /// Creates a linear scale from 0 to `max`.
@@ -28,9 +28,9 @@ impl Scale {
     pub fn log(min: f64, max: f64) -> Scale {
         let min = if min > 0.0 { min } else { 1.0 };
         let max = max.max(min * 1.000_001);
-        let below = round_numbers(min / 10.0, max).into_iter().rfind(|number| *number <= min).unwrap_or(min);
-        let above = round_numbers(min, max * 10.0).into_iter().find(|number| *number >= max).unwrap_or(max);
-        Scale { min: below, max: above, is_log: true }
+        let lower = round_numbers(min / 10.0, max).into_iter().rfind(|number| *number <= min).unwrap_or(min);
+        let upper = round_numbers(min, max * 10.0).into_iter().find(|number| *number >= max).unwrap_or(max);
+        Scale { min: lower, max: upper, is_log: true }
     }
 
     /// Returns the position of a number on an axis of this length. Numbers outside the scale are moved to its ends.
@@ -51,16 +51,17 @@ impl Scale {
     pub fn ticks(&self) -> Vec<f64> {
         if self.is_log {
             let all = round_numbers(self.min, self.max);
-            let powers_of_ten: Vec<f64> = all.iter().copied().filter(|mark| is_power_of_ten(*mark)).collect();
-            let has_room = all.len() as f64 <= MAX_MARKS + 2.0;
+            let powers_of_ten: Vec<f64> = all.iter().copied().filter(|tick| is_power_of_ten(*tick)).collect();
+            let has_room = all.len() as f64 <= MAX_TICK_GAPS + 2.0;
             return if has_room || powers_of_ten.len() < 2 { all } else { powers_of_ten };
         }
-        let min_step = (self.max - self.min) / MAX_MARKS;
+        let min_step = (self.max - self.min) / MAX_TICK_GAPS;
         let steps = round_numbers(min_step / 10.0, min_step * 10.0);
         let step = steps.into_iter().find(|step| *step >= min_step).unwrap_or(self.max);
-        let first = libm::ceil(self.min / step - 1e-6);
-        let marks = (0..=20).map(|count| (first + f64::from(count)) * step);
-        marks.take_while(|mark| *mark <= self.max * 1.000_001).collect()
+        // Ticks are multiples of `step`. The tolerances keep a tick at either end despite rounding errors.
+        let first_multiple = libm::ceil(self.min / step - 1e-6);
+        let ticks = (0..=20).map(|index| (first_multiple + f64::from(index)) * step);
+        ticks.take_while(|tick| *tick <= self.max * 1.000_001).collect()
     }
 }
 
@@ -75,7 +76,6 @@ fn round_numbers(min: f64, max: f64) -> Vec<f64> {
     numbers
 }
 
-/// Returns whether a round number is a power of ten.
 fn is_power_of_ten(number: f64) -> bool {
     let log = libm::log10(number);
     (log - libm::round(log)).abs() < 1e-6

@@ -42,7 +42,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// A protocol violation as `(kind, text)`. Reports put the node's name before the text, such as "printed a blank line".
+/// A protocol violation as `(kind, text)`. The text has no subject ("printed a blank line"); reports put the node's name before it.
 pub(super) type Violation = (&'static str, String);
 
 type RawJsonFields<'a> = IndexMap<String, &'a RawValue>;
@@ -79,15 +79,13 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         );
         return Err(("further key", text));
     }
-    if fields.get("id").is_some_and(|id| as_integer(id.get()).is_none()) {
+    if fields.get("id").is_some_and(|id| !is_integer(id.get())) {
         let text = format!("printed a message whose id is not an integer: {excerpt}; omit the id");
         return Err(("further key", text));
     }
     let string_field = |key: &str| {
-        let value = fields.get(key).map(|value| serde_json::from_str::<String>(value.get()));
-        value
-            .and_then(Result::ok)
-            .ok_or_else(|| not_a_message(&format!("its {key} is missing or not a string")))
+        let value = fields.get(key).and_then(|value| serde_json::from_str::<String>(value.get()).ok());
+        value.ok_or_else(|| not_a_message(&format!("its {key} is missing or not a string")))
     };
     let (src, dest) = (string_field("src")?, string_field("dest")?);
     let mut warnings = Vec::new();
@@ -114,10 +112,8 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         let lowest = members.iter().next().unwrap_or(NodeId(0));
         let highest = members.iter().last().unwrap_or(NodeId(0));
         let dest = shorten(&dest);
-        (
-            "unknown dest",
-            format!("sends a message to {dest}, but the nodes are {lowest} to {highest}: {excerpt}"),
-        )
+        let text = format!("sends a message to {dest}, but the nodes are {lowest} to {highest}: {excerpt}");
+        ("unknown dest", text)
     })?;
     let body = match fields.get("body").map_or("{}", |body| body.get()) {
         "null" | "[]" => "{}",
@@ -137,16 +133,17 @@ fn parse_address(name: &str, members: &Members) -> Option<Address> {
     client.map(|id| Address::Client(ClientId(id))).or_else(|| Service::from_name(name).map(Address::Service))
 }
 
-/// Returns the JSON text if it is an integer of any size. `1.0` is not an integer.
-fn as_integer(json: &str) -> Option<&str> {
+/// Returns whether a JSON text is an integer of any size. `1.0` is not an integer.
+fn is_integer(json: &str) -> bool {
     let digits = json.strip_prefix('-').unwrap_or(json);
-    (!digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())).then_some(json)
+    !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Returns `in_reply_to` of a body if it is a JSON integer. Like Maelstrom's clients, it accepts neither strings nor floats.
 pub(super) fn in_reply_to(body: &str) -> Option<u64> {
     let fields: RawJsonFields<'_> = serde_json::from_str(body).ok()?;
-    as_integer(fields.get("in_reply_to")?.get())?.parse().ok()
+    let json = fields.get("in_reply_to")?.get();
+    json.parse().ok().filter(|_| is_integer(json))
 }
 
 /// Parses a response body as strictly as Maelstrom does. Returns `Ok(Err(_))` for a valid `error` response, and `Err` for an invalid body.
@@ -179,21 +176,22 @@ pub(super) fn parse_response(
     Ok(Ok(Body::new(normalized)))
 }
 
-/// Checks the rules that all schemas of Maelstrom share: only known keys, and an integer as `msg_id`.
+/// Checks that a body of type `tag` has no unknown key, and that its `msg_id` is an integer. All of Maelstrom's schemas demand both.
 pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Result<(), Violation> {
     let excerpt = shorten_line(body.as_bytes());
     let fields: RawJsonFields<'_> = serde_json::from_str(body).unwrap_or_default();
-    if fields.get("msg_id").is_some_and(|id| as_integer(id.get()).is_none()) {
+    if fields.get("msg_id").is_some_and(|id| !is_integer(id.get())) {
         let text = format!("sends {tag} with a msg_id that is not an integer: {excerpt}; omit the msg_id");
         return Err(("wrong shape", text));
     }
     let common_keys = ["type", "msg_id", "in_reply_to"];
     let unknown_key =
         fields.keys().find(|key| !allowed_keys.contains(key) && !common_keys.contains(&key.as_str()));
-    unknown_key.map_or(Ok(()), |key| {
-        let text = format!("sends {tag} with the unknown key {:?}: {excerpt}; remove the key", shorten(key));
-        Err(("extra key", text))
-    })
+    let Some(key) = unknown_key else { return Ok(()) };
+    Err((
+        "extra key",
+        format!("sends {tag} with the unknown key {:?}: {excerpt}; remove the key", shorten(key)),
+    ))
 }
 
 /// Parses an error response. A missing or invalid code counts as `Crash`, which leaves the operation's outcome indeterminate.
@@ -217,7 +215,7 @@ pub(super) fn with_in_reply_to(response: &str, request: &str) -> String {
     format!("{response_fields}, \"in_reply_to\": {msg_id}}}")
 }
 
-/// Formats a message to a node as a line, with a unique `id` as in Maelstrom. Each of the `extra_fields` must end with a comma.
+/// Formats a message to a node as one line of JSON. `extra_fields` is inserted before the body: either nothing, or text like `"key":1,`.
 pub(super) fn format_line(
     id: u64,
     src: &dyn fmt::Display,
@@ -258,7 +256,7 @@ fn field_names(body: &str) -> Vec<String> {
     body.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
 }
 
-/// Shortens a name that a node has chosen, so that an error message can quote the name.
+/// Truncates a text from a node, so that an error message can quote it.
 pub(super) fn shorten(text: &str) -> String {
     shorten_line(text.as_bytes())
 }
@@ -271,7 +269,7 @@ fn describe_json_error(error: &dyn std::error::Error) -> String {
 
 /// Maximum length of an excerpt in an error message, in characters.
 const MAX_EXCERPT_CHARS: usize = 160;
-/// Number of bytes that can hold an excerpt and one more UTF-8 character. The extra character shows that the line must be truncated.
+/// Bytes of a line that are needed for its excerpt: up to 4 per character, and one more character to tell whether the line is longer.
 pub(super) const MAX_EXCERPT_BYTES: usize = 4 * (MAX_EXCERPT_CHARS + 1);
 
 /// Shortens a line that a node has printed, so that an error message can quote the line.

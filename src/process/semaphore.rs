@@ -10,7 +10,7 @@ pub(super) const MAX_QUEUED_BYTES: usize = 2 * crate::node::wire::LONGEST_LINE;
 /// Fixed overhead in bytes that is charged for each queued line, so that many short lines also reach the limit.
 const LINE_OVERHEAD_BYTES: usize = 128;
 
-/// A shared counter of a reserved resource. While nothing is reserved, any amount is granted, so that a large request cannot block forever.
+/// A counting semaphore. While nothing is reserved, it grants even an amount above the limit, which would otherwise block forever.
 #[derive(Debug, Default)]
 pub(super) struct Semaphore(Arc<(Mutex<Usage>, Condvar)>);
 
@@ -29,7 +29,7 @@ pub(super) struct Permit {
 }
 
 impl Semaphore {
-    /// Reserves `amount` out of `limit`. Blocks until other threads have freed enough.
+    /// Reserves `amount`. Blocks until the total of all reservations would stay within `limit`.
     pub(super) fn acquire(&self, amount: u64, limit: u64) -> Permit {
         let (usage, amount_freed) = &*self.0;
         let mut usage = lock(usage);

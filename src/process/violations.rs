@@ -12,8 +12,9 @@ pub(super) struct ViolationLog(Vec<ViolationGroup>);
 #[derive(Debug)]
 struct ViolationGroup {
     kind: &'static str,
-    /// The nodes with this violation, in the order of their first occurrence.
+    /// The nodes that committed this violation, earliest first.
     nodes: Vec<NodeId>,
+    /// The description of the first occurrence.
     text: String,
     repeat_count: u64,
 }
@@ -33,7 +34,7 @@ enum MaelstromBehaviour {
     Aborts,
     /// Maelstrom does not detect the violation. Here the run fails anyway.
     Undetected,
-    /// Maelstrom has no such rule: the problem concerns only this machine or runs in virtual time.
+    /// Maelstrom has no such rule, because the cause is outside the node, such as an overloaded machine.
     NotApplicable,
 }
 
@@ -77,7 +78,7 @@ pub(super) fn is_caused_by_node(kind: &str) -> bool {
     kind != NOT_STARTED
 }
 
-/// Returns the kind to report for a violation during startup. If Maelstrom ignores a node during startup, it aborts the test.
+/// Returns the kind to report for a violation during startup. Maelstrom aborts the test if it has to ignore a node that is starting.
 pub(super) fn kind_during_startup(kind: &'static str) -> &'static str {
     if maelstrom_mutes(kind) { REFUSED_AT_START } else { kind }
 }
@@ -121,12 +122,10 @@ impl ViolationLog {
                     group.nodes.push(node);
                 }
             }
-            None => self.0.push(ViolationGroup {
-                kind,
-                nodes: vec![node],
-                text: format!("{node}, {time}: {text}"),
-                repeat_count: 0,
-            }),
+            None => {
+                let text = format!("{node}, {time}: {text}");
+                self.0.push(ViolationGroup { kind, nodes: vec![node], text, repeat_count: 0 });
+            }
         }
     }
 
@@ -138,9 +137,7 @@ impl ViolationLog {
     /// Returns the violations that fail the run.
     pub(super) fn problems(&self) -> Vec<Problem> {
         let failing_groups = self.0.iter().filter(|group| !group.is_warning());
-        failing_groups
-            .map(|group| Problem { kind: group.kind.into(), text: group.describe(), value: None })
-            .collect()
+        failing_groups.map(|group| Problem::new(group.kind, group.describe())).collect()
     }
 
     /// Returns the violations that do not fail the run.
@@ -159,10 +156,8 @@ impl ViolationGroup {
         let ViolationGroup { kind, nodes, text, repeat_count } = self;
         let repetitions = match (nodes.len(), repeat_count) {
             (1, 0) => String::new(),
-            (1, repeat_count) => format!(" (and {repeat_count} more like this)"),
-            (_, repeat_count) => {
-                format!(" (and {repeat_count} more like this, also by {})", abbreviate_nodes(&nodes[1..]))
-            }
+            (1, _) => format!(" (and {repeat_count} more like this)"),
+            _ => format!(" (and {repeat_count} more like this, also by {})", abbreviate_nodes(&nodes[1..])),
         };
         format!("{text}{repetitions}{}", maelstrom_behaviour(kind).describe())
     }

@@ -25,14 +25,14 @@ impl Estimate {
     /// Returns the estimate of `(x + shift) / divisor`, where `self` is the estimate of x.
     pub fn shift_and_divide(self, shift: f64, divisor: f64) -> Estimate {
         Estimate {
-            // A single division, so that `divisor / divisor` is exactly 1.
+            // Divide last, so that the result is exactly 1 if `mean + shift` equals `divisor`.
             mean: (self.mean + shift) / divisor,
             standard_error: self.standard_error.map(|error| error / divisor),
         }
     }
 }
 
-/// Sums of integers and of their squares. The caller must ensure that the sum of the squares fits into 128 bits.
+/// The count, sum and sum of squares of a sample of integers. The caller must ensure that the sum of squares fits into 128 bits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moments {
     count: u64,

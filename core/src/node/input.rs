@@ -4,7 +4,8 @@ use super::{Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
-/// An input of a node. It is generic over the node's associated types, not over the node, so that derives work; see [`InputOf`].
+/// An input of a node with requests `R`, messages `M` and timers `T`. [`InputOf`] fills in these types for a node.
+/// The node type itself is not a parameter, because the derives would then require it to implement their traits.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Input<R, M, T> {
     /// A client's request.
@@ -15,7 +16,7 @@ pub enum Input<R, M, T> {
     Timer(T),
     /// A change of the node's neighbours.
     Topology,
-    /// A service's answer, with the number of the request. Boxed to keep the enum small, because few nodes use services.
+    /// A service's answer, with the id that the node gave its request. Boxed to keep the enum small; few nodes use services.
     Answer(u64, Box<Result<Answer, Rejection>>),
 }
 

@@ -75,12 +75,11 @@ struct RunningHost {
     /// Callers that wait for a response, by the number of the call.
     calls: BTreeMap<u64, Caller>,
     next_call: u64,
-    /// Open requests to services, by `msg_id`: the service, and the node's number for the request.
+    /// Open requests to services, by `msg_id`, each with its service and the id that the node gave the request.
     open_requests: BTreeMap<u64, (Service, u64)>,
 }
 
 impl RunningHost {
-    /// Returns this node's name.
     fn name(&self) -> &str {
         &self.names[self.me.index()]
     }
@@ -114,8 +113,7 @@ impl Stdio {
         self.writer.skipped
     }
 
-    /// Returns the error for the first message that cannot be sent as JSON. `None` if all messages could be sent. After such an error, the
-    /// node is unusable.
+    /// Returns the error if the node has sent a message that cannot be serialized as JSON. The node is unusable from then on.
     pub fn serialization_error(&self) -> Option<&NotSerializable> {
         self.wire_error.as_ref()
     }
@@ -139,18 +137,21 @@ impl Stdio {
     /// Counts and logs a line that was longer than [`LONGEST_LINE`].
     pub fn skip_long_line(&mut self) {
         self.line_number += 1;
-        self.writer.skip(&format!("line {}: longer than {LONGEST_LINE} bytes", self.line_number));
+        self.skip_line(&format!("longer than {LONGEST_LINE} bytes"));
+    }
+
+    /// Counts the current line as skipped, and logs the reason with the line number.
+    fn skip_line(&mut self, reason: &str) {
+        self.writer.skip(&format!("line {}: {reason}", self.line_number));
     }
 
     /// Handles a line, with or without its newline.
     pub fn line(&mut self, line: &[u8], now: Time) {
         self.line_number += 1;
-        let text = match std::str::from_utf8(line) {
-            Ok(text) => text.trim_ascii(),
-            Err(error) => return self.writer.skip(&format!("line {}: not UTF-8: {error}", self.line_number)),
-        };
-        if !text.is_empty() {
-            self.handle_line(text, now);
+        match std::str::from_utf8(line).map(str::trim_ascii) {
+            Ok("") => {}
+            Ok(text) => self.handle_line(text, now),
+            Err(error) => self.skip_line(&format!("not UTF-8: {error}")),
         }
     }
 
@@ -158,9 +159,7 @@ impl Stdio {
     fn handle_line(&mut self, text: &str, now: Time) {
         let line = match Line::parse(text) {
             Ok(line) => line,
-            Err(error) => {
-                return self.writer.skip(&format!("line {}: not a message: {error}", self.line_number));
-            }
+            Err(error) => return self.skip_line(&format!("not a message: {error}")),
         };
         let caller =
             Caller { name: line.src.clone().into_owned(), msg_id: line.msg_id.filter(|_| !line.is_reply) };
@@ -181,9 +180,7 @@ impl Stdio {
                 self.handle_init(&line, &caller, now)
             }
             InitState::Waiting { .. } if text.len() > MAX_QUEUED_BYTES => {
-                let text =
-                    format!("line {}: arrived before `init` and is too long to be queued", self.line_number);
-                self.writer.skip(&text);
+                self.skip_line("arrived before `init` and is too long to be queued");
             }
             InitState::Waiting { lines, bytes } => {
                 let is_request = self.node.is_request(tag, line.body)
@@ -221,7 +218,7 @@ impl Stdio {
         }
     }
 
-    /// Dispatches a message after `init`: as a service's response, a peer's message, a request to the host, or a client's request.
+    /// Dispatches a message after `init`. Tries it as a service's response, then as a peer's message, then as a request.
     fn handle_message(&mut self, tag: &str, line: &Line<'_>, caller: Caller, now: Time) {
         let Stdio { node, extra_requests, writer, state: InitState::Running(running), .. } = self else {
             return;
@@ -300,7 +297,7 @@ impl Stdio {
         }
     }
 
-    /// Writes the messages and responses that the node has requested.
+    /// Writes the messages and responses that the node has produced since the last call.
     fn apply_effects(&mut self) {
         let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
         for effect in node.take_effects() {
@@ -336,7 +333,7 @@ impl Stdio {
 }
 
 impl RunningHost {
-    /// Returns the open request to a service that a line answers, if there is one.
+    /// If the line is a service's response to an open request, returns the service and the id that the node gave the request.
     fn answered_request(&self, line: &Line<'_>) -> Option<(Service, u64)> {
         let &(service, request_id) = self.open_requests.get(&line.in_reply_to?)?;
         (line.src == service.name()).then_some((service, request_id))
@@ -348,9 +345,8 @@ impl RunningHost {
         let HostRequest::Topology { topology } = request else {
             unreachable!("the message has the type `topology`")
         };
-        let names = topology
-            .get(self.name())
-            .ok_or_else(|| format!("the topology does not contain {}", self.name()))?;
+        let me = self.name();
+        let names = topology.get(me).ok_or_else(|| format!("the topology does not contain {me}"))?;
         let id_of = |name: &String| {
             self.ids.get(name).copied().ok_or_else(|| format!("{name:?} is not one of node_ids"))
         };

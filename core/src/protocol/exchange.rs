@@ -1,8 +1,8 @@
 //! Anti-entropy: two nodes compare their sets of values, and send each other the missing ones (Demers et al., "Epidemic algorithms for
 //! replicated database maintenance", 1987).
 //!
-//! They first compare sums of fingerprints in buckets, then the fingerprints in the buckets that differ. This module knows only the sets.
-//! Protocols choose the peers and the times.
+//! A value's fingerprint is its 64-bit hash. The nodes sort fingerprints into buckets, compare the sum of each bucket, and then compare the
+//! fingerprints in the buckets that differ. This module knows only the sets; protocols choose with whom and when to exchange.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,9 +12,9 @@ use crate::workload::deliveries::Event;
 /// The fingerprints of the sender's values in the buckets that differ.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Differ {
-    /// Total number of buckets.
+    /// Number of buckets into which the fingerprints are divided.
     pub of: u64,
-    /// The buckets that differ.
+    /// The indices of the buckets whose sums differ.
     pub buckets: Vec<u64>,
     /// The fingerprints of all the sender's values in these buckets.
     pub have: Vec<u64>,
@@ -86,7 +86,7 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
     }
     let mut fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted fingerprint for a missing value.
-    // The pseudorandom sums select the half to drop, so that no bucket is dropped in every exchange.
+    // The bits of the sums serve as coin flips for which half to drop, so that it is not always the same buckets that are left out.
     let mut random_bits = sums.iter().fold(0, |bits, sum| bits ^ sum);
     while fingerprints.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
         let half = buckets.len() / 2;
@@ -138,7 +138,7 @@ pub(super) fn requested_values(seen: &mut ValueSet, fingerprints: &[u64]) -> Opt
     bounded_repair(seen.values_with_fingerprints(fingerprints), Vec::new())
 }
 
-/// Returns a repair with as many of `values` as fit, and the `requested` fingerprints. Returns `None` if the repair would be empty.
+/// Returns a repair that requests the `requested` fingerprints and carries `values`, up to `MAX_REPAIR_BYTES`. `None` if both are empty.
 fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
     values.retain(|value| {
@@ -152,7 +152,7 @@ fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair>
 /// Maximum number of buckets in a digest.
 const MAX_DIGEST_BUCKETS: u64 = 1_024;
 
-/// Maximum size of the values in one repair, in bytes. The first value may be larger. Values that do not fit are sent in a later exchange.
+/// Maximum total bytes of the values in one repair, unless a single value is larger. The other values are sent in a later exchange.
 const MAX_REPAIR_BYTES: usize = 1 << 20;
 
 /// Maximum number of fingerprints in a message. Buckets and fingerprints that do not fit are sent in a later exchange.

@@ -92,7 +92,7 @@ pub struct Flood {
     retry: Option<Span>,
     overlay: Overlay,
     without: Option<Safeguard>,
-    /// The neighbours in the overlay. Empty if the topology defines them, or if all nodes are neighbours.
+    /// The neighbours that `overlay` gives this node. Empty if the scenario's topology applies instead, or if this node is a star's hub.
     overlay_peers: Vec<NodeId>,
     durable: Durable,
     /// Values for the next flush, each with the neighbour that sent it. The flush skips that neighbour.
@@ -120,9 +120,8 @@ impl Node for Flood {
     fn start(config: &Config, durable: Durable, ctx: &mut Context<'_, Flood>) -> Flood {
         let me = ctx.me();
         let is_hub = Some(me) == hub(ctx.nodes());
-        let batch = config.hub_batch.filter(|_| is_hub).unwrap_or(config.batch);
         let mut node = Flood {
-            batch,
+            batch: config.hub_batch.filter(|_| is_hub).unwrap_or(config.batch),
             retry: config.retry,
             overlay: config.overlay,
             without: config.without,
@@ -162,12 +161,10 @@ impl Node for Flood {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
             Message::Tell { messages: values, receipt } => {
-                // Values are normally not sent back to their sender. But if the receipt names an old disk, the sender has lost them.
-                // This check is the safeguard `DoubtOldDisks`.
-                let sender_has_values = self.without == Some(Safeguard::DoubtOldDisks)
-                    || receipt
-                        .as_ref()
-                        .is_none_or(|receipt| self.durable.is_current_disk(from, receipt.disk));
+                // Values are normally not sent back to their sender. But a sender that has lost its disk since sending no longer has them.
+                let is_stale = |receipt: &Receipt| !self.durable.is_current_disk(from, receipt.disk);
+                let doubts_old_disks = self.without != Some(Safeguard::DoubtOldDisks);
+                let sender_has_values = !(doubts_old_disks && receipt.as_ref().is_some_and(is_stale));
                 for received in values {
                     let value = received.message.clone();
                     if !self.store_and_queue(received, sender_has_values.then_some(from), ctx) {
@@ -193,7 +190,7 @@ impl Node for Flood {
         }
     }
 
-    /// In reliable mode, stops retransmitting to former neighbours, and resends all values and any pending Hello to the current ones.
+    /// Stops retransmitting to former neighbours, and sends the current ones all values and any pending Hello. Only if `retry` is set.
     fn on_topology(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
@@ -285,11 +282,10 @@ impl Flood {
         self.pending.clear();
         self.needs_all_values.clear();
         for (peer, values) in outbox.drain(..) {
-            match values.len() {
-                1 => self.send_values(peer, values, ctx),
-                _ => split_by_size(values)
-                    .into_iter()
-                    .for_each(|chunk| self.send_values(peer, chunk.into(), ctx)),
+            if values.len() == 1 {
+                self.send_values(peer, values, ctx);
+            } else {
+                split_by_size(values).into_iter().for_each(|chunk| self.send_values(peer, chunk.into(), ctx));
             }
         }
         self.outbox = outbox;
@@ -299,7 +295,7 @@ impl Flood {
         self.durable.values.iter().map(|value| Told { message: value.clone(), hops: None })
     }
 
-    /// Sends values in one message. In reliable mode, assigns a sequence number and keeps a copy for retransmission.
+    /// Sends values in one message. If `retry` is set, gives it a sequence number and keeps a copy for retransmission.
     fn send_values(&mut self, peer: NodeId, values: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
         let receipt = self.retry.map(|retry| {
@@ -327,7 +323,7 @@ impl Flood {
 
     /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible.
     ///
-    /// A message is due after half of `retry`, so that several retries can be merged. Sequence numbers are kept, so a late Ack still counts.
+    /// Includes all messages older than half of `retry`, to merge more of them. They keep their sequence numbers, so a late Ack counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
@@ -429,11 +425,8 @@ impl Flood {
 
     /// Handles the acknowledgement of a Hello. Recovery from the disk loss is complete once all neighbours have acknowledged.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
-        let (Some(silent_peers), Disk::Recovering(own_disk)) =
-            (&mut self.awaiting_welcome, self.durable.disk)
-        else {
-            return;
-        };
+        let Disk::Recovering(own_disk) = self.durable.disk else { return };
+        let Some(silent_peers) = &mut self.awaiting_welcome else { return };
         if disk == own_disk && silent_peers.remove(&from) && silent_peers.is_empty() {
             self.awaiting_welcome = None;
             self.durable.disk = Disk::Complete(own_disk);

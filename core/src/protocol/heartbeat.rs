@@ -95,7 +95,7 @@ pub enum Message {
 /// The state that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
-    /// Upper bound of the heartbeat counters used so far. After a restart, the counter continues above it.
+    /// Upper bound of the heartbeat counters used so far. A restarted node continues above it, so not every heartbeat needs a write.
     reserved: u64,
     has_left: bool,
 }
@@ -182,8 +182,8 @@ impl Node for Heartbeat {
                 continue;
             }
             let peer = &mut self.peers[node.index()];
-            if counter > peer.counter && !reported_left.contains(&node.0) && !self.departed.contains(&node.0)
-            {
+            let has_left = reported_left.contains(&node.0) || self.departed.contains(&node.0);
+            if counter > peer.counter && !has_left {
                 peer.counter = counter;
                 peer.arrivals.record(now);
                 if !peer.is_member {
@@ -228,7 +228,7 @@ impl Node for Heartbeat {
 }
 
 impl Heartbeat {
-    /// Returns the false alarm rates for the thresholds φ = 1, 2 and 3, over `count` normally distributed intervals.
+    /// Simulates `count` normally distributed heartbeat intervals, and returns the share of false alarms for φ = 1, 2 and 3.
     #[doc(hidden)]
     pub fn wrong_alarms_of_phi(count: u32) -> [f64; 3] {
         arrivals::false_alarm_rates(count)

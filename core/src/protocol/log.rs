@@ -4,9 +4,8 @@
 //! change wait, and are then written together. If another node changed the log first, this node reads it and retries. So each offset is
 //! assigned once, and acknowledged messages survive any crash.
 //!
-//! A poll reads each requested log. Nodes store nothing on disk, and partitions do no harm, because they do not affect services. The price
-//! is that each append rewrites the whole log, so logs should be short. The logs of the workload have at most 16 messages by default, as in
-//! Maelstrom.
+//! A poll reads each requested log. Nodes store nothing on disk. Partitions do no harm, because they never cut a node off from a service.
+//! Each append rewrites the whole log, so logs should be short; by default the workload puts at most 16 messages in one, as Maelstrom does.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +35,7 @@ pub struct Log {
 struct LogRequest {
     request: Request,
     call: Call,
-    /// Number of operations on logs that are not complete.
+    /// Number of the request's operations, one per log, that are not complete yet.
     ops_left: usize,
 }
 
@@ -44,7 +43,7 @@ struct LogRequest {
 #[derive(Debug, Default)]
 struct Topic {
     log: StoredLog,
-    /// The log as stored in `lin-kv`; `None` if the key does not exist.
+    /// The value last seen in `lin-kv`, which the next compare-and-set expects. `None` if the key does not exist.
     stored: Option<Value>,
     /// Whether another node may have changed the log since it was read.
     is_stale: bool,
@@ -172,15 +171,17 @@ impl Log {
         }
         let mut log = topic.log.clone();
         topic.waiting.iter().for_each(|(_, op)| _ = log.apply(op));
-        let kv_request = if topic.is_stale || log == topic.log {
+        let has_writes = log != topic.log;
+        let kv_request = if topic.is_stale || !has_writes {
             topic.in_flight = LogKvRequest::Read;
             Ask::Read { key: key.clone() }
-        } else if let Some(to) = log.to_value() {
+        } else if let Ok(to) = Value::from_serialize(&log) {
             // To create the key, compare with 0: a stored log is never a number, so this fails if another node has created the log.
             let from = topic.stored.clone().unwrap_or(Value::from(0));
             topic.in_flight = LogKvRequest::Cas { log, value: to.clone(), op_count: topic.waiting.len() };
             Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
         } else {
+            // The log is too long for a value, or a message in it is nested too deeply.
             return self.reject_writes(index, ctx);
         };
         ctx.ask(Service::LinKv, index as u64, kv_request);
@@ -196,7 +197,7 @@ impl Log {
         self.send_next_kv_request(index, ctx);
     }
 
-    /// Replies to a client request whose operations are all complete. `offset` is used only for `Send`: the offset of its message.
+    /// Replies to a client request whose operations are all complete. `offset` is where a `Send` was appended; other requests ignore it.
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
             self.requests.swap_remove(&id).expect("each client request is answered only once");
@@ -229,7 +230,7 @@ impl Log {
 }
 
 impl Topic {
-    /// Handles a reply of `lin-kv`. Returns (client request id, offset of the appended message) for each operation that is now complete.
+    /// Handles a reply of `lin-kv`. Returns the operations that it completes, each as (client request id, offset of an appended message).
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
         match (std::mem::take(&mut self.in_flight), answer) {
             (LogKvRequest::Cas { log, value, op_count }, Ok(Answer::Swapped)) => {
@@ -260,7 +261,7 @@ impl Topic {
 }
 
 impl StoredLog {
-    /// Applies an operation. Returns the offset of the last message afterwards.
+    /// Applies an operation, and returns the offset of the log's last message.
     fn apply(&mut self, op: &LogOp) -> i64 {
         match op {
             LogOp::Read => {}
@@ -270,7 +271,6 @@ impl StoredLog {
         self.messages.len() as i64 - 1
     }
 
-    /// Whether applying the operation would leave the log unchanged.
     fn is_unchanged_by(&self, op: &LogOp) -> bool {
         match op {
             LogOp::Read => true,
@@ -283,11 +283,6 @@ impl StoredLog {
     fn entries_from(&self, offset: i64) -> Entries {
         let first = usize::try_from(offset).unwrap_or(0);
         (0..).zip(self.messages.iter().cloned()).skip(first).collect()
-    }
-
-    /// Serializes the log. Returns `None` if it is too long for a value, or if a message in it is nested too deeply.
-    fn to_value(&self) -> Option<Value> {
-        Value::from_serialize(self).ok()
     }
 }
 

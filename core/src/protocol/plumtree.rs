@@ -107,10 +107,10 @@ pub struct Plumtree {
     eager: BTreeSet<NodeId>,
     /// Neighbours that get only announcements.
     lazy: BTreeSet<NodeId>,
-    /// Values that were announced but have not arrived, by fingerprint. Each has a queue of its announcements: (sender, hop count).
+    /// For each value that was announced but has not arrived, by fingerprint: its announcements as (sender, hop count), oldest first.
     missing: IndexMap<u64, VecDeque<(NodeId, u32)>>,
     view: PartialView,
-    /// Fingerprints of the values that arrived by anti-entropy before they arrived over the tree.
+    /// Fingerprints of values that anti-entropy has delivered, but the tree has not yet. Their next copy must not prune its link.
     repaired_early: IndexSet<u64>,
 }
 
@@ -192,13 +192,12 @@ impl Node for Plumtree {
         match timer {
             Timer::Missing(hash) => {
                 let Some(announcers) = self.missing.get_mut(&hash) else { return };
-                match announcers.pop_front() {
-                    Some((announcer, hops)) => {
-                        self.make_eager(announcer);
-                        ctx.send(announcer, Message::Graft { print: hash, hops });
-                        ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
-                    }
-                    None => _ = self.missing.swap_remove(&hash),
+                if let Some((announcer, hops)) = announcers.pop_front() {
+                    self.make_eager(announcer);
+                    ctx.send(announcer, Message::Graft { print: hash, hops });
+                    ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
+                } else {
+                    self.missing.swap_remove(&hash);
                 }
             }
             Timer::AntiEntropy => {

@@ -12,7 +12,7 @@ use crate::workload::Problem;
 /// Prefix of the problem kinds that stand for a node's panic.
 pub(super) const PANIC: &str = "panic: ";
 
-/// The state of a simulator that has stopped: the outcome, the running handler, the time, and the limit on events.
+/// How a run ended, and the details that are needed to report an abnormal end.
 pub(super) struct RunEnd {
     pub(super) outcome: Result<RunOutcome, Box<dyn Any + Send>>,
     pub(super) running_handler: Option<(NodeId, &'static str)>,
@@ -25,13 +25,11 @@ impl RunEnd {
     pub(super) fn into_problem(self) -> Option<Problem> {
         match self.outcome {
             Ok(RunOutcome::Done) => None,
-            Ok(RunOutcome::Livelock(time)) => Some(Problem::new(
-                "livelock",
-                format!(
-                    "livelock: at {time}, events cause each other without end, so the virtual time does not advance. Look for messages or \
-                     timers without delay that are repeated forever"
-                ),
-            )),
+            Ok(RunOutcome::Livelock(time)) => {
+                let cause = "events cause each other without end, so the virtual time does not advance";
+                let advice = "Look for messages or timers without delay that are repeated forever";
+                Some(Problem::new("livelock", format!("livelock: at {time}, {cause}. {advice}")))
+            }
             Ok(RunOutcome::MaxEvents(time)) => {
                 let limit = self.max_events;
                 let text = format!(
@@ -41,9 +39,8 @@ impl RunEnd {
             }
             Ok(RunOutcome::Stranded(error)) => Some(Problem::new("wire", error.to_string())),
             Err(panic) => {
-                let handling = self
-                    .running_handler
-                    .map_or_else(String::new, |(node, input)| format!("{node} handling {input}, "));
+                let handler = self.running_handler.map(|(node, input)| format!("{node} handling {input}, "));
+                let handling = handler.unwrap_or_default();
                 let message = panic_message(&*panic);
                 let kind = format!("{PANIC}{}", without_numbers(&message));
                 Some(Problem::new(kind, format!("panic: {message} ({handling}at {})", self.now)))
@@ -52,7 +49,7 @@ impl RunEnd {
     }
 }
 
-/// Masks the numbers in a panic message, so that runs that fail in the same way get the same fingerprint.
+/// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures get one fingerprint.
 fn without_numbers(message: &str) -> String {
     message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
 }
@@ -83,7 +80,7 @@ pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     result
 }
 
-/// A guard that silences panics of nodes, because reports already contain them. It stores their source locations. Other panics are printed as usual.
+/// A guard that keeps panics of nodes off stderr, and saves their source locations for the report. Other panics print as usual.
 #[derive(Debug)]
 pub struct QuietPanics(());
 

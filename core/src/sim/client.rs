@@ -32,7 +32,6 @@ pub struct Clients<Q, A> {
     hashes: Vec<Option<u64>>,
     /// For each scheduled operation, the index of its entry once it has begun.
     entry_indices: Vec<Option<usize>>,
-    /// For each worker (a slot for one client at a time), its present client and open operation.
     workers: Vec<Worker>,
     when_busy: WhenBusy,
     /// `None` if clients have no state.
@@ -41,7 +40,7 @@ pub struct Clients<Q, A> {
     key: Key,
     /// Index of the next invocation or completion in the history.
     history_index: u64,
-    /// Number of the first client.
+    /// Offset that is added to the client ids of the schedule, which start at 0.
     first_client: u32,
     /// Target nodes, assigned to workers round-robin. If empty, worker `i` uses node `i` modulo the cluster size.
     nodes: Vec<NodeId>,
@@ -63,7 +62,7 @@ struct Worker {
 pub type ClientResponse<A> = Result<A, Rejection>;
 
 impl<Q: Data, A: Data> Clients<Q, A> {
-    /// Creates the clients for `workers` workers, or for more if the schedule needs more.
+    /// Creates one worker for each client that the schedule names, but at least `workers`.
     pub fn new(schedule: Vec<Operation<Q>>, workers: u32, when_busy: WhenBusy, seed: u64) -> Clients<Q, A> {
         let min_workers = schedule.iter().map(|operation| operation.client.0 + 1).max().unwrap_or(0);
         let idle = |id| Worker { client: ClientId(id), open_operation: None };
@@ -107,8 +106,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Attaches the workload's client state, if it has any. Clients with state are limited to `workers` workers: client `id` runs on worker `id %
-    /// workers`.
+    /// Attaches the workload's client state, if it has any. In that case only `workers` workers are kept, and client ids wrap around them.
     pub fn with_sessions(
         mut self,
         session: Option<Box<dyn ClientSession<Q, A>>>,
@@ -140,13 +138,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.pacing.has_unfinished()
     }
 
-    /// Returns whether clients work in a closed loop, in which [`due`](Clients::due) gives the time of the next operation.
+    /// Returns whether clients work in a closed loop, in which [`Self::next_due`] gives the time of the next operation.
     pub fn is_closed_loop(&self) -> bool {
         self.pacing.is_closed()
     }
 
-    /// Returns the time of the next operation in a closed loop, or [`Time::MAX`] if there is no next operation or if it
-    /// waits for a client.
+    /// Returns the time of the next operation in a closed loop, or [`Time::MAX`] if there is none or if it waits for a client.
     #[inline]
     pub fn next_due(&self) -> Time {
         self.pacing.next_due()
@@ -169,8 +166,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         Some(operation)
     }
 
-    /// Finds an idle client for a closed-loop operation: the scheduled client, or another one if `when_busy` allows it. If there is none, queues
-    /// the operation and returns `false`.
+    /// Finds an idle client for a closed-loop operation: the scheduled one, or another if `when_busy` allows it.
+    /// Returns `false` if there is none; the operation then waits.
     fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
@@ -202,8 +199,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.entry_indices.get(operation).copied().flatten().map(|index| &self.entries[index])
     }
 
-    /// Returns how many operations began before this one. Digests use this number instead of the index in the schedule, because the schedule may
-    /// contain operations that never begin.
+    /// Returns how many operations began before this one. Digests use this number, because unlike the index in the schedule, it does
+    /// not count operations that never begin.
     pub(crate) fn ordinal(&self, operation: usize) -> Option<usize> {
         self.entry_indices[operation]
     }
@@ -235,21 +232,13 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
         let invoked = self.next_history_index(now);
         self.entry_indices[operation] = Some(self.entries.len());
-        self.entries.push(Entry {
-            client,
-            node,
-            request,
-            phase,
-            invoked,
-            completed: invoked,
-            outcome: Outcome::Open,
-        });
+        let outcome = Outcome::Open;
+        self.entries.push(Entry { client, node, request, phase, invoked, completed: invoked, outcome });
         self.hashes.push(None);
         client
     }
 
-    /// Returns the client that sends an operation, and marks its worker busy. If the worker's client still waits for a response, the worker gets
-    /// a fresh client.
+    /// Returns the client that sends an operation, and marks its worker busy. A worker that is already busy gets a fresh client.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
         if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
@@ -259,7 +248,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let worker_count = self.workers.len() as u32;
         let worker = &mut self.workers[(scheduled.0 % worker_count) as usize];
         let (previous, is_busy) = (worker.client, worker.open_operation.is_some());
-        // The schedule numbers clients from 0.
+        // The schedule numbers clients from 0. An id above the worker's current one is itself a fresh client.
         let scheduled = ClientId(scheduled.0 + self.first_client);
         if scheduled > previous {
             worker.client = scheduled;
@@ -301,12 +290,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Picks an idle worker to replace worker `scheduled`, according to the `when_busy` policy.
     fn pick_idle_worker(&self, operation: usize, scheduled: u32, members: &Members) -> Option<u32> {
         let is_idle = |worker| self.is_worker_idle(worker, members);
-        self.when_busy.pick_idle_worker(
-            self.workers.len() as u32,
-            &is_idle,
-            scheduled,
-            self.key.with(operation as u64),
-        )
+        let key = self.key.with(operation as u64);
+        self.when_busy.pick_idle_worker(self.workers.len() as u32, &is_idle, scheduled, key)
     }
 
     /// Processes a response. Returns `false` if it arrived after the timeout and is ignored.
@@ -368,7 +353,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             return false;
         }
         let completed = self.next_history_index(now);
-        // In a closed loop, a client is replaced after every timeout, so that no client has two open requests.
+        // An unknown outcome retires the client. In a closed loop, so does any timeout, or the client could have two open requests.
         let retires_client = match &outcome {
             Outcome::Info(_) => true,
             Outcome::Fail(Reason::TimedOut) => self.pacing.is_closed(),
@@ -402,9 +387,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         if let Some(at) = next_read {
             sessions.set_next(SessionAction::Invoke(self.schedule.len(), at));
             let Operation { client, node, effect, phase, .. } = self.schedule[operation];
-            self.schedule.push(Operation { at, client, node, request: request.clone(), effect, phase });
-            self.entry_indices.push(None);
-            self.pacing.add_operation();
+            let request = request.clone();
+            self.add(Operation { at, client, node, request, effect, phase });
         }
     }
 

@@ -1,6 +1,6 @@
 //! Applies faults to a running cluster: takes nodes down, pauses them, starts them again and resumes them.
 //!
-//! At one instant, all faults begin and end first. Then the nodes that no other fault affects start or resume.
+//! All faults of an instant begin or end first. Only then do nodes restart or resume, and only those that no remaining fault affects.
 
 use super::digest::hash_of_fault;
 use super::disk::DataLoss;
@@ -25,9 +25,9 @@ pub(super) struct FaultSchedule {
     pub(super) storm_end: Time,
     /// For each fault, the number of messages that were dropped because it cut their links.
     pub(super) drops_by_fault: Vec<u64>,
-    /// Messages that wait for the end of a `hold`, as (fault, slot), in the order of their arrival.
+    /// Messages that a `hold` fault keeps back until it ends, as (fault index, message slot), in the order of their arrival.
     pub(super) held: Vec<(usize, u32)>,
-    /// Indices of the faults that deviations have added. Such a crash loses all unsynced writes, so that `explore` tries the worst case.
+    /// Indices of the faults that deviations added. Crashes among them lose all unsynced writes, so that `explore` tries the worst case.
     pub(super) from_deviations: Vec<usize>,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,
@@ -36,7 +36,7 @@ pub(super) struct FaultSchedule {
 }
 
 impl FaultSchedule {
-    /// Buffers the message in `slot` and returns `true` if the fault with index `fault` is a `hold`.
+    /// If the fault with this index is a `hold`, keeps back the message in `slot`. Returns whether it did.
     pub(super) fn try_hold(&mut self, fault: usize, slot: u32) -> bool {
         let is_hold = matches!(self.all[fault].fault, FaultKind::Hold { .. });
         self.held.extend(is_hold.then_some((fault, slot)));
@@ -56,14 +56,8 @@ impl FaultSchedule {
     }
 
     pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
-        let transitions = schedule_transitions(&all, storm_end);
-        FaultSchedule {
-            drops_by_fault: vec![0; all.len()],
-            all,
-            transitions,
-            storm_end,
-            ..FaultSchedule::default()
-        }
+        let (transitions, drops_by_fault) = (schedule_transitions(&all, storm_end), vec![0; all.len()]);
+        FaultSchedule { all, transitions, storm_end, drops_by_fault, ..FaultSchedule::default() }
     }
 }
 
@@ -167,7 +161,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Crashes a node: applies `loss` to its disk, records the crash or wipe, and drops its queued inputs.
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
-        let surviving =
+        let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
@@ -186,7 +180,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
         }
-        if let Some((state, loses_writes)) = surviving {
+        if let Some((state, loses_writes)) = surviving_disk {
             self.hosts[id.index()].state = NodeState::Down(state);
             if loses_writes {
                 self.disks.counters.lossy_crashes += 1;
@@ -205,7 +199,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Kills the process of a node. Until the node restarts, its first incoming messages and requests are queued.
+    /// Kills the process of a node. Unlike after a crash, a limited number of inputs are queued for it until it restarts.
     fn kill(&mut self, id: NodeId) {
         let earlier_crashes = self.faults.crashes.len();
         self.take_down(id, DataLoss::Nothing);
@@ -229,8 +223,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.counters.held += u64::from(host.pause_faults > 0);
     }
 
-    /// Lets a busy node handle one queued input. Timers go first, as in many real programs, so a slow node can time out on a response that has
-    /// already arrived.
+    /// Lets a node with a `Busy` fault handle one queued input. Timers go first, as in many real programs.
+    /// So a slow node can time out on a response that is already in its inbox.
     fn handle_one_input(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
         // The `Busy` fault counts as one pause. With a second pause, the node cannot run at all.
@@ -253,7 +247,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.hosts[id.index()].pause_faults += 1;
     }
 
-    /// Ends one of the pauses of a node.
+    /// Ends one of a node's overlapping pauses. After the last one, `start_or_resume` resumes the node.
     fn end_pause(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
         host.pause_faults -= 1;

@@ -15,10 +15,10 @@ const LIVELOCK_THRESHOLD: u64 = 1_000_000;
 
 /// Maximum number of waves at one instant, per node. The limit grows with the cluster, because a message may be forwarded through every node.
 const MAX_WAVES_PER_NODE: u64 = 4;
-/// Constant added to the limit on waves (rounds of events at one instant), as headroom for small clusters.
+/// Number of waves that are allowed on top of the per-node limit, as headroom for small clusters.
 const EXTRA_WAVES: u64 = 100;
 
-/// Maximum number of messages in flight, per link and client request.
+/// Maximum number of messages in flight, for each combination of a link and a client request.
 const MAX_MESSAGES_PER_LINK: u64 = 4;
 /// Additional messages allowed in flight, as a multiple of the livelock threshold. Without a limit on messages, an endless flood would exhaust
 /// the memory before it reached the limit on waves.
@@ -52,27 +52,24 @@ struct Waves {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns whether this instant has too many messages in flight or too many waves. A wave is a round of events caused by the previous round;
-    /// this function also queues the marker that ends the next one.
+    /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events, each caused by the one before).
+    /// Also begins the next wave, by queueing the marker for its end.
     #[cold]
     #[inline(never)]
     pub(super) fn is_livelocked(&mut self) -> bool {
-        if self.livelock.waves.time != self.now {
-            self.livelock.waves = Waves { time: self.now, ..Waves::default() };
+        let LivelockCheck { instant_events, threshold, ref mut waves } = self.livelock;
+        if waves.time != self.now {
+            *waves = Waves { time: self.now, ..Waves::default() };
         }
         // Begin a new wave only if an event has happened since the last wave ended.
-        if !self.livelock.waves.is_end_queued
-            && self.livelock.instant_events > self.livelock.waves.events_at_boundary
-        {
-            self.livelock.waves.is_end_queued = true;
-            self.livelock.waves.events_at_boundary = self.livelock.instant_events;
+        if !waves.is_end_queued && instant_events > waves.events_at_boundary {
+            (waves.is_end_queued, waves.events_at_boundary) = (true, instant_events);
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
         let nodes = u64::from(self.env.members.present_count());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
-        let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * self.livelock.threshold;
-        self.livelock.waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES
-            || self.in_flight.len() as u64 > max_messages
+        let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * threshold;
+        waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES || self.in_flight.len() as u64 > max_messages
     }
 
     /// Ends a wave: all events that were pending at its start have been processed.

@@ -1,9 +1,8 @@
 //! The seeded network: draws the latency, loss and duplication of each message, and tracks which links are cut. It knows no clock and no
 //! contents of messages.
 //!
-//! The delivery of a message is drawn when it is sent, from a key that identifies the message. Whether its link is cut is checked when
-//! it is due. Faults change the state of the network, and messages only read it. There is no state for links that no fault changes, so the cost
-//! of a message depends only on the number of active faults.
+//! The delivery of a message is drawn when it is sent, from a random key that identifies the message. Cuts are checked when it is due.
+//! The network stores its active faults instead of a table of links, so the cost of a message depends only on the number of these faults.
 
 use std::sync::Arc;
 
@@ -33,7 +32,7 @@ pub enum Delivery {
 }
 
 impl Delivery {
-    /// Returns when the message is due, or its first copy. `None` if the message is lost.
+    /// Returns the arrival time of the message, ignoring a duplicate. `None` if the message is lost.
     pub(crate) fn first_due(self) -> Option<Time> {
         match self {
             Delivery::Lost => None,
@@ -61,16 +60,16 @@ pub struct Network {
     client_keys: DomainKeys,
     base: LinkModel,
     pair_latency: Latency,
-    /// Pairs keep their latencies when the seed changes during a run.
+    /// Random key for the fixed latency of each pair of nodes. Unlike `keys`, it stays the same when the run is reseeded.
     pair_key: Key,
     client_latency: Latency,
     static_overrides: Vec<Override>,
     regions: Option<Arc<RegionLinks>>,
     /// Whether all links have the same properties at present.
     is_uniform: bool,
-    /// Sorted by the index of the fault, because the last one that matches a link applies.
+    /// Link settings from active faults. Sorted by the index of the fault, because the last one that matches a link applies.
     overrides: IndexMap<FaultIndex, Override>,
-    /// Sorted by the index of the fault.
+    /// Links that active faults cut. Sorted by the index of the fault.
     cuts: IndexMap<FaultIndex, Cut>,
     is_direct: bool,
     sends: OccurrenceCounter,
@@ -102,13 +101,13 @@ impl LinkModel {
         LinkModel { latency, loss, duplicate, fixed_latency }
     }
 
-    /// Draws the delivery of a message. The draws have a fixed order (loss, duplicate, latency, latency of the copy). So with a higher
-    /// probability of loss, the same messages are lost, and others in addition.
+    /// Draws the delivery of a message. The draws have a fixed order: loss, duplication, latency, latency of the duplicate.
+    /// So raising the loss probability loses more messages, but never saves one that was lost before.
     #[inline(always)]
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
         let is_lost = self.loss.happens(stream.next_word());
         let word = stream.next_word();
-        // Without duplicates the word is not used, and the compiler can skip computing it.
+        // If the link never duplicates, `word` is unused, and the compiler can skip computing it.
         let is_duplicated = self.duplicate != ChanceThreshold::NONE && self.duplicate.happens(word);
         if is_lost {
             return Delivery::Lost;
@@ -177,7 +176,7 @@ impl Network {
         if self.cuts.is_empty() { None } else { self.first_cut(src, dst) }
     }
 
-    /// Returns whether every message that is due reaches its node immediately: no link is cut, and the profile has no deliverers.
+    /// Returns whether a due message can go straight to its node: no link is cut, and the profile "maelstrom" does not queue it.
     #[inline(always)]
     pub fn is_direct(&self) -> bool {
         self.is_direct
@@ -195,12 +194,8 @@ impl Network {
         if let Some(link) = self.regions.as_ref().and_then(|regions| regions.link(src, dst)) {
             (latency, loss) = (link.latency, link.loss.map_or(loss, Chance::threshold));
         }
-        for change in self
-            .static_overrides
-            .iter()
-            .chain(self.overrides.values())
-            .filter(|change| change.covers(src, dst))
-        {
+        let overrides = self.static_overrides.iter().chain(self.overrides.values());
+        for change in overrides.filter(|change| change.covers(src, dst)) {
             latency = change.latency.unwrap_or(latency);
             loss = change.loss.map_or(loss, Chance::threshold);
             duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
@@ -208,7 +203,7 @@ impl Network {
         LinkModel::new(latency, loss, duplicate)
     }
 
-    /// Returns the latency that two nodes keep for the whole run. It is drawn again for each message, so it needs no table.
+    /// Returns the fixed latency between two nodes. It is drawn from a key of the pair, so each call gives the same result without a table.
     #[cold]
     fn latency_of_pair(&self, a: NodeId, b: NodeId) -> Span {
         let key = self.pair_key.with(u64::from(a.min(b).0) << 32 | u64::from(a.max(b).0));
@@ -221,7 +216,7 @@ impl Network {
         self.client_keys.reseed(reseed, "client");
     }
 
-    /// Call before routing a handler's messages. `may_repeat` says whether the node may already have sent messages at this instant.
+    /// Prepares for routing the messages of one handler call. `may_repeat` says whether the node may already have sent at this instant.
     #[inline]
     pub fn begin_sends(&mut self, now: Time, may_repeat: MayRepeat) {
         self.sends.begin_batch(now, may_repeat);
@@ -240,8 +235,8 @@ impl Network {
         self.route_next(src, dst, now, MayRepeat::Possibly)
     }
 
-    /// Draws the delivery of a message that is sent now, after [`begin_sends`](Network::begin_sends). `may_repeat` says whether another message may have
-    /// been sent over the same link at the same instant.
+    /// Draws the delivery of a message that is sent now. Call [`begin_sends`](Network::begin_sends) first.
+    /// `may_repeat` says whether another message may have been sent over the same link at the same instant.
     #[inline(always)]
     pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, may_repeat: MayRepeat) -> Delivery {
         let effective;
@@ -252,7 +247,7 @@ impl Network {
             (&effective, now + self.latency_of_pair(src, dst))
         };
         let delivery = match link.fixed_latency {
-            // Skip the occurrence counter: it only keys random draws, and links change only before the first message of an instant.
+            // Nothing is drawn, so `sends` need not count the message. No later one needs the count: a link is fixed for a whole instant.
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
@@ -302,15 +297,8 @@ impl Network {
         }
         let pair = u64::from(client) << 32 | u64::from(node.0);
         let occurrence = self.requests.count_and_record(now, (pair, direction as u64));
-        let mut stream = self
-            .client_keys
-            .key_at(now)
-            .with(pair)
-            .with(direction as u64)
-            .with(now.as_nanos())
-            .with(occurrence)
-            .stream();
-        now + self.client_latency.draw(&mut stream)
+        let link_key = self.client_keys.key_at(now).with(pair).with(direction as u64);
+        now + self.client_latency.draw(&mut link_key.with(now.as_nanos()).with(occurrence).stream())
     }
 
     /// Returns the arrival time of a request or response between a node and a service. These links have the same latency as those between
@@ -322,7 +310,7 @@ impl Network {
         direction: RpcDirection,
         now: Time,
     ) -> Time {
-        // Services use the highest numbers, which no client has.
+        // Give the service an id from the top of the range, so that it collides with no node or client.
         let service = NodeId(u32::MAX - service as u32);
         let (src, dst) = match direction {
             RpcDirection::Request => (node, service),
@@ -333,15 +321,8 @@ impl Network {
             latency => {
                 let pair = u64::from(src.0) << 32 | u64::from(dst.0);
                 let occurrence = self.requests.count_and_record(now, (pair, 0));
-                latency.draw(
-                    &mut self
-                        .client_keys
-                        .key_at(now)
-                        .with(pair)
-                        .with(now.as_nanos())
-                        .with(occurrence)
-                        .stream(),
-                )
+                let key = self.client_keys.key_at(now).with(pair).with(now.as_nanos()).with(occurrence);
+                latency.draw(&mut key.stream())
             }
         };
         self.fifo_arrival(src, dst, now + self.profile.quantize(latency))

@@ -22,7 +22,7 @@ pub struct Pace {
     pub asked: u64,
     /// Lag behind the schedule at the end of the load phase.
     pub late: Span,
-    /// The part of `late` during which all clients were busy. In real time, any remainder is due to an overloaded machine.
+    /// The part of `late` during which all clients were busy. In a real-time run, the rest of `late` means that the machine was too slow.
     pub all_waited: Span,
 }
 
@@ -58,7 +58,7 @@ struct ClosedLoop {
     waiting: Vec<VecDeque<u32>>,
     /// Operations that waited for a worker that is now idle.
     ready: VecDeque<u32>,
-    /// Number of operations of the load that have not ended.
+    /// Number of load-phase operations that have not ended.
     load_remaining: usize,
     /// Final-phase operations as (scheduled time, operation index), sorted latest first. They begin after the load phase.
     final_ops: Vec<(Time, u32)>,
@@ -86,8 +86,8 @@ impl Pacing {
         Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed_loop: None }
     }
 
-    /// Creates closed-loop pacing from the (time, phase) of each operation and the time range of the load phase. If the load phase overruns, the
-    /// final phase is postponed by the same amount.
+    /// Creates closed-loop pacing. `schedule` yields the time and phase of each operation; the range is that of the load phase.
+    /// If the load phase ends late, the final phase is postponed by the same amount.
     pub(super) fn closed_loop(
         schedule: &mut dyn Iterator<Item = (Time, Phase)>,
         workers: usize,
@@ -111,12 +111,9 @@ impl Pacing {
             final_ops,
             pace: Pace { clients: workers as u32, lasts: load_end.since(start), ..Pace::default() },
         };
-        let mut pacing = Pacing {
-            unfinished: load.len() + closed_loop.final_ops.len(),
-            upcoming: load,
-            due: Time::MAX,
-            closed_loop: Some(closed_loop),
-        };
+        let unfinished = load.len() + closed_loop.final_ops.len();
+        let mut pacing =
+            Pacing { unfinished, upcoming: load, due: Time::MAX, closed_loop: Some(closed_loop) };
         pacing.update_due(Time::ZERO);
         pacing
     }
@@ -142,8 +139,7 @@ impl Pacing {
 
     /// Peeks at the next closed-loop operation. Operations whose worker has just become idle go first.
     pub(super) fn next(&self) -> Option<DueOperation> {
-        let ready = self.closed_loop.as_ref()?.ready.front();
-        match ready {
+        match self.closed_loop.as_ref()?.ready.front() {
             Some(operation) => Some(DueOperation::Ready(*operation as usize)),
             None => self.upcoming.last().map(|(_, operation)| DueOperation::IfIdle(*operation as usize)),
         }
@@ -186,13 +182,13 @@ impl Pacing {
         }
     }
 
-    /// Unblocks the schedule and the first operation that waits for `worker`, which has become idle.
+    /// Records that `worker` has become idle. Its first waiting operation becomes ready, and a blocked schedule continues.
     pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         closed_loop.ready.extend(closed_loop.waiting[worker].pop_front());
         if let Some(since) = closed_loop.blocked_since.take() {
-            closed_loop.pace.all_waited =
-                closed_loop.pace.all_waited + now.min(closed_loop.load_end).since(since);
+            let blocked_for = now.min(closed_loop.load_end).since(since);
+            closed_loop.pace.all_waited = closed_loop.pace.all_waited + blocked_for;
         }
         self.update_due(now);
     }
@@ -219,13 +215,14 @@ impl Pacing {
             return;
         }
         let due_time = |scheduled: Time, lag: Span| (scheduled + lag).max(now);
-        if let Some((time, _)) = self.upcoming.last()
+        if let Some(&(scheduled, _)) = self.upcoming.last()
             && closed_loop.load_remaining > 0
-            && due_time(*time, closed_loop.lag) > *time
-            && due_time(*time, closed_loop.lag) >= closed_loop.load_end
+            && let due = due_time(scheduled, closed_loop.lag)
+            && due > scheduled
+            && due >= closed_loop.load_end
         {
-            // The load has ended before all its requests were sent.
-            closed_loop.pace.late = closed_loop.load_end.since(*time);
+            // The lag has pushed the next request past the end of the load phase, so it and all later ones are never sent.
+            closed_loop.pace.late = closed_loop.load_end.since(scheduled);
             let unsent = std::mem::take(&mut self.upcoming).len();
             closed_loop.load_remaining -= unsent;
             self.unfinished -= unsent;

@@ -7,9 +7,9 @@ use crate::base::id::NodeId;
 /// For a message, it also holds the receiver, so that the message and the receiver's host can be prefetched together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PackedEvent {
-    /// Slot of a message, or `MAX_MESSAGE_SLOTS` plus the kind of another event.
+    /// For a message, its slot. For any other event, `MAX_MESSAGE_SLOTS` plus the number of its `ScheduledEvent` variant.
     tag: u32,
-    /// Receiver of a message, or the content of another event.
+    /// For a message, its receiver. For any other event, the field of its variant.
     data: u32,
 }
 
@@ -83,21 +83,21 @@ pub(super) enum ScheduledEvent {
     Response(u32),
     /// This operation times out.
     Expire(u32),
-    /// A node's request to a service.
+    /// The request in this slot arrives at its service.
     ServiceRequest(u32),
-    /// A service's response to a node.
+    /// The service's response in this slot arrives at its node.
     ServiceResponse(u32),
-    /// The message that this node's deliverer holds is due.
+    /// This node's [deliverer](super::deliverer) has waited out the latency of its current message (profile "maelstrom" only).
     FinishDelivery(NodeId),
-    /// A message reaches the next queue of limited bandwidth on its way.
+    /// The message in this transit slot arrives at the next bandwidth-limited link on its route.
     ReachLink(u32),
-    /// The end of a wave: all events of this instant that were queued before it have been processed. See [`livelock`](super::livelock).
+    /// A marker for [livelock detection](super::livelock): all events of this instant that were queued before it have been processed.
     WaveEnd,
     /// The next sync of this node finishes.
     FinishSync(NodeId),
 }
 
-/// A scheduled timer of a node. It is stale if the host has stored another `generation` for the timer.
+/// A scheduled timer of a node. It fires only if `generation` is still current, that is, if the timer was not reset or cancelled since.
 #[derive(Clone, Debug)]
 pub(super) struct Alarm<T> {
     pub(super) host: NodeId,
@@ -127,10 +127,7 @@ impl<T> Slab<T> {
     /// Stores the result of `make` and returns its slot. The slot is allocated first, so that the item can be built in place.
     #[inline(always)]
     pub(super) fn insert_with(&mut self, make: impl FnOnce() -> T) -> u32 {
-        let slot = match self.free.pop() {
-            Some(slot) => slot,
-            None => self.grow(),
-        };
+        let slot = self.free.pop().unwrap_or_else(|| self.grow());
         // The old value is always `None`. `forget` saves the check that dropping it would need.
         std::mem::forget(self.slots[slot as usize].replace(make()));
         slot
@@ -155,7 +152,7 @@ impl<T> Slab<T> {
         self.slots.len() - self.free.len()
     }
 
-    /// Calls `visit` with each item, in the order of the slots. Less code for each `T` than an iterator.
+    /// Calls `visit` with each item, in the order of the slots. A `dyn` callback compiles to less code per `T` than an iterator would.
     pub(super) fn for_each<'a>(&'a self, visit: &mut dyn FnMut(&'a T)) {
         for slot in &self.slots {
             let Some(item) = slot else { continue };

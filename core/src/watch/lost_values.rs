@@ -19,10 +19,10 @@ use crate::workload::ReadOrWrite;
 #[cfg(all(unix, feature = "cli"))]
 mod recorded;
 
-/// Maximum number of dropped messages, and of nodes that lost the value, in one explanation.
+/// Maximum length of each list in an explanation: of dropped messages, and of nodes that lost the value.
 const MAX_LISTED_LOSSES: usize = 3;
 
-/// An observer that follows several values through a run.
+/// An observer that records where some values travel in a run, to explain why they were lost.
 #[derive(Debug)]
 pub struct LostValueTraces<'a> {
     histories: Vec<ValueHistory<'a>>,
@@ -154,14 +154,12 @@ impl ValueHistory<'_> {
         let reached: Vec<NodeId> =
             self.members.iter().filter(|node| self.state(*node).reached_at.is_some()).collect();
         let total = self.members.present_count() as usize;
+        let unreached: Vec<NodeId> = self.unreached_nodes().collect();
         let reach = match reached.len() {
             0 => "it reached no node".to_owned(),
             n if n == total => "it reached all nodes".to_owned(),
             n if 2 * n <= total => format!("it reached {n} of {total} nodes: {}", abbreviate_nodes(&reached)),
-            n => format!(
-                "it reached {n} of {total} nodes, all but {}",
-                abbreviate_nodes(&self.unreached_nodes().collect::<Vec<_>>())
-            ),
+            n => format!("it reached {n} of {total} nodes, all but {}", abbreviate_nodes(&unreached)),
         };
         let origin = self.origin.map_or("no client sent it".to_owned(), |(client, node, time)| {
             format!("{client} sent it to {node} at {}", format_seconds(time))
@@ -194,7 +192,7 @@ impl ValueHistory<'_> {
 }
 
 impl ValueAtNode {
-    /// Explains why a node lacks a value that reached it. The text continues a sentence that begins with the node's name.
+    /// Explains why a node lacks a value that reached it, in words that follow the node's name, such as "had it, lost its disk at ...".
     fn explain_loss(&self) -> String {
         let verb = if self.evidence == Some(Evidence::Shown) { "had it" } else { "received it" };
         match (self.last_crash, self.evidence, self.reached_at) {
@@ -289,7 +287,7 @@ struct DroppedMessage {
     envelope: Envelope,
     cause: Cause,
     time: Time,
-    /// The limit of bandwidth or size that dropped the message, if any.
+    /// Set if the message was dropped because it was too long, or its send queue was full.
     failure: Option<SendFailure>,
 }
 

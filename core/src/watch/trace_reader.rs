@@ -1,7 +1,7 @@
 //! Reads a saved trace and passes its events to an observer, as the simulator did when the run was made.
 //!
-//! So every observer also works on a trace, without running the program of the nodes. Traces of format 1 are read, too. Their keys have
-//! other names, and they do not record which faults happened.
+//! Every observer therefore works on a trace, too, without running the nodes. The older format 1 is also accepted; its keys have other
+//! names, and it does not record which faults happened.
 
 use std::io::{self, BufRead};
 
@@ -52,7 +52,7 @@ pub struct Header {
 impl Header {
     /// Returns the version of the [engine](crate::sim::ENGINE) that made the run.
     pub fn engine(&self) -> u32 {
-        // Traces without an engine were written by engine 1 (format 1) or engine 2 (format 2).
+        // In older traces that lack the field, the engine version equals the format version.
         self.engine.unwrap_or(self.trace)
     }
 
@@ -76,7 +76,7 @@ pub enum Unreadable {
         "the trace has format {0}, but this program reads only formats 1 to {FORMAT}; use a newer version of rumormill"
     )]
     Format(u64),
-    /// A line is invalid: its number, and why.
+    /// A line is invalid. Holds the line number and the reason.
     #[error("line {0}: {1}; the trace is damaged or truncated")]
     Line(u64, String),
 }
@@ -116,9 +116,9 @@ pub struct TraceReader {
     pub header: Header,
     /// The result of the run as JSON. It is missing if the trace is truncated.
     pub result: Option<String>,
-    /// The number of the last line, if this line is incomplete.
+    /// The number of the line in which the trace breaks off. `None` if the last line is complete.
     pub cut_off: Option<u64>,
-    /// Number of faults that are not shown because the trace does not record what they were. Only format 1 has such faults.
+    /// Number of faults that were skipped, because a trace of format 1 records only that a fault began, and not which.
     pub unnamed_faults: u64,
 }
 
@@ -176,10 +176,10 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
             result = line.result.map(|result| result.get().to_owned());
             continue;
         }
-        line.validate(&members).map_err(|text| Unreadable::Line(line_number, text))?;
-        line.replay(observer).ok_or_else(|| {
-            Unreadable::Line(line_number, "an unknown kind, or a missing or invalid field".to_owned())
-        })?;
+        let invalid_line = |reason| Unreadable::Line(line_number, reason);
+        line.validate(&members).map_err(invalid_line)?;
+        line.replay(observer)
+            .ok_or_else(|| invalid_line("an unknown kind, or a missing or invalid field".into()))?;
     }
     Ok(TraceReader { header, result, cut_off, unnamed_faults })
 }

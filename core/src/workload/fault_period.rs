@@ -9,7 +9,7 @@ use crate::base::time::Time;
 /// A fault of a run, with its times.
 #[derive(Clone)]
 pub struct FaultPeriod {
-    /// The kind of fault, with its name in scenario files, such as "partition" or "crash".
+    /// The kind of fault, as scenario files name it, such as "partition" or "crash".
     pub kind: &'static str,
     /// The nodes that were down, were paused, or had wrong clocks. Empty if the fault concerned links.
     pub nodes: Vec<NodeId>,
@@ -40,7 +40,7 @@ pub trait CutLinks: Send + Sync {
     fn cuts(&self, from: NodeId, to: NodeId) -> bool;
 }
 
-/// The faults of a run, listed on demand.
+/// A source of the faults of a run. The list is built only if a judge asks for it.
 pub trait FaultLog: fmt::Debug + Send + Sync {
     /// Returns all faults, in the order of the schedule.
     fn periods(&self) -> Vec<FaultPeriod>;

@@ -19,7 +19,7 @@ use small_ints::SmallIntIndex;
 pub use strict::Strict;
 use visibility::{ElementCache, VisibilityMatrix};
 
-/// An add of a client.
+/// A client's request to add a value to the set.
 #[derive(Clone, Debug)]
 pub struct Add<'a> {
     /// The value.
@@ -56,9 +56,9 @@ struct Element<'a> {
     acknowledgements: Acknowledgements,
     /// When the value became *known*: at its acknowledgement, or at the completion of the first read that shows it, whichever came first.
     known: Option<HistoryIndex>,
-    /// Invocation of the latest-invoked read that shows the value.
+    /// When the last read that shows the value was invoked.
     last_present: Option<HistoryIndex>,
-    /// Invocation of the latest-invoked read that lacks the value. Reads that completed before the first add was invoked do not count.
+    /// When the last read that lacks the value was invoked. Reads that completed before the value was first added do not count.
     last_absent: Option<HistoryIndex>,
 }
 
@@ -91,7 +91,7 @@ impl Acknowledgements {
 
 impl Element<'_> {
     /// Returns how long reads still missed the value after it was first acknowledged or read.
-    /// Returns `None` if the value is not stable: the latest-invoked read does not show it.
+    /// Returns `None` if the value is not stable: the last read to begin does not show it.
     fn stable_latency(&self) -> Option<Span> {
         let (known, present) = (self.known?, self.last_present?);
         match self.last_absent {
@@ -114,7 +114,7 @@ impl Element<'_> {
         Some(self.last_present.map_or(Span::ZERO, shown_for))
     }
 
-    /// Returns whether the latest-invoked read lacks the value, although that read began after the value became known.
+    /// Returns whether the last read to begin lacks the value, although that read began after the value became known.
     fn is_lost(&self) -> bool {
         let (Some(known), Some(absent)) = (self.known, self.last_absent) else { return false };
         absent.index > known.index && self.last_present.is_none_or(|present| absent.index > present.index)
@@ -128,30 +128,29 @@ pub struct SetFull {
     pub attempts: u64,
     /// Number of distinct values that were acknowledged.
     pub acknowledged: u64,
-    /// Values that all reads show from some point on, in the order of the adds. Each comes with its stable latency in whole milliseconds:
-    /// the time from its first acknowledgement or read until the last read that lacks it.
+    /// Values that all reads show from some point on, in the order of the adds, each with its stable latency in whole milliseconds.
+    /// That is the time for which reads still missed the value after it was first acknowledged or read.
     pub stable: Vec<(Value, u64)>,
     /// The eight stable values with the greatest latency, greatest first.
     pub worst_stale: Vec<Stale>,
-    /// Values that were acknowledged or read, but are missing in the latest-invoked read. Each comes with the whole milliseconds for which
-    /// reads still showed it.
+    /// Values that were acknowledged or read, but are missing in the last read. Each has the milliseconds for which reads still showed it.
     pub lost: Vec<(Value, u64)>,
     /// Values that are neither stable nor lost.
     pub never_read: Vec<Value>,
-    /// Values that a read shows more than once, with the greatest number of times in one read.
+    /// Values that occur more than once in a single read, each with its highest count in any read.
     pub duplicated: Vec<(Value, u64)>,
 }
 
-/// A value that was missing in a read after it was known.
+/// A value that a read lacked although it had already been acknowledged or read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stale {
     /// The value.
     pub value: Value,
-    /// Stable latency in whole milliseconds.
+    /// For how many whole milliseconds after `known` reads still lacked the value.
     pub latency: u64,
     /// When the value became known: at its acknowledgement, or at the end of the first read that shows it.
     pub known: HistoryIndex,
-    /// Invocation of the latest-invoked read that lacks the value.
+    /// When the last read that lacks the value was invoked.
     pub last_absent: HistoryIndex,
 }
 
@@ -216,7 +215,7 @@ fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
     sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
 }
 
-/// When a value reached its first and its second node. A loss is forgiven only if it happened before the second node got the value.
+/// When a value reached its first and its second node. The judge forgives its loss only if the disk was wiped while no second node had it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FirstTwo {
     /// The first node that had the value, and when.
@@ -255,7 +254,7 @@ enum IndexScope {
     StrictRules,
 }
 
-/// How reads are processed. Both variants give the same result; `Full` is the simple one.
+/// How reads are scanned for values. Both variants give the same result.
 #[derive(Clone, Copy, Debug)]
 enum ReadScan {
     /// Skips the prefix that a read shares with its node's previous read. Requires adds in invocation order.
@@ -273,8 +272,7 @@ impl ReadScan {
 impl<'a> SetHistory<'a> {
     /// Processes the history. A value that was added twice counts as one.
     ///
-    /// Takes at most time proportional to reads x values. Reads that extend the previous read of their node cost only their new and
-    /// missing values.
+    /// Takes O(reads x values) time at worst. A read that extends its node's previous read costs only its new and missing values.
     pub fn new(adds: &'a [Add<'a>], reads: &'a [Read<'a>]) -> SetHistory<'a> {
         SetHistory::with_scan(ReadScan::for_adds(adds), IndexScope::Everything, adds, reads)
     }
@@ -350,6 +348,7 @@ impl<'a> SetHistory<'a> {
             let look_up = |value: &Value| self.small_ints.find(&self.elements, value);
             let elements = cache.look_up_block(read.node, block_index, block, look_up);
             for (value, element) in block.iter().zip(elements) {
+                // A value counts as invented unless a client began to add it before this read completed.
                 let added_element = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
                 let is_duplicate = match added_element {
                     Some(index) => matrix.record_present(index, read_id),
@@ -404,9 +403,7 @@ impl<'a> SetHistory<'a> {
         figures
     }
 
-    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value.
-    ///
-    /// Skips the values in `strict.forgiven`, whose loss the judge does not count as a failure.
+    /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value, except those in `strict.forgiven`.
     pub fn acknowledged<'b>(
         &'b self,
         strict: &'b Strict,

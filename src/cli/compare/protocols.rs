@@ -83,7 +83,7 @@ pub(super) struct Contender<'a> {
     value: Raw,
 }
 
-/// Parses the arguments as protocols. Returns `None` if none of them names a protocol, or if one is an existing path.
+/// Parses the arguments as protocols. Returns `None` if they are meant as paths: none names a protocol, or one exists on disk.
 pub(super) fn parse_contenders<'a>(
     protocols: &'a Protocols,
     args: &[&Path],
@@ -121,21 +121,16 @@ pub(super) fn compare(
             first.name, first.workload, other.name, other.workload
         )));
     }
-    let vary = Vary {
-        key: "protocol".to_owned(),
-        values: contenders.iter().map(|contender| contender.value.clone()).collect(),
-    };
+    let values = contenders.iter().map(|contender| contender.value.clone()).collect();
+    let vary = Vary { key: "protocol".to_owned(), values };
     if let Some(duplicate) = vary.repeated() {
         return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
     }
     let mut overrides = Overrides { seed: None, set: set.clone(), bytes: true };
     if let Some(size) = args.cluster.size {
         if !has_sized_values(first.workload) {
-            let text = format!(
-                "--size: only the values of broadcast and g-set have a size, and {} serves {}",
-                first.name, first.workload
-            );
-            return Err(Failure::usage(text));
+            let text = "--size: only the values of broadcast and g-set have a size";
+            return Err(Failure::usage(format!("{text}, and {} serves {}", first.name, first.workload)));
         }
         overrides.set.insert(0, format!("workload.{}.size={size}", first.workload));
     }
@@ -151,7 +146,7 @@ pub(super) fn compare(
     };
     let has_figure = |name: &str| Figure::find(first.figures.iter().chain(METRICS), name).is_some();
     let figures = match args.figures.as_slice() {
-        // A workload without values has its own standard figures, as in a sweep.
+        // The workload has neither latency figure. An empty list makes the sweep show the workload's default figures.
         [] if !has_figure("time_to_all_p99") && !has_figure("time_to_answer_p99") => Vec::new(),
         [] => {
             let bounded_figures = base.scenario.expect.bounds.keys().map(String::as_str);
@@ -171,7 +166,7 @@ pub(super) fn compare(
     print(out, &settings).map(|()| code)
 }
 
-/// Lists the settings on which the result of a comparison with sizes depends, by their keys in a scenario.
+/// Lists the topology, network and warm-up settings, one `key=value` per line. With `--size`, results depend on these defaults.
 fn describe_settings(scenario: &Scenario) -> String {
     let document =
         Document::parse("the comparison", &scenario.to_concise_json()).expect("a scenario is valid JSON");
@@ -225,7 +220,7 @@ impl ClusterArgs {
     }
 
     /// Returns the defaults for values with a size. Latencies are those of github.com/vyzo/gerbil-simsub, and the bandwidth is that of most
-    /// nodes in the GossipSub tests of libp2p/test-plans. Connections drop nothing, so the queues are long.
+    /// nodes in the GossipSub tests of libp2p/test-plans. The queues are long, because TCP would drop no message.
     fn peer_to_peer_defaults(&self, workload: &str) -> Value {
         let nodes = self.nodes.unwrap_or(100);
         let topology = match nodes > 2 * DIALLED_PEERS {

@@ -41,14 +41,12 @@ use fork_server::KeepAlive;
 use time::NANOS_PER_SECOND;
 use tracer::{Progress, Ptracer};
 
-/// The program's clock is ahead of the node's clock by 1 to `CLOCK_OFFSET_COUNT` steps of this length.
-///
-/// Each input adds a step, so that inputs of the same instant see different times. The offset is never 0, because some event loops keep
-/// waiting if their deadline is exactly the current time.
+/// Nanoseconds by which each input advances the program's clock, so that inputs of the same instant see different times.
 const CLOCK_OFFSET_STEP_NANOS: u64 = 50;
+/// Number of clock steps after which the offset between the program's clock and the node's clock wraps around.
 const CLOCK_OFFSET_COUNT: u64 = 1_000;
 
-/// Maximum number of wake-ups in a second of virtual time without input.
+/// More wake-ups than this in a second of virtual time, without any input, mean that the program is polling.
 const MAX_WAKEUPS_PER_SECOND: u32 = 10_000;
 
 /// Number of system calls between two checks of the limits on time and memory.
@@ -64,9 +62,9 @@ pub(in crate::process) struct TracedProcess {
     /// Start of the current one-second window for counting wake-ups, in nanoseconds of virtual time.
     window_start: u64,
     wakeups_in_window: u32,
-    /// Number of input lines so far.
+    /// Number of lines and packets that the program has been given.
     input_count: u64,
-    /// If this process is a fork, keeps its template alive.
+    /// If this process was forked from a template process, a handle that keeps the template running.
     keep_alive: Option<KeepAlive>,
 }
 
@@ -85,7 +83,7 @@ impl TracedProcess {
         self.tracer.child_count > 0
     }
 
-    /// Describes a failure. The text continues a sentence that begins with the program's name.
+    /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".
     pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
         if self.tracer.exit_status.is_some() {
             self.kill();
@@ -104,11 +102,13 @@ impl TracedProcess {
         )
     }
 
-    /// Advances the clock to `now`, delivers the input, and runs the program until it is idle. Its next deadline becomes timer 0.
+    /// Advances the clock to `now`, delivers the input, and runs the program until it is idle.
+    /// The output sets the node's timer 0 to the time at which the program next wants to wake up.
     pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         self.input_count += u64::from(input != StepInput::Time);
-        let program_time =
-            now.as_nanos() + (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
+        // The offset is never 0, because some event loops keep waiting if their deadline is exactly the current time.
+        let clock_offset = (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
+        let program_time = now.as_nanos() + clock_offset;
         let timeout = &mut ProcessTimeout::start(STEP_TIMEOUT);
         self.tracer.advance_to(program_time);
         self.expire_deadlines(timeout)?;
@@ -125,13 +125,14 @@ impl TracedProcess {
             self.wakeups_in_window = 0;
             self.tracer.scheduler.on_input();
             self.run_until_idle(timeout)?;
-            // `on_input` has restored the original deadlines of polling threads, so some may be due now.
+            // The sleeps of polling threads are extended while there is no input. `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
         }
         let mut timer_updates = TimerUpdates::default();
         match self.tracer.first_deadline() {
             Some(deadline) => {
-                timer_updates.timers.push((0, deadline.saturating_sub(program_time).max(1) as f64 / 1e6))
+                let delay_ms = deadline.saturating_sub(program_time).max(1) as f64 / 1e6;
+                timer_updates.timers.push((0, delay_ms));
             }
             None => timer_updates.cancel.push(0),
         }
@@ -142,7 +143,7 @@ impl TracedProcess {
         Ok(StepOutput { stray_output: None, packets, lines, timer_updates, caveats })
     }
 
-    /// Ends the waits and fires the timers that are due, one at a time.
+    /// Handles each timeout or timer that is due, and runs the program after each. Fails if the program wakes up too often.
     fn expire_deadlines(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         while self.tracer.expire_next() {
             self.run_until_idle(timeout)?;
@@ -182,8 +183,8 @@ impl TracedProcess {
         if self.process.output.len() > MAX_STEP_BYTES {
             return Err(ProcessFailure::Floods);
         }
-        let was_pipe_full = self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES;
-        Ok(self.write_pending_input()? | self.exchange_packets() | was_pipe_full)
+        let may_have_blocked_writer = self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES;
+        Ok(self.write_pending_input()? | self.exchange_packets() | may_have_blocked_writer)
     }
 
     /// Moves data between the sockets and the network. Returns whether this may have unblocked a thread.

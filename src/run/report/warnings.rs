@@ -1,4 +1,4 @@
-//! The warnings of the text report. A scenario with a thousand faults may have a thousand warnings of one kind.
+//! Groups similar warnings for the text report, because a scenario with a thousand faults may get a thousand warnings of one kind.
 
 use crate::base::hash::IndexSet;
 
@@ -23,7 +23,8 @@ pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
     lines
 }
 
-/// Returns the key that groups similar warnings: the text without its `[index]` and, for a deviation, without the trailing ` (...)`.
+/// Returns the key that groups similar warnings: `faults[3] has no effect` becomes `faults has no effect`.
+/// Warnings about `deviations` also lose their trailing ` (...)`.
 fn grouping_key(warning: &str) -> String {
     let Some((list_name, text)) = warning.split_once('[') else { return warning.to_owned() };
     let text = text.split_once(']').map_or(text, |(_, text)| text);

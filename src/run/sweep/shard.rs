@@ -1,6 +1,6 @@
 //! A shard of a sweep: a contiguous range of its seeds.
 //!
-//! This module does not know machines or schedulers. The caller always gives the shard's number and the number of shards.
+//! This module knows nothing of job schedulers such as Slurm: the caller passes the shard's number and the number of shards.
 
 use std::fmt;
 use std::ops::Range;
@@ -66,13 +66,11 @@ impl FromStr for Shard {
     fn from_str(text: &str) -> Result<Shard, ShardError> {
         let malformed = || ShardError::Shape(text.to_owned());
         let (number, count) = text.split_once('/').ok_or_else(malformed)?;
-        let (number, count) =
-            (number.parse().map_err(|_| malformed())?, count.parse().map_err(|_| malformed())?);
-        match count {
-            0 => Err(malformed()),
-            _ if !(1..=count).contains(&number) => Err(ShardError::Range { number, count }),
-            _ => Ok(Shard { number, count }),
-        }
+        let (Ok(number), Ok(count @ 1..)) = (number.parse::<u64>(), count.parse::<u64>()) else {
+            return Err(malformed());
+        };
+        let is_in_range = (1..=count).contains(&number);
+        is_in_range.then_some(Shard { number, count }).ok_or(ShardError::Range { number, count })
     }
 }
 

@@ -23,10 +23,8 @@ pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> V
                 // Rejection sampling with a bounded number of attempts. Free targets rarely run out, because `inbound >= outbound`.
                 for _ in 0..count.saturating_mul(4) {
                     let peer = stream.below(count.into()) as u32;
-                    if out_degree < outbound
-                        && in_degree[peer as usize] < inbound
-                        && can_link(&links, node, peer)
-                    {
+                    let has_room = out_degree < outbound && in_degree[peer as usize] < inbound;
+                    if has_room && can_link(&links, node, peer) {
                         in_degree[peer as usize] += 1;
                         link(&mut links, node, peer);
                         out_degree += 1;
@@ -87,6 +85,7 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
         edges.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
     edges.iter().for_each(|[a, b]| link(links, *a, *b));
+    // The first `count` edges form the ring, and stay in place.
     let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
     for _ in 0..SWAPS_PER_LINK * edges.len() {
         let [first, second] = [(); 2].map(|()| stream.below(edges.len() as u64) as usize);

@@ -1,4 +1,4 @@
-//! Simulates single trials: which nodes are informed, and in which order. This order determines when nodes send.
+//! Simulates single trials of spreading a rumour: which nodes are informed (learn the rumour), and in which round.
 //!
 //! No random numbers are drawn once the state cannot change any more, because all nodes are informed or all messages are lost. The number
 //! of messages is computed from the rounds in which nodes were informed. This module computes no statistics.
@@ -25,28 +25,28 @@ pub(super) struct TrialRunner {
     pub(super) loss: Chance,
     /// Number of peers that a node contacts in a round.
     pub(super) fanout: usize,
-    /// The neighbours of each node, if not all nodes are neighbours.
+    /// The neighbours of each node. `None` for the complete graph.
     pub(super) links: Option<Arc<Links>>,
     plan: ContactPlan,
-    /// One bit for each node: whether it is informed. The unused bits of the last word are set.
+    /// One bit for each node: whether it is informed. The padding bits of the last word are set, so that they never pull.
     informed_bits: Vec<u64>,
     /// The informed nodes in the order in which they were informed. Entries from index `informed_count` on are unused.
     informed_order: Vec<u32>,
-    /// For each entry of `informed_order`, the node that informed it. Filled only for [`Sender::LeftOut`].
+    /// For each entry of `informed_order`, the node that informed it. Empty unless nodes skip their informer ([`Sender::LeftOut`]).
     informed_by: Vec<u32>,
-    /// Number of informed nodes.
     informed_count: usize,
+    /// The informed nodes, grouped by the round in which they were informed.
     pub(super) waves: Vec<Wave>,
     /// Number of leading entries of `waves` whose nodes no longer push with the full fanout.
     finished_waves: usize,
-    /// Uninformed nodes that are waiting for their pull targets to be drawn as a block.
+    /// Uninformed nodes whose pull targets are not drawn yet. Targets are drawn for many nodes at once.
     pending_pulls: Vec<u32>,
     sampler: ContactSampler,
     sums: TrialSums,
     is_interrupted: bool,
 }
 
-/// The contacts of a node in each round after it was informed.
+/// How many peers a node contacts in each round, by its role.
 #[derive(Clone, Copy, Debug)]
 struct ContactPlan {
     /// The pushes of the source in one round.
@@ -76,7 +76,7 @@ impl ContactPlan {
                 (full, copies.checked_div(fanout).unwrap_or(0), copies.checked_rem(fanout).unwrap_or(0))
             }
         };
-        // A pull fails if its request or its response is lost.
+        // A pull fails if its request or its response is lost: 1 - (1 - loss)^2.
         let loss = setting.loss.as_f64();
         let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
         let partial = Contacts::new(leftover_copies, peer_count, setting.loss);
@@ -129,7 +129,6 @@ impl TrialRunner {
         Ok(runner)
     }
 
-    /// Returns whether a trial was abandoned.
     pub(super) fn is_interrupted(&self) -> bool {
         self.is_interrupted
     }
@@ -142,7 +141,7 @@ impl TrialRunner {
     /// Simulates a trial. Abandons it if `stop` is set.
     pub(super) fn run_trial(&mut self, mut stream: Stream, stop: &AtomicBool) {
         let result = match self.links.clone() {
-            None => self.spread(&mut stream, stop).map(|()| self.messages()),
+            None => self.spread(&mut stream, stop).map(|()| self.count_messages()),
             Some(links) => self.spread_on_links(&links, &mut stream, stop),
         };
         match result {
@@ -203,7 +202,8 @@ impl TrialRunner {
         }
     }
 
-    /// Returns this round's senders as ranges in `informed_order`: `(senders with the full fanout, senders of a smaller last batch)`.
+    /// Returns the nodes that push in this round, as two ranges in `informed_order`. The first range pushes with the full fanout.
+    /// The second has fewer messages left than the fanout, and sends them now.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
         let has_finished =
             |wave: &Wave| u64::from(wave.round).saturating_add(self.plan.full_rounds) < u64::from(round);
@@ -237,7 +237,7 @@ impl TrialRunner {
             check_stop(stop)?;
             let block_end = senders.end.min(block_start + contacts.nodes_per_block());
             self.grow_informed_order((block_end - block_start) * contacts.fanout);
-            // A node excludes the node that informed it. The source, at index 0, was informed by no node.
+            // If `informed_by` is filled, no node pushes back to its informer. The source, at index 0, has no informer.
             let excluded = self.informed_by.get(block_start..block_end).filter(|_| block_start > 0);
             let targets =
                 self.sampler.draw(&contacts, &self.informed_order[block_start..block_end], excluded, stream);
@@ -258,7 +258,7 @@ impl TrialRunner {
         Ok(())
     }
 
-    /// Simulates the pulls of all uninformed nodes. `informed_bits` is updated last, so newly informed nodes do not respond in the same round.
+    /// Simulates the pulls of all uninformed nodes. Updates `informed_bits` last, so that a node answers pulls only from the next round on.
     fn pull(&mut self, stream: &mut Stream, stop: &AtomicBool) -> Result<(), Interrupted> {
         let old_count = self.informed_count;
         for index in 0..self.informed_bits.len() {
@@ -310,19 +310,19 @@ impl TrialRunner {
         }
     }
 
-    /// Returns the number of messages, computed from the rounds in which nodes were informed.
-    fn messages(&self) -> u64 {
+    /// Returns the number of messages that the finished trial sent, computed from the rounds in which nodes were informed.
+    fn count_messages(&self) -> u64 {
         let fanout = self.plan.source.fanout as u64;
         let count_wave_messages = |wave: &Wave| {
-            let rounds = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
-            let copies = match self.mode {
-                Mode::Push => fanout * rounds,
-                Mode::PushOnce(_) if wave.round == 0 => fanout * rounds.min(1),
-                Mode::PushOnce(_) => self.plan.relay.fanout as u64 * rounds.min(1),
-                Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds)),
+            let rounds_left = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
+            let messages_per_node = match self.mode {
+                Mode::Push => fanout * rounds_left,
+                Mode::PushOnce(_) if wave.round == 0 => fanout * rounds_left.min(1),
+                Mode::PushOnce(_) => self.plan.relay.fanout as u64 * rounds_left.min(1),
+                Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds_left)),
                 Mode::Pull | Mode::PushPull => 0,
             };
-            copies * u64::from(wave.count)
+            messages_per_node * u64::from(wave.count)
         };
         match (self.mode, self.rounds) {
             (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),

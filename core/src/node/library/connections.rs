@@ -17,9 +17,9 @@ use crate::node::{Context, Node};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Frame<M> {
-    /// Content of the connection.
+    /// One message of the application.
     Data {
-        /// The ends of the connection.
+        /// The ids that identify the connection.
         ends: Ends,
         /// Sequence number, from 0.
         number: u64,
@@ -28,14 +28,14 @@ pub enum Frame<M> {
     },
     /// A cumulative acknowledgement. Also sent as a keep-alive on an idle connection.
     Ack {
-        /// The ends of the connection.
+        /// The ids that identify the connection.
         ends: Ends,
-        /// Number of messages that arrived without a gap.
+        /// Number of messages received in order, which is also the next expected sequence number.
         received: u64,
     },
     /// Ends a connection.
     Close {
-        /// The ends of the connection.
+        /// The ids that identify the connection.
         ends: Ends,
     },
 }
@@ -79,7 +79,7 @@ pub enum Arrival<M> {
 pub struct Connections<M> {
     timeout: Span,
     peers: BTreeMap<NodeId, Connection<M>>,
-    /// Each peer's id for its last closed connection. Late frames of this connection must not open a new one.
+    /// For each peer, the connection id that it used in the last closed connection. Late frames with that id must not open a new one.
     closed_ids: BTreeMap<NodeId, u64>,
 }
 
@@ -97,7 +97,7 @@ struct Connection<M> {
     out_of_order: BTreeMap<u64, M>,
     /// When the last frame from the peer arrived.
     received_at: Time,
-    /// When this node last sent something.
+    /// When this node last sent a frame to the peer.
     sent_at: Time,
 }
 
@@ -151,7 +151,7 @@ impl<M: Clone> Connections<M> {
         Some(connection.ends())
     }
 
-    /// Processes a frame. Returns the messages that are now in order, and whether the connection broke.
+    /// Processes a frame. Returns the messages that can now be delivered in order, and [`Arrival::Broken`] if a connection broke.
     pub fn receive<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -200,14 +200,15 @@ impl<M: Clone> Connections<M> {
         arrivals
     }
 
-    /// Retransmits unacknowledged messages, closes silent connections, and sets the timer again. Returns the peers whose connections are broken.
+    /// Retransmits unacknowledged messages, closes connections that timed out, and sets `timer` again. Returns the timed-out peers.
     pub fn tick<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
         timer: N::Timer,
     ) -> Vec<NodeId> {
-        ctx.set_timer(timer, self.tick_interval());
-        let now = ctx.now();
+        let (now, tick) = (ctx.now(), Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1)));
+        let keep_alive_interval = Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE);
+        ctx.set_timer(timer, tick);
         let has_expired = |since: Time| now.since(since) > self.timeout;
         let is_broken = |connection: &Connection<M>| {
             has_expired(connection.received_at)
@@ -216,7 +217,6 @@ impl<M: Clone> Connections<M> {
         let broken = self.peers.iter().filter(|(_, connection)| is_broken(connection));
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
         broken.iter().for_each(|peer| self.close(ctx, *peer));
-        let tick = self.tick_interval();
         for (peer, connection) in &mut self.peers {
             let (ends, first_seq) = (connection.ends(), connection.acked);
             for (number, outgoing) in (first_seq..).zip(&mut connection.unacked) {
@@ -226,26 +226,20 @@ impl<M: Clone> Connections<M> {
                 }
             }
             // Keep-alive: without it, an idle connection would time out.
-            if ends.receiver.is_some()
-                && now.since(connection.sent_at) >= Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE)
-            {
+            if connection.remote_id.is_some() && now.since(connection.sent_at) >= keep_alive_interval {
                 connection.sent_at = now;
                 ctx.send(*peer, Frame::Ack { ends, received: connection.received });
             }
         }
         broken
     }
-
-    fn tick_interval(&self) -> Span {
-        Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1))
-    }
 }
 
 impl<M> Connection<M> {
-    fn new(local_id: u64, remote_id: Option<u64>, now: Time) -> Connection<M> {
+    fn new(random_word: u64, remote_id: Option<u64>, now: Time) -> Connection<M> {
         Connection {
             // Keep 53 bits, so that the id is exact in JSON parsers that use `f64`.
-            local_id: local_id >> 11,
+            local_id: random_word >> 11,
             remote_id,
             acked: 0,
             unacked: VecDeque::new(),
@@ -260,7 +254,8 @@ impl<M> Connection<M> {
         Ends { sender: self.local_id, receiver: self.remote_id }
     }
 
-    /// Returns whether a frame with these ends belongs to this connection. Connections that both nodes open at the same time merge into one.
+    /// Returns whether a frame with these ids belongs to this connection. An id that is still unknown matches any, so if both nodes
+    /// open a connection at the same time, the two become one.
     fn accepts(&self, ends: Ends) -> bool {
         self.remote_id.is_none_or(|remote_id| remote_id == ends.sender)
             && ends.receiver.is_none_or(|receiver| receiver == self.local_id)

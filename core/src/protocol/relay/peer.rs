@@ -1,41 +1,40 @@
-//! What a relay node knows and assumes about a peer. It knows nothing about messages and the network.
+//! The state that a relay node keeps for each peer. This module knows neither messages nor the network.
 
 use super::stream::StreamId;
 use super::vector::VersionVector;
 use crate::base::time::{Span, Time};
 
-/// What is known and assumed about a peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RelayPeer {
-    /// The disk named in the peer's last message.
+    /// The nonce (random id) of the peer's disk, from its last message.
     disk: Option<u64>,
     /// Disks that the peer seems to have lost.
     lost_disks: Vec<LostDisk>,
-    /// The values that the peer has reported.
+    /// The values that the peer has reported having.
     pub(super) known: VersionVector,
-    /// The values that this node has sent to the peer, or that the peer should get from another node. The messages may have been lost.
+    /// The values that should be on their way to the peer, from this node or another one. They may have been lost.
     pub(super) sent: VersionVector,
-    /// The values that this node has reported to the peer. The messages may have been lost.
+    /// The values that this node has told the peer it has. Those messages may have been lost.
     pub(super) reported: VersionVector,
     /// The total number of values that the peer has reported.
     pub(super) value_count: u64,
-    /// The values that the peer must acknowledge before a timeout; empty if there is no timeout.
+    /// The stream lengths that the peer must acknowledge before the running timeout expires. Empty if no timeout is running.
     pub(super) awaiting_ack: Vec<(StreamId, u64)>,
     /// The id of the query that the peer has not answered.
     pub(super) open_query: Option<u64>,
     pub(super) status: PeerStatus,
     /// Whether the peer has named this node as its hub.
     pub(super) is_follower: bool,
-    /// Whether the timer for an acknowledgement to the peer is set. Another message may carry the acknowledgement earlier.
+    /// Whether a delayed acknowledgement to the peer is scheduled.
     pub(super) has_ack_timer: bool,
-    /// The last clock value from the peer, and the time of its arrival by this node's clock.
+    /// The last clock reading that the peer sent, as (the peer's time, this node's time at its arrival).
     pub(super) last_clock: Option<(Time, Time)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct LostDisk {
     nonce: u64,
-    /// The id of this node's first query after the loss. The disk still exists if it answers this query or a later one.
+    /// The id of this node's first query after the loss. An answer from this disk to that query or a later one proves that it exists.
     first_query_id: u64,
 }
 
@@ -125,7 +124,7 @@ impl RelayPeer {
         length.min(self.known.len_of(id)) > self.reported.len_of(id)
     }
 
-    /// Whether the peer has values that this node lacks. A `value_count` above the sum of its reported stream lengths also suggests this.
+    /// Whether the peer has values that this node lacks, or may have: its `value_count` exceeds the sum of the stream lengths it reported.
     pub(super) fn is_ahead(&self, own_lengths: &VersionVector) -> bool {
         !own_lengths.covers(&self.known) || self.known.sum() < self.value_count
     }

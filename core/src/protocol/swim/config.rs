@@ -69,11 +69,11 @@ impl Default for Config {
     }
 }
 
-/// Lifeguard's longest suspicion, in multiples of the shortest.
+/// With the Lifeguard extension, how many times longer a suspicion lasts while no other node has confirmed it.
 const MAX_SUSPICION_FACTOR: f64 = 6.0;
 
 impl Config {
-    /// Returns how long a node waits for a direct answer.
+    /// Returns how long a node waits for the reply to a ping, before it asks other nodes to probe the member.
     pub(super) fn ping_timeout(&self) -> Span {
         self.timeout.min(Span::from_nanos(self.period.as_nanos() / 2))
     }
@@ -82,7 +82,7 @@ impl Config {
     pub(super) fn suspicion_timeout(&self, member_count: u32, confirmations: u32) -> Span {
         let min_nanos =
             self.period.as_nanos() * u64::from(self.suspicion) * u64::from(gossip_rounds(member_count));
-        // In a small cluster there are not enough nodes to confirm a suspicion.
+        // Require no more confirmations than a small cluster can give.
         let needed_confirmations = self.confirmations.min(member_count.saturating_sub(3));
         if needed_confirmations == 0 {
             return Span::from_nanos(min_nanos);
@@ -102,7 +102,7 @@ impl Config {
 
 /// Returns ln(members + 1), rounded up: proportional to the number of gossip rounds needed to reach all members.
 fn gossip_rounds(members: u32) -> u32 {
-    // Each message needs this number, and a few multiplications are faster than a logarithm.
+    // This runs for every message, and a few multiplications are faster than a logarithm.
     let (mut rounds, mut power_of_e) = (1, E);
     while power_of_e < f64::from(members) + 1.0 {
         (rounds, power_of_e) = (rounds + 1, power_of_e * E);

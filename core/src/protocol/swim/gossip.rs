@@ -8,7 +8,7 @@ use crate::base::id::NodeId;
 /// The updates that have not reached the retransmit limit. There is at most one for each member.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PiggybackQueue {
-    /// Sorted by `times_sent`, and then by the order of insertion. Replaced updates are removed lazily.
+    /// Sorted by `times_sent`, and then by the order of insertion. May still contain updates that a newer one has replaced.
     queue: VecDeque<QueuedUpdate>,
     /// The sequence number of the current update about each member.
     seq_by_member: BTreeMap<NodeId, u64>,
@@ -36,7 +36,7 @@ impl PiggybackQueue {
         }
     }
 
-    /// Returns up to `max_count` updates for a message. Each is sent `repeats` times in total.
+    /// Returns up to `max_count` updates for one message, least often sent first. Drops each update once it was sent `repeats` times.
     pub(super) fn take(&mut self, max_count: usize, repeats: u32) -> Vec<News> {
         self.batch.clear();
         while self.batch.len() < max_count

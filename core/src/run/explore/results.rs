@@ -9,7 +9,7 @@ use crate::base::text::format_thousands;
 use crate::run::determinism::replay_hint;
 use crate::sim::deviations::Deviation;
 
-/// Whether a better protocol could have passed a failing run.
+/// The class of a failing run: whether the protocol is to blame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Class {
@@ -24,7 +24,7 @@ pub enum Class {
 /// A failing run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// Whether a better protocol could have passed.
+    /// Whether the protocol is to blame.
     pub class: Class,
     /// Kind of failure, as returned by [`Summary::fingerprint`](crate::run::Summary::fingerprint).
     pub fingerprint: String,
@@ -36,22 +36,22 @@ pub struct Failure {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FailureKind {
-    /// Whether a better protocol could have passed.
+    /// Whether the protocol is to blame.
     pub class: Class,
-    /// Kind of failure.
+    /// The text that all runs with this kind of failure share, as returned by [`Summary::fingerprint`](crate::run::Summary::fingerprint).
     pub fingerprint: String,
     /// Number of runs with this failure.
     pub count: u64,
     /// The deviations of the first such run.
     pub first: Vec<Deviation>,
-    /// Position of the first such run, counted from 1.
+    /// Position of the first such run among the runs with the same number of deviations, counted from 1.
     pub place: u64,
-    /// The scenario file of the first such run. Only [`explore`](super::explore) sets it.
+    /// The text of a scenario file that replays the first such run. Only [`explore`](super::explore) sets it.
     #[serde(skip)]
     pub scenario: Option<String>,
 }
 
-/// Results of some of the runs with the same number of deviations.
+/// Results of a batch of consecutive runs that all have the same number of deviations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Part {
@@ -80,16 +80,15 @@ impl Part {
     /// Adds the result of a run.
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
-        if let Some(Failure { class, fingerprint, deviations }) = failure {
-            self.merge_failure(FailureKind {
-                class,
-                fingerprint,
-                count: 1,
-                first: deviations,
-                place: self.runs,
-                scenario: None,
-            });
-        }
+        let Some(Failure { class, fingerprint, deviations: first }) = failure else { return };
+        self.merge_failure(FailureKind {
+            class,
+            fingerprint,
+            count: 1,
+            first,
+            place: self.runs,
+            scenario: None,
+        });
     }
 
     /// Adds a kind of failure, or increases its count if it is already listed.
@@ -158,16 +157,16 @@ impl ExploreResults {
         self.0.entry(deviations).or_default().mark_incomplete();
     }
 
-    /// Returns the highest number of deviations that the protocol has survived in all possible runs. Returns `None` if the run without deviations
-    /// failed or was not made.
+    /// Returns the highest number of deviations up to which all runs were made and none broke the protocol.
+    /// Returns `None` if that does not even hold for the run without deviations.
     pub fn survived_depth(&self) -> Option<u32> {
         let passed_levels =
             self.0.iter().take_while(|(_, level)| level.is_complete() && level.failing(Class::Broken) == 0);
         passed_levels.last().map(|(deviations, _)| *deviations)
     }
 
-    /// Removes the levels after the one that [finishes](ExploreResults::is_finished) the exploration. A shard may have explored further levels, because
-    /// it does not see the failures of other shards.
+    /// Removes the results for more deviations than were needed to [finish](ExploreResults::is_finished) the exploration.
+    /// A shard may go that far, because it does not see the failures of other shards.
     #[must_use]
     pub fn without_excess_levels(self) -> ExploreResults {
         let mut results = ExploreResults::default();
@@ -180,7 +179,7 @@ impl ExploreResults {
         results
     }
 
-    /// Returns whether the minimum number of deviations that break the protocol is known.
+    /// Returns whether some run broke the protocol, so that the minimum number of deviations that break it is known.
     pub fn has_answer(&self) -> bool {
         self.minimal_failure(Class::Broken).is_some()
     }
@@ -213,7 +212,7 @@ impl ExploreResults {
         self.0.values().all(Part::is_complete)
     }
 
-    /// Returns whether the protocol survived: all runs were made, none broke the protocol, and the result is not [empty](ExploreResults::empty).
+    /// Returns whether all runs were made, none broke the protocol, and the result is not [vacuous](ExploreResults::vacuous_reason).
     pub fn survived(&self) -> bool {
         !self.has_answer() && self.is_complete() && self.vacuous_reason().is_none()
     }
@@ -238,7 +237,7 @@ impl fmt::Display for ExploreResults {
     }
 }
 
-/// Display of the results of one shard, which does not claim anything about the runs of other shards.
+/// Displays the results of one shard, in wording that claims nothing about the runs of other shards.
 #[derive(Debug)]
 pub struct OfShard<'a>(pub &'a ExploreResults);
 
@@ -249,7 +248,7 @@ impl fmt::Display for OfShard<'_> {
 }
 
 impl ExploreResults {
-    /// Writes one line for each number of deviations, and then the smallest failures.
+    /// Writes one line for each number of deviations, then the smallest failures. `pass_label` begins the lines without a broken run.
     fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {
             let label = match (level.failing(Class::Broken), level.cut_off) {

@@ -11,7 +11,7 @@ use crate::scenario::groups::NodeGroup;
 use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::sim::network::LinkOverride;
 
-/// A list whose entries can be removed.
+/// A list in a scenario from which the shrinker can remove entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum List {
     Faults,
@@ -41,32 +41,25 @@ impl List {
         }
     }
 
-    /// Returns the scenario without these entries. Returns `None` if it would have no node or no operation left.
+    /// Returns the scenario without the entries in `range`. Returns `None` if that removes its last node or its last operation.
     pub(super) fn without(self, scenario: &Scenario, range: Range<usize>) -> Option<Scenario> {
-        let smaller = self.without_entries(scenario, range)?;
-        let has_operations =
-            |scenario: &Scenario| scenario.operations.as_ref().is_some_and(|list| !list.is_empty());
-        (has_operations(&smaller) || !has_operations(scenario)).then_some(smaller)
-    }
-
-    fn without_entries(self, scenario: &Scenario, range: Range<usize>) -> Option<Scenario> {
-        match self {
-            List::Faults => {
-                Some(Scenario { faults: without_range(&scenario.faults, range), ..scenario.clone() })
-            }
+        let smaller = match self {
+            List::Faults => Scenario { faults: without_range(&scenario.faults, range), ..scenario.clone() },
             List::Deviations => {
-                Some(Scenario { deviations: without_range(&scenario.deviations, range), ..scenario.clone() })
+                Scenario { deviations: without_range(&scenario.deviations, range), ..scenario.clone() }
             }
             List::Operations => {
                 let operations = scenario.operations.as_ref().map(|list| without_range(list, range));
-                Some(Scenario { operations, ..scenario.clone() })
+                Scenario { operations, ..scenario.clone() }
             }
             List::Nodes => {
                 let present: Vec<NodeId> = scenario.members().iter().collect();
                 let removed = NodeSet::from_nodes(present[range].iter().copied());
-                (removed.iter().count() < present.len()).then(|| without_nodes(scenario, &removed))
+                (removed.iter().count() < present.len()).then(|| without_nodes(scenario, &removed))?
             }
-        }
+        };
+        let has_operations = |scenario| List::Operations.length(scenario) > 0;
+        (has_operations(&smaller) || !has_operations(scenario)).then_some(smaller)
     }
 }
 
@@ -105,7 +98,7 @@ fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     (!remaining.is_empty()).then_some(remaining)
 }
 
-/// Removes nodes from a group. Also removes its weight, which explicit operations do not need. Returns `None` if no node is left.
+/// Removes nodes from a group, or returns `None` if none is left. Clears its request weight, which explicit operations ignore.
 fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup> {
     let nodes = match &group.nodes {
         Some(Group::Nodes(nodes)) => Some(Group::Nodes(subtract(nodes, removed)?)),
@@ -155,7 +148,7 @@ fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
     Some(fault)
 }
 
-/// Returns the sets of nodes that a fault names, unless it is a partition or a link override.
+/// Returns the sets of nodes that a fault names. Returns none for a partition or a link override.
 pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
     use FaultKind::*;
     match kind {

@@ -54,13 +54,10 @@ impl Churn {
         let mut faults = Vec::new();
         let mut at = Time::ZERO + stream.weibull(self.session, self.shape);
         while at < end {
-            let lasts = stream.weibull(self.absence, self.shape) + Span::from_nanos(1);
-            faults.push(Fault {
-                at,
-                lasts: Some(lasts),
-                fault: FaultKind::Crash(NodeSet::from_nodes([node])),
-            });
-            at = at + lasts + stream.weibull(self.session, self.shape) + Span::from_nanos(1);
+            let downtime = stream.weibull(self.absence, self.shape) + Span::from_nanos(1);
+            let fault = FaultKind::Crash(NodeSet::from_nodes([node]));
+            faults.push(Fault { at, lasts: Some(downtime), fault });
+            at = at + downtime + stream.weibull(self.session, self.shape) + Span::from_nanos(1);
         }
         faults
     }
@@ -113,8 +110,9 @@ impl Nemesis {
     pub fn expected_for(&self, time_limit: Span, nodes: u32) -> f64 {
         let has_churn = self.kinds.contains(&NemesisKind::Churn);
         let Churn { session, absence, .. } = self.churn.unwrap_or_default();
-        let per_node = time_limit.as_secs_f64() / (session + absence).as_secs_f64().max(1e-9);
-        self.expected_fault_count(time_limit) + if has_churn { f64::from(nodes) * per_node } else { 0.0 }
+        let crashes_per_node = time_limit.as_secs_f64() / (session + absence).as_secs_f64().max(1e-9);
+        let churn_faults = if has_churn { f64::from(nodes) * crashes_per_node } else { 0.0 };
+        self.expected_fault_count(time_limit) + churn_faults
     }
 
     /// Returns the approximate number of faults in a run, without those of the kind "churn".
@@ -122,41 +120,27 @@ impl Nemesis {
         self.kinds.len() as f64 * time_limit.as_secs_f64() / (2.0 * self.interval.as_secs_f64())
     }
 
-    /// Returns the path of the first invalid key, relative to the nemesis, and a description.
+    /// Returns the first invalid key, such as `churn.session`, and an error message for it.
     pub fn validation_error(&self) -> Option<(String, String)> {
-        if self.interval == Span::ZERO {
-            return Some((
-                "interval".into(),
-                "an interval of 0s has no effect; write a longer duration".into(),
-            ));
-        }
-        if self.churn.is_some() && !self.kinds.contains(&NemesisKind::Churn) {
-            return Some((
-                "churn".into(),
-                "it has no effect without the kind \"churn\"; add the kind, or remove the key".into(),
-            ));
-        }
-        if self.churn.is_some_and(|churn| churn.session.is_zero()) {
-            return Some((
-                "churn.session".into(),
-                "nodes must stay for some time; write a longer duration".into(),
-            ));
-        }
-        if self.kinds.is_empty() {
-            return Some((
-                "kinds".into(),
-                "the list is empty; name a kind of fault, or leave out `nemesis`".into(),
-            ));
-        }
-        let duplicate = (1..self.kinds.len()).find(|i| self.kinds[..*i].contains(&self.kinds[*i]));
-        duplicate.map(|i| (format!("kinds.{i}"), "the kind is named twice".into()))
+        let (key, message) = if self.interval == Span::ZERO {
+            ("interval", "an interval of 0s has no effect; write a longer duration")
+        } else if self.churn.is_some() && !self.kinds.contains(&NemesisKind::Churn) {
+            ("churn", "it has no effect without the kind \"churn\"; add the kind, or remove the key")
+        } else if self.churn.is_some_and(|churn| churn.session.is_zero()) {
+            ("churn.session", "nodes must stay for some time; write a longer duration")
+        } else if self.kinds.is_empty() {
+            ("kinds", "the list is empty; name a kind of fault, or leave out `nemesis`")
+        } else {
+            let duplicate = (1..self.kinds.len()).find(|i| self.kinds[..*i].contains(&self.kinds[*i]))?;
+            return Some((format!("kinds.{duplicate}"), "the kind is named twice".into()));
+        };
+        Some((key.into(), message.into()))
     }
 
-    /// Draws the faults of a run. Each kind has its own random stream, so removing a kind does not change the faults
-    /// of other kinds.
+    /// Draws the faults of a run. Each kind has its own random stream, so removing a kind does not change the faults of other kinds.
     ///
     /// In the profile "maelstrom" the first partition begins at time 0, as in Maelstrom. The first kill and the first suspension begin 1 ns
-    /// later, because a process must have started before it can be killed. If both are chosen, they share one schedule.
+    /// later, because a process must have started before it can be killed. Kills and suspensions then share one schedule.
     pub fn draw(&self, seed: u64, time_limit: Span, members: &Members, profile: Profile) -> Vec<Fault> {
         if self.kinds.contains(&NemesisKind::Swarm) {
             return self.draw_swarm(seed, time_limit, members);
@@ -174,12 +158,10 @@ impl Nemesis {
         }
         for kind in self.kinds.iter().filter(|kind| !(shares_schedule && process_kinds.contains(kind))) {
             if *kind == NemesisKind::Churn {
-                let key = key_of(*kind);
                 let churn = self.churn.unwrap_or_default();
-                let nodes = (0..members.id_count()).map(NodeId);
-                faults.extend(
-                    nodes.flat_map(|node| churn.draw(node, end, &mut key.with(node.0.into()).stream())),
-                );
+                for node in (0..members.id_count()).map(NodeId) {
+                    faults.extend(churn.draw(node, end, &mut key_of(*kind).with(node.0.into()).stream()));
+                }
                 continue;
             }
             let mut stream = key_of(*kind).stream();
@@ -201,8 +183,8 @@ impl Nemesis {
     }
 }
 
-/// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's `nemesis/combined.clj`. Each step picks one of the two
-/// kinds at random, and ends its active fault or begins a new one.
+/// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's `nemesis/combined.clj`.
+/// Each step picks a kind at random. If a fault of that kind is active, it ends; otherwise one begins.
 fn draw_shared_schedule(
     kinds: [NemesisKind; 2],
     max_delay: Span,
@@ -243,7 +225,7 @@ pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     draw_nodes(members, stream, |_| size)
 }
 
-/// Shuffles all nodes, and returns as many of them as `draw_size` then asks for.
+/// Returns a random set of nodes. Its size is drawn by `draw_size`, after the shuffle.
 fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut Stream) -> u64) -> NodeSet {
     let mut nodes: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut nodes);
@@ -261,7 +243,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
     match kind {
         NemesisKind::Partition => {
             use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
-            // With two nodes, a third is 0 nodes, and a ring cuts nothing.
+            // With up to two nodes, `MinorityThird` and `Ring` would cut no link.
             let kinds: &[DrawnPartition] = match members.id_count() {
                 ..=2 => &[Halves, IsolateOne, Bridge],
                 _ => &[Halves, Ring, IsolateOne, MinorityThird, Bridge],
@@ -284,8 +266,8 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             let nodes = pick_up_to(stream, third);
             // The offset is from -5 s to 5 s, and the rate from 0.5 to 2.
             let millis = stream.below(10_001) as i64 - 5_000;
-            let rate =
-                Rate::new((50 + stream.below(151)) as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
+            let rate_percent = 50 + stream.below(151);
+            let rate = Rate::new(rate_percent as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
             FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate })
         }
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),

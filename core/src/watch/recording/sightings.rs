@@ -1,4 +1,4 @@
-//! Tracks which values a node has if it emits no events about them, from messages, requests and reads.
+//! Infers which values a node has from its messages, requests and reads, for nodes that emit no events about values.
 //!
 //! A message shows only that a value was delivered to the node. The next read shows whether the node kept it. This module knows neither
 //! messages nor operations.
@@ -17,7 +17,7 @@ pub(super) struct Sightings(Vec<IndexMap<u32, Sighting>>);
 struct Sighting {
     /// When the value was first delivered.
     since: Time,
-    /// The JSON paths at which the value occurred. Some may turn out to be false matches.
+    /// The JSON paths at which messages held the value. A match may be a coincidence, such as a hop count that equals the value.
     paths: Vec<PathHash>,
     evidence: Evidence,
 }
@@ -31,7 +31,7 @@ pub enum Evidence {
     Shown,
 }
 
-/// The changes that follow from a read.
+/// How a read response differs from what was known about the node's values. Values are given by their index.
 #[derive(Debug, Default)]
 pub(super) struct ReadDiff {
     /// Values that a read returns for the first time.
@@ -48,7 +48,7 @@ impl Sightings {
         &mut self.0[node.index()]
     }
 
-    /// Records that a value was delivered to a node. Returns whether this is new information.
+    /// Records that a value was delivered to a node. Returns `false` if it arrived at this path before, or if a read already confirmed it.
     pub(super) fn record_delivery(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
         let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
         let sighting = self.values_mut(node).entry(value).or_insert_with(new_sighting);
@@ -63,7 +63,8 @@ impl Sightings {
         self.0.get(node.index())?.get(&value).map(|sighting| sighting.evidence)
     }
 
-    /// Updates the node's values from a read response, and returns the changes. The response may lack values delivered since `invoked_at`.
+    /// Updates the node's values from a read response, and returns the changes.
+    /// A value that was delivered after the read was invoked does not count as lacking.
     pub(super) fn apply_read(
         &mut self,
         invoked_at: Time,

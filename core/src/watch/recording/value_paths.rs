@@ -1,7 +1,7 @@
 //! Finds client values in message bodies of unknown schema, by learning which JSON paths hold values.
 //!
-//! Other numbers can equal a client value by chance, so two heuristics rule out a path. Either it has held a scalar that no client sent, such
-//! as a hop count. Or it keeps matching only the earliest values while clients send new ones, as round or bucket numbers do.
+//! Other numbers can equal a client value by chance. So a path is ruled out if it ever held a scalar that no client sent, as a hop count
+//! does. It is also ruled out if it matches only the earliest values while clients send new ones, as a round number does.
 
 use serde_json::value::RawValue;
 
@@ -15,7 +15,7 @@ use crate::watch::descriptions::Fields;
 pub(super) struct PathHash(u64);
 
 impl PathHash {
-    /// The root path. Also used for a value that came directly from a client request.
+    /// The empty path. It marks a value that came straight from a client's request, and is the root of all other paths.
     pub(super) const IN_REQUEST: PathHash = PathHash(0);
 
     fn child(self, key: &str) -> PathHash {
@@ -31,15 +31,14 @@ pub(super) type ValueMatches = IndexMap<u32, PathHash>;
 pub(super) struct ValuePaths {
     /// Paths that have held a non-null scalar that is not a known client value.
     rejected: IndexSet<PathHash>,
-    /// For each path, the (count, sum) of the recency scores of its matches. A score ranges from 0 for the first value of the run to 100 for
-    /// the newest value at the time of the match.
+    /// For each path, the (count, sum) of the recency scores of its matches: 0 for the run's first value, 100 for the newest so far.
     recency: IndexMap<PathHash, (u64, u64)>,
 }
 
-/// Recency is scored only once clients have sent more than this many values.
+/// Number of client values up to which no recency is scored.
 const MIN_VALUES_TO_SAMPLE: u64 = 10;
-/// Minimum mean recency score (0 to 100) of a path that holds client values. A lower mean suggests small numbers that match early values by
-/// chance. A path that carries the complete set of values scores 50.
+/// Minimum mean recency score (0 to 100) of a path that holds client values. For comparison, a path that lists all values scores 50,
+/// and a small counter that equals early values by chance scores near 0.
 const MIN_MEAN_RECENCY: u64 = 25;
 
 /// Fields of the Maelstrom protocol that any body may have.

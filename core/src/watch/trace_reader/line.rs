@@ -66,7 +66,7 @@ pub(super) struct TraceLine<'a> {
 impl TraceLine<'_> {
     /// Converts a line of format 1 to the current format.
     ///
-    /// Format 1 does not record whether a request changes anything. All requests except `read` count as changes.
+    /// Format 1 does not record whether a request is a write, so all requests except `read` are taken for writes.
     pub(super) fn migrate_from_1(&mut self) {
         for word in [Some(&mut self.kind), self.drop_cause.as_mut()].into_iter().flatten() {
             *word = word.replace('-', "_").into();
@@ -89,9 +89,9 @@ impl TraceLine<'_> {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
-        if let Some((_, text)) =
-            self.deviation.as_ref().and_then(|deviation| deviation.validation_error(members))
-        {
+        let deviation_error =
+            self.deviation.as_ref().and_then(|deviation| deviation.validation_error(members));
+        if let Some((_, text)) = deviation_error {
             return Err(text);
         }
         match &self.fault {
@@ -106,7 +106,7 @@ impl TraceLine<'_> {
     /// Passes the event of this line to the observer. Returns `None` if the kind is unknown, or a field is missing or invalid.
     pub(super) fn replay(&self, observer: &mut dyn Observer) -> Option<()> {
         let time = Time::from_nanos(self.at_ns);
-        let (src, dst) = (self.src.as_deref(), self.dst.as_deref());
+        let (src, dst, drop_cause) = (self.src.as_deref(), self.dst.as_deref(), self.drop_cause.as_deref());
         let node = || parse_node(self.node.as_deref()?);
         let request_ids = || Some((self.operation?, parse_client(src?)?, parse_node(dst?)?));
         let response_ids = || Some((self.operation?, parse_client(dst?)?, parse_node(src?)?));
@@ -118,6 +118,7 @@ impl TraceLine<'_> {
         };
         let from_ids =
             |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
+        // Declared here because the event borrows from them.
         let (rejection, unsent, timer);
         let event = match &*self.kind {
             "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
@@ -135,7 +136,7 @@ impl TraceLine<'_> {
                 TraceEvent::Invoke(operation, client, node, body()?, access)
             }
             "request" => from_ids(TraceEvent::Request, request_ids()?),
-            "drop_request" if self.drop_cause.as_deref() == Some(cause_name(Cause::Unread)) => {
+            "drop_request" if drop_cause == Some(cause_name(Cause::Unread)) => {
                 from_ids(TraceEvent::RequestUnread, request_ids()?)
             }
             "drop_request" => from_ids(TraceEvent::RequestDropped, request_ids()?),
@@ -151,17 +152,13 @@ impl TraceLine<'_> {
             }
             "late" => from_ids(TraceEvent::Late, response_ids()?),
             "deliver" => TraceEvent::Deliver(envelope()?, body()?),
-            "drop" if matches!(self.drop_cause.as_deref(), Some(BANDWIDTH | SIZE)) => {
-                let is_too_long = self.drop_cause.as_deref() == Some(SIZE);
-                unsent =
-                    Unsent(body()?, if is_too_long { SendFailure::TooLong } else { SendFailure::QueueFull });
+            "drop" if matches!(drop_cause, Some(BANDWIDTH | SIZE)) => {
+                let failure =
+                    if drop_cause == Some(SIZE) { SendFailure::TooLong } else { SendFailure::QueueFull };
+                unsent = Unsent(body()?, failure);
                 TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
             }
-            "drop" => TraceEvent::Drop(
-                envelope()?,
-                parse_cause(self.drop_cause.as_deref()?, self.fault_index)?,
-                body()?,
-            ),
+            "drop" => TraceEvent::Drop(envelope()?, parse_cause(drop_cause?, self.fault_index)?, body()?),
             "ask" => TraceEvent::Asks(parse_node(src?)?, Service::from_name(dst?)?, body()?),
             "answer" => TraceEvent::Told(parse_node(dst?)?, Service::from_name(src?)?, body()?),
             DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::from_name(src?)?, body()?),
@@ -224,11 +221,11 @@ impl Payload for TracePayload<'_> {
 
 /// Returns whether a JSON text contains the value at any depth.
 fn mentions(json: &str, value: &Value) -> bool {
+    let items = || serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
+    let fields = || serde_json::from_str::<Fields<'_>>(json).unwrap_or_default();
     Value::parse(json).is_ok_and(|parsed| parsed == *value)
-        || serde_json::from_str::<Vec<&RawValue>>(json)
-            .is_ok_and(|items| items.iter().any(|item| mentions(item.get(), value)))
-        || serde_json::from_str::<Fields<'_>>(json)
-            .is_ok_and(|fields| fields.iter().any(|(key, item)| key != "type" && mentions(item.get(), value)))
+        || items().iter().any(|item| mentions(item.get(), value))
+        || fields().iter().any(|(key, item)| key != "type" && mentions(item.get(), value))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! State of the clients of logs: the keys that each client follows, and the next offset of each key.
+//! State of the clients of logs: the keys that each client polls, and the next offset to read for each key.
 //!
-//! The clients copy two quirks of Maelstrom's client. A client that starts to follow a key begins at offset 0, not at the committed offset.
-//! A client whose commit was rejected still continues from its new position.
+//! The clients copy two quirks of Maelstrom's client. A client polls a new key from offset 0, not from the committed offset.
+//! And a client whose commit was rejected still continues after the messages that it polled.
 
 use super::{Offsets, Request, Response, max_offset};
 use crate::base::hash::IndexMap;
@@ -28,7 +28,7 @@ pub(super) struct Consumers {
 
 #[derive(Debug, Default)]
 struct Consumer {
-    /// The next offset of each key that the client follows.
+    /// The keys that the client polls, each with the next offset to read.
     next_offsets: Offsets,
     /// Response to the last poll, held back until the commit that follows the poll has succeeded.
     pending_poll: Option<Response>,
@@ -45,7 +45,7 @@ fn raise_offset(offsets: &mut Offsets, key: &str, min: i64) {
 }
 
 impl ClientSession<Request, Response> for Consumers {
-    /// Fills in the offsets of a poll from the client's position. Other requests stay unchanged.
+    /// Replaces the offsets of a poll with those that the client should read next. Other requests stay unchanged.
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
         let consumer = self.clients.entry(client).or_default();
@@ -61,7 +61,7 @@ impl ClientSession<Request, Response> for Consumers {
         Request::Poll { offsets: consumer.next_offsets.clone() }
     }
 
-    /// Updates the client's position from a response. A poll that returned messages continues with a commit of their offsets.
+    /// Updates the client's next offsets from a response. After a poll that returned messages, the client goes on to commit their offsets.
     fn hear(
         &mut self,
         client: ClientId,
@@ -105,7 +105,7 @@ impl ClientSession<Request, Response> for Consumers {
         ResponseAction::Ends(response)
     }
 
-    /// Copies the position of a busy client to the client that replaces it.
+    /// Copies the next offsets of a busy client to the client that replaces it.
     fn stand_in(&mut self, busy: ClientId, replacement: ClientId) {
         if let Some(consumer) = self.clients.get(&busy) {
             let next_offsets = consumer.next_offsets.clone();

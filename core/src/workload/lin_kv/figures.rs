@@ -15,7 +15,7 @@ use crate::base::value::Value;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Problem, Verdict};
 
-/// Maximum number of search steps for each key. This takes about one second and 200 MB.
+/// Maximum number of steps in the search for a linearization of one key. That many steps take about one second and 200 MB.
 const MAX_SEARCH_STEPS: u64 = 1_000_000;
 
 /// Figures for which the scenario key `expect` may set bounds.
@@ -52,7 +52,7 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// Figures of a run: Maelstrom's under its names, then our own.
+/// Figures of a run. All fields but `strict` are Maelstrom's results, with the names that Maelstrom gives them.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -72,7 +72,7 @@ struct KeyResult {
 #[derive(Clone, Debug, Serialize)]
 struct Linearizable {
     valid: Validity,
-    /// A value that the register may hold at the end, if the key is linearizable. Maelstrom shows up to ten.
+    /// One possible final value of the register, or none if the key is not linearizable. Maelstrom lists up to ten.
     configs: Vec<KnossosConfig>,
 }
 
@@ -98,11 +98,10 @@ struct StrictLinKvFigures {
 }
 
 impl KeyResult {
-    fn new(maelstrom: Verdict, final_value: Option<&Value>) -> KeyResult {
+    fn new(verdict: Verdict, final_value: Option<&Value>) -> KeyResult {
         let configs = final_value.map_or(Vec::new(), |value| vec![KnossosConfig { value: value.clone() }]);
-        let linearizable = Linearizable { valid: maelstrom.into(), configs };
-        let timeline = Timeline { valid: Verdict::Pass.into() };
-        KeyResult { linearizable, timeline, valid: maelstrom.into() }
+        let linearizable = Linearizable { valid: verdict.into(), configs };
+        KeyResult { linearizable, timeline: Timeline { valid: Verdict::Pass.into() }, valid: verdict.into() }
     }
 }
 
@@ -163,11 +162,11 @@ pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
         maelstrom = maelstrom.max(key_verdict);
         results.insert(key.text().trim_matches('"').to_owned(), KeyResult::new(key_verdict, final_value));
     }
-    // Violations come before keys that are undecided.
-    strict.undecided.iter().for_each(|key| problems.push(undecided_problem(key)));
+    // Added only now, so that the report lists all violations before the undecided keys.
+    problems.extend(strict.undecided.iter().map(undecided_problem));
     let best_possible = if strict.undecided.is_empty() { Verdict::Pass } else { Verdict::Unknown };
     Judged {
-        // A run in which no operation was acknowledged proves nothing.
+        // The greater verdict is the worse one. `strict_verdict` is unknown if no operation was acknowledged.
         strict: strict_verdict(strict.failures.len(), strict.acknowledged_count).max(best_possible),
         maelstrom,
         problems,

@@ -11,18 +11,18 @@ use crate::workload::{EntryOf, EventCollector, Outcome, Phase, node_slot};
 #[derive(Clone, Debug, Default)]
 pub struct Log {
     events: Vec<(Time, NodeId, Event)>,
-    /// For each node, the times at which it ran again after it was down or paused.
+    /// For each node, the times at which it restarted or resumed.
     resumes: Vec<Vec<Time>>,
-    /// `Some` if the events were derived from the lists that clients read.
+    /// `Some` if the nodes emitted no events, so that the events were derived from the member lists that clients read.
     read_times: Option<ReadTimes>,
 }
 
-/// When clients read the lists of nodes that report no events.
+/// The times at which clients read member lists, for a log that was derived from these reads.
 #[derive(Clone, Debug)]
 pub(super) struct ReadTimes {
-    /// The first read of each node.
+    /// For each node, when a client first read its member list.
     first_reads: IndexMap<NodeId, Time>,
-    /// Time of the first final read. A change that only final reads show may have happened long before.
+    /// When the first read of the final phase completed.
     first_final_read: Time,
 }
 
@@ -62,7 +62,7 @@ impl Log {
     }
 
     /// Returns the first time at or after `from` at which `node` resumed, or [`Time::MAX`] if it never did.
-    /// A log that was derived from reads knows no resume times, and returns `from`.
+    /// Returns `from` if the log was derived from reads, which do not show when a node resumed.
     pub(super) fn next_resume(&self, node: NodeId, from: Time) -> Time {
         if self.read_times.is_some() {
             return from;
@@ -160,7 +160,7 @@ pub(super) struct Beliefs {
     pub(super) changes: IndexMap<NodeId, Vec<BeliefChange>>,
     /// For each node, the resets of its own list.
     resets: Vec<Vec<Reset>>,
-    /// Number of nodes that joined again under a new identity, although no other node had removed them since their last start.
+    /// How often a node rejoined under a new identity although no other node had removed it since its last start.
     pub(super) needless_renewals: u64,
 }
 

@@ -12,7 +12,7 @@ use crate::workload::set_full::{Quantiles, Stale};
 use crate::workload::validity::Validity;
 use crate::workload::{HistoryIndex, Metric};
 
-/// Figures of a workload with a set: first Maelstrom's figures, in Maelstrom's order, then our own.
+/// Figures of a workload with a set. All fields before `strict` are Maelstrom's results, in the order in which Maelstrom prints them.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     worst_stale: Vec<WorstStale>,
@@ -30,13 +30,13 @@ pub struct Figures {
     #[serde(skip_serializing_if = "Option::is_none")]
     lost_latencies_ns: Option<Latencies>,
     never_read: Vec<Value>,
-    /// Each value that a read shows more than once, with the greatest number of times in one read.
+    /// Values that occur more than once in a single read, each with its highest count in any read.
     duplicated: Vec<(Value, u64)>,
     strict: StrictSetFigures,
     spread: SpreadFigures,
 }
 
-/// Quantiles in nanoseconds. Maelstrom measures whole milliseconds.
+/// Latency quantiles in nanoseconds. They are whole milliseconds, because Maelstrom measures no finer.
 #[derive(Clone, Copy, Debug, Serialize)]
 struct Latencies {
     #[serde(rename = "0")]
@@ -120,11 +120,10 @@ struct SpreadFigures {
     rmr: Quotient,
 }
 
-/// How long values took to reach a share of the nodes.
+/// How long values took to reach `percent` % of the nodes: the median and the maximum over all values.
 #[derive(Clone, Debug, Serialize)]
 struct ShareFigures {
     percent: u32,
-    /// Median over the values.
     median_ns: Option<u64>,
     max_ns: Option<u64>,
 }
@@ -142,10 +141,10 @@ impl Figures {
         let with_lacking_nodes = |values: &[(Value, Vec<NodeId>)]| {
             values.iter().map(|(value, nodes)| at_nodes(value, nodes)).collect()
         };
-        let share_figures = |share: usize| {
-            let ShareLatency { median, max } = share_latencies[share];
+        let share_figures = |index: usize| {
+            let ShareLatency { median, max } = share_latencies[index];
             let median_ns = if let Metric::Span(median) = median { Some(median.as_nanos()) } else { None };
-            ShareFigures { percent: SHARES[share], median_ns, max_ns: max.map(Span::as_nanos) }
+            ShareFigures { percent: SHARES[index], median_ns, max_ns: max.map(Span::as_nanos) }
         };
         Figures {
             worst_stale: set_full.worst_stale.iter().map(WorstStale::from).collect(),

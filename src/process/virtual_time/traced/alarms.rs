@@ -10,14 +10,12 @@ use super::signals::Recipient;
 use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
 use crate::base::hash::IndexMap;
 
-/// All timers of a process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KernelTimers {
     armed: IndexMap<KernelTimer, ArmedTimer>,
     /// POSIX timers (timer_create(2)) by id, whether armed or not.
     posix_timers: IndexMap<i32, PosixTimer>,
-    /// Id of the next POSIX timer.
-    next_id: i32,
+    next_posix_id: i32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -85,9 +83,9 @@ pub(super) enum Expiry {
     Nothing,
 }
 
-/// Negated errno values, as raw system calls return them.
-const EFAULT: i64 = -14;
-const EINVAL: i64 = -22;
+// Raw system calls return an error as its negated errno.
+const EFAULT: i64 = -(libc::EFAULT as i64);
+const EINVAL: i64 = -(libc::EINVAL as i64);
 
 impl KernelTimers {
     /// Emulates a timer system call. `timerfd_clock` returns the clock of a timerfd, given its file descriptor.
@@ -107,9 +105,8 @@ impl KernelTimers {
                 let previous = self.remaining_time(ITIMER_REAL, now).value;
                 self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * NANOS_PER_SECOND, interval: 0 });
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
-                ((previous + NANOS_PER_SECOND / 2) / NANOS_PER_SECOND)
-                    .max(u64::from(previous > 0))
-                    .cast_signed()
+                let seconds_left = (previous + NANOS_PER_SECOND / 2) / NANOS_PER_SECOND;
+                seconds_left.max(u64::from(previous > 0)).cast_signed()
             }
             TimerCall::Set { timer, is_absolute, new_spec, old_spec, unit_nanos } => {
                 let mut spec = TimerSpec::read(memory, new_spec, unit_nanos)?;
@@ -119,7 +116,7 @@ impl KernelTimers {
                     KernelTimer::File(fd) => timerfd_clock(fd),
                 };
                 if is_absolute && spec.value > 0 {
-                    // A deadline in the past expires at once.
+                    // Make the deadline relative. One in the past becomes 1 ns, because 0 would disarm the timer.
                     spec.value = clock.to_virtual_time(clock_kind, spec.value).saturating_sub(now).max(1);
                 }
                 let previous = self.remaining_time(timer, now);
@@ -135,10 +132,10 @@ impl KernelTimers {
                 0
             }
             TimerCall::Create { clock, event, id } => {
-                let timer = PosixTimer::read(memory, event, clock, self.next_id)?;
-                memory.write(id, &self.next_id.to_le_bytes()).map_err(|_| EFAULT)?;
-                self.posix_timers.insert(self.next_id, timer);
-                self.next_id += 1;
+                let timer = PosixTimer::read(memory, event, clock, self.next_posix_id)?;
+                memory.write(id, &self.next_posix_id.to_le_bytes()).map_err(|_| EFAULT)?;
+                self.posix_timers.insert(self.next_posix_id, timer);
+                self.next_posix_id += 1;
                 0
             }
             TimerCall::Delete(id) => {
@@ -150,7 +147,7 @@ impl KernelTimers {
         Ok(TimerCallResult::Returns(result))
     }
 
-    /// Returns the timers of a fork of the process. The fork has a single thread, whose id is `pid`.
+    /// Returns a copy of the timers for a fork. Signals that were aimed at a thread go to the fork's only thread, whose id is `pid`.
     pub(super) fn for_fork(&self, pid: i32) -> KernelTimers {
         let mut timers = self.clone();
         let recipients = timers.posix_timers.values_mut().filter_map(|timer| timer.recipient.as_mut());
@@ -160,7 +157,7 @@ impl KernelTimers {
         timers
     }
 
-    /// Returns the timer that expires first, and its deadline in virtual time.
+    /// Returns the earliest deadline, in nanoseconds of virtual time, and its timer.
     pub(super) fn first_deadline(&self) -> Option<(u64, KernelTimer)> {
         self.armed.iter().map(|(timer, armed)| (armed.deadline, *timer)).min()
     }
@@ -174,9 +171,7 @@ impl KernelTimers {
         }
         match timer {
             KernelTimer::Itimer(itimer) => {
-                const SIGNALS: [i32; 3] = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF];
-
-                let signal = SIGNALS[itimer as usize];
+                let signal = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF][itimer as usize];
                 let info = siginfo(signal, libc::SI_KERNEL, 0, 0);
                 Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
@@ -226,7 +221,7 @@ impl KernelTimers {
 /// The timer of alarm(2).
 const ITIMER_REAL: KernelTimer = KernelTimer::Itimer(0);
 
-/// The value of a timer, in nanoseconds: the time until it expires, and the interval after that.
+/// The setting of a timer, in nanoseconds. It first expires after `value`, and then every `interval`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct TimerSpec {
     value: u64,
@@ -248,14 +243,15 @@ impl TimerSpec {
         if address == 0 {
             return Ok(());
         }
-        let [interval, value] = [self.interval, self.value]
-            .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit_nanos]);
-        memory.write_words(address, &[interval, value].concat()).map_err(|_| EFAULT)
+        let to_words = |nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit_nanos];
+        memory
+            .write_words(address, &[to_words(self.interval), to_words(self.value)].concat())
+            .map_err(|_| EFAULT)
     }
 }
 
 impl PosixTimer {
-    /// Reads a `struct sigevent`. If the address is 0, the process receives SIGALRM with the timer's id as its value.
+    /// Reads a `struct sigevent`. A null address selects the default of timer_create(2): SIGALRM to the process, with `id` as its value.
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
             let (value, recipient) = (u64::from(id.cast_unsigned()), Some(Recipient::Process));

@@ -43,11 +43,12 @@ const TYPE_NAMES: [(PacketType, &str); 7] = [
     (PacketType::Reset, "tcp_reset"),
 ];
 
-/// Length of the headers of IPv4 with UDP, and with TCP, in bytes.
+/// Combined length of the IPv4 and UDP headers.
 const UDP_HEADER_BYTES: u32 = 28;
+/// Combined length of the IPv4 and TCP headers.
 const TCP_HEADER_BYTES: u32 = 40;
 
-/// The body of a packet's message.
+/// A packet as the JSON body of a message between nodes. Its data is in `text` if it is short, readable text, and otherwise in `base64`.
 #[derive(Serialize, Deserialize)]
 struct PacketBody {
     /// The packet type and the lower of the two ports, such as `udp:7946`. The lower port usually identifies the service.
