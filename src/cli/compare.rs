@@ -68,9 +68,9 @@ Runs are compared in pairs with the same seed, since these have the same network
 Exit codes: 0 BETTER or NOT WORSE; 1 WORSE, or MIXED (a figure got worse and
 another one better). For protocols: 1 if a run failed.";
 
-/// Maximum number of rows in the full table of changes. A longer table keeps only the significant changes.
+/// Maximum number of changes that are all listed. If there are more, only the statistically significant ones are listed.
 const MAX_CHANGE_ROWS: usize = 20;
-/// The version of the JSON that is printed.
+/// Format version of the output of `--json`.
 const FORMAT: u32 = 1;
 
 pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
@@ -96,17 +96,14 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let [before, after] = folders.map(|folder| StoredSweep::open(protocols, folder));
     let (before, after) = (before?, after?);
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
-    // Two sweeps without varied settings are always comparable, even if their scenarios differ, for example in the protocol.
+    // Runs are paired by seed and by the label of their varied settings. If each sweep has only one combination of settings, the
+    // label is left empty, so that the runs are paired even if these settings differ.
     let is_single_point = before.points.len() == 1 && after.points.len() == 1;
     let read_runs = |sweep: &StoredSweep<'_>| {
         let mut runs = ComparedRuns::default();
         sweep.for_each_run(&mut |point, run| {
-            let point = if is_single_point {
-                String::new()
-            } else {
-                sweep.points[point].in_normal_form().short_label()
-            };
-            runs.add(&point, run, &columns);
+            let label = (!is_single_point).then(|| sweep.points[point].in_normal_form().short_label());
+            runs.add(&label.unwrap_or_default(), run, &columns);
         })?;
         Ok::<_, Failure>(runs)
     };
@@ -142,7 +139,7 @@ struct ComparisonReport<'a> {
     names: [&'a str; 2],
     columns: &'a [Column],
     comparison: &'a Comparison,
-    /// How much worse a figure may get.
+    /// By how many percent a figure may get worse before the verdict is WORSE: the option `--worse-than`.
     tolerance_percent: f64,
 }
 
@@ -190,7 +187,7 @@ impl ComparisonReport<'_> {
         self.comparison.fails_more() || self.has_trend(Trend::Worse)
     }
 
-    /// Returns the overall result. Better figures never outweigh additional failures.
+    /// Returns the overall result. If significantly more runs fail, it is WORSE even if some figures got better.
     fn verdict(&self) -> &'static str {
         match (self.is_worse(), self.has_trend(Trend::Better)) {
             (true, true) if !self.comparison.fails_more() => "MIXED",
@@ -221,7 +218,7 @@ impl ComparisonReport<'_> {
         text
     }
 
-    /// Lists the runs that fail in only one of the sweeps.
+    /// Writes how many runs newly fail in the second sweep, and how many no longer fail.
     fn write_failures(&self, text: &mut String) {
         let comparison = self.comparison;
         let fixed_count = comparison.mended;
@@ -248,10 +245,8 @@ impl ComparisonReport<'_> {
         let comparison = self.comparison;
         let has_points = comparison.changes.iter().any(|change| !change.point.is_empty());
         let to_row = |change| self.to_row(change, has_points);
-        let titles =
-            ["at", "median of", "before", "after", "change", "better", "worse", ""].map(str::to_owned);
-        let head = if has_points { &titles[..] } else { &titles[1..] }.to_vec();
-        // If there are many changes, only the statistically significant ones are listed.
+        let titles = ["at", "median of", "before", "after", "change", "better", "worse", ""];
+        let head = titles.into_iter().skip(usize::from(!has_points)).map(str::to_owned).collect();
         let is_listed = |change: &&Change| {
             comparison.changes.len() <= MAX_CHANGE_ROWS || comparison.is_significant(change)
         };
@@ -276,7 +271,7 @@ impl ComparisonReport<'_> {
         cells
     }
 
-    /// Returns a table with a row for each figure at each point.
+    /// Returns a CSV table with a row for each figure and each combination of varied settings.
     fn to_csv(&self) -> String {
         let mut head =
             ["at", "figure", "pairs", "better", "worse", "chance", "result"].map(str::to_owned).to_vec();

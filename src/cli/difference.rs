@@ -19,7 +19,7 @@ const CONTEXT_EVENTS: usize = 4;
 /// The first event in which two traces differ.
 #[derive(Debug)]
 pub(super) struct Difference {
-    /// Counted from 1.
+    /// Position of the differing event in the traces, counted from 1.
     pub(super) event_number: u64,
     /// The last equal events before the difference.
     context: VecDeque<String>,
@@ -42,7 +42,7 @@ pub(super) fn find_first_difference(
     for event_number in 1_u64.. {
         let (mut a, mut b) = (trace_a.next_event()?, trace_b.next_event()?);
         while !matches!((&a, &b), (Some(a), Some(b)) if is_same_event(a, b)) {
-            // Skip events whose kind is newer than the engine that wrote the other trace.
+            // An older engine does not write the kinds of events that were added later. Skip those in the other trace.
             if a.as_deref().is_some_and(|line| is_newer_than(engine_b, line)) {
                 a = trace_a.next_event()?;
             } else if b.as_deref().is_some_and(|line| is_newer_than(engine_a, line)) {
@@ -70,7 +70,7 @@ pub(super) fn find_first_difference(
 }
 
 impl Difference {
-    /// Returns the lines that differ. If a trace has ended, its line is not JSON.
+    /// Returns the two lines that differ. Each is JSON, or "(nothing more)" if its trace has ended.
     pub(super) fn lines(&self) -> [&str; 2] {
         [&self.lines[0].1, &self.lines[1].1]
     }
@@ -145,7 +145,7 @@ impl TempFolder {
     pub(super) fn new() -> Result<TempFolder, Failure> {
         let numbered_path =
             |number: u32| std::env::temp_dir().join(format!("rumormill-{}-{number}", std::process::id()));
-        // A killed process with the same process ID may have left its folder.
+        // The first name may be taken: a killed process with the same pid leaves its folder behind.
         let path =
             (0..).map(numbered_path).find(|path| !path.exists()).expect("not every numbered folder exists");
         std::fs::create_dir(&path).map_err(|error| {

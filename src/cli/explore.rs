@@ -216,8 +216,9 @@ impl TimeBudget {
     }
 }
 
-/// Executes the runs that are not stored yet, level by level. A level is all runs with the same number of deviations, and is split into
-/// parts.
+/// Executes the runs that `--out` does not hold yet, and returns the results of all runs.
+///
+/// Proceeds by level: all runs with the same number of deviations. Each level is split into parts, which run in parallel.
 fn run_remaining(
     protocols: &Protocols,
     args: &Args,
@@ -227,31 +228,31 @@ fn run_remaining(
 ) -> Result<ExploreResults, Failure> {
     let (manifest, points) = storage::build_manifest(scope);
     let manifest = resume_manifest(protocols, args.out.as_deref(), manifest)?;
-    let (mut results, mut stored_parts) = (ExploreResults::default(), 0);
+    let (mut results, mut stored_count) = (ExploreResults::default(), 0);
     let mut folder = None;
     if let Some(path) = &args.out {
         let on_line = |deviations: usize, stored_part: &StoredPart| {
-            stored_parts += 1;
+            stored_count += 1;
             stored_part.add_to(&mut results, deviations as u32);
         };
         let FolderState::Open(open_folder) = Folder::open(path, &manifest, &points, on_line)? else {
             return Ok(results);
         };
         let folder = folder.insert(open_folder);
-        if stored_parts > 0 && !folder.manifest.has_current_engine() {
+        if stored_count > 0 && !folder.manifest.has_current_engine() {
             restart_sweep(path, folder, &manifest)?;
-            (results, stored_parts) = (ExploreResults::default(), 0);
+            (results, stored_count) = (ExploreResults::default(), 0);
         }
     }
     let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
     let part_range = manifest.shard_seeds();
     let parts_per_level = part_range.end - part_range.start;
-    let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_parts);
+    let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_count);
     for (deviations, point) in (0..).zip(&points) {
         let parts_before_level = parts_per_level * u64::from(deviations);
-        let stored_in_level = stored_parts.saturating_sub(parts_before_level).min(parts_per_level);
-        // A level is skipped if a lower level breaks the protocol. Without shards it is also skipped if a lower level has no runs. A shard
-        // may have no run with two deviations, but some with three.
+        let stored_in_level = stored_count.saturating_sub(parts_before_level).min(parts_per_level);
+        // A level is skipped if a lower one breaks the protocol or has no runs. The second rule does not hold for a shard, which may
+        // have no run with two deviations but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
         let has_conclusion = if scope.shard.is_some() { results.has_answer() } else { results.is_finished() };
         let is_needed = is_started || (stored_in_level == 0 && !has_conclusion);

@@ -53,14 +53,14 @@ pub(super) struct Annotations<'a> {
     pub(super) note: &'a str,
     /// HTML that the command adds to the drawings.
     pub(super) extra_html: &'a str,
-    /// The curve of `why`: for several times, the probability that the run still fails if all later random draws are replaced.
+    /// The result of `why`: for each time, the probability that the run still fails if it continues from there with another seed.
     pub(super) failure_curve: &'a [(Time, f64)],
     /// The time that is selected when the page opens.
     pub(super) cursor: Option<Time>,
 }
 
 impl<'a> RunPage<'a> {
-    /// Creates the page of a judged run. The value of the first problem is selected, if there is one.
+    /// Creates the page of a judged run. If a problem concerns a value, such as a lost one, the page opens with that value selected.
     pub(super) fn new(
         scenario: &'a Scenario,
         recording: &'a Recording,
@@ -83,25 +83,16 @@ impl<'a> RunPage<'a> {
         }
     }
 
-    /// Calls `draw` with the input for pages and drawings.
+    /// Builds the view and the description of the run, and returns the text that `draw` makes of them.
     pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &RunDescription<'_>) -> String) -> String {
         let (run, members) = (self.recording, &self.members);
         let spread = Spread { regions: self.regions.clone(), ..Spread::from_recording(run, members) };
-        let stretch =
-            TimeRange::new(self.from.unwrap_or_default(), self.until.unwrap_or(run.ended).min(run.ended));
+        let until = self.until.unwrap_or(run.ended).min(run.ended);
+        let stretch = TimeRange::new(self.from.unwrap_or_default(), until);
         let RunPage { name, subject, topology, topology_seed, value, report, .. } = *self;
-        let Annotations { note, extra_html, failure_curve, cursor } = self.annotations;
-        let about = RunDescription {
-            name,
-            subject,
-            topology,
-            topology_seed,
-            value,
-            note,
-            told: report,
-            above: extra_html,
-            at: cursor,
-        };
+        let Annotations { note, extra_html: above, failure_curve, cursor: at } = self.annotations;
+        let about =
+            RunDescription { name, subject, topology, topology_seed, value, note, told: report, above, at };
         draw(&RunView { run, members, spread: &spread, stretch, why: failure_curve }, &about)
     }
 
@@ -138,17 +129,17 @@ pub(super) fn rerun_for_page(
     RunPage { annotations, ..RunPage::new(scenario, &recorder.finish(), &report) }.write(html)
 }
 
-/// Returns the verdict in capitals, with the note on whether it was expected.
+/// Returns the verdict in capitals with its remark, such as "FAIL (as expected)".
 pub(super) fn format_verdict(report: &ReportSummary) -> String {
     format!("{}{}", report.displayed_verdict().to_string().to_uppercase(), report.expected)
 }
 
-/// Returns the value of the first problem that has one, as JSON.
+/// Returns the first value that a problem concerns, such as a lost value, as JSON.
 pub(super) fn first_problem_value(report: &ReportSummary) -> Option<&str> {
     report.problems.iter().find_map(|problem| problem.value.as_deref())
 }
 
-/// Writes a page or a drawing. The error advises to choose another path for `option`.
+/// Writes a page or a drawing. `option` is the flag that gave the path, such as "--html"; the error message names it.
 pub(super) fn write_picture_file(path: &Path, option: &str, text: &str) -> Result<(), Failure> {
     let context = format!("{}: cannot write the picture; choose another {option} FILE", path.display());
     atomic_file::write(path, text.as_bytes()).map_err(|error| Failure::io(&context, &error))

@@ -84,7 +84,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, colours: ColourMode, out: 
     difference.and(trace_result).and(page_result).map(|()| report.exit_code())
 }
 
-/// Runs a scenario, and records what `options` asks for.
+/// Runs a scenario without printing the panics of nodes, and records what `options` asks for.
 fn run_traced(
     loaded: &LoadedScenario<'_>,
     options: RecordOptions<'_>,
@@ -107,7 +107,7 @@ pub(super) fn write_temporary_trace(
     }
 }
 
-/// The end of the error for an interrupted comparison.
+/// Appended to the error message if a signal interrupts a comparison of runs.
 const NOT_COMPARED: &str = ": the runs were not compared";
 
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
@@ -155,7 +155,7 @@ fn trace_in_subprocess(
         std::thread::sleep(Duration::from_millis(5));
     }
     if interrupt.is_set() {
-        // This fails if the signal that interrupted this process has already ended the child process.
+        // The error is ignored: the signal may already have ended the child, too.
         _ = child.kill();
     }
     let output = child.wait_with_output().map_err(to_failure)?;

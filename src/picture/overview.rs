@@ -1,4 +1,4 @@
-//! Overview of a whole run on one time axis: faults, how complete each part of the cluster is, and failed operations.
+//! Overview of a whole run on one time axis: faults, the share of values that each part of the cluster has, and failed operations.
 
 use std::fmt::Write as _;
 
@@ -9,21 +9,20 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::watch::descriptions;
 use crate::watch::recording::{Outcome, RecordedFault};
 
-/// Heights of the panels of the overview, in pixels.
-const HEADER_HEIGHT: u32 = 16;
+// Heights in pixels.
+const FAULT_NAMES_HEIGHT: u32 = 16;
 const MARKS_HEIGHT: u32 = 12;
 const FAILURE_PROBABILITY_HEIGHT: u32 = 40;
-/// Height of the title above each panel, and of the gap below it, in pixels.
-const LABEL_HEIGHT: u32 = 15;
-const GAP: u32 = 4;
+const PANEL_TITLE_HEIGHT: u32 = 15;
+const PANEL_GAP: u32 = 4;
 
-/// Approximate width of a letter, in horizontal units.
+/// Approximate width of a letter, on a scale on which the whole drawing is [`WIDTH`] wide.
 const CHAR_WIDTH: u32 = 80;
 
 /// Draws the overview of a run.
 pub fn overview(view: &RunView<'_>) -> Drawing {
     let mut drawing = Drawing::default();
-    let (mut panels, mut bottom) = (Vec::new(), HEADER_HEIGHT);
+    let (mut panels, mut bottom) = (Vec::new(), FAULT_NAMES_HEIGHT);
     for (is_needed, height, draw) in [
         (view.spread.is_any(), COMPLETENESS_HEIGHT, draw_completeness as DrawPanel),
         (view.run.operations.iter().any(|op| op.outcome != Outcome::Ok), MARKS_HEIGHT, draw_operations),
@@ -31,15 +30,15 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
     ] {
         if is_needed {
             panels.push((bottom, draw));
-            bottom += LABEL_HEIGHT + height + GAP;
+            bottom += PANEL_TITLE_HEIGHT + height + PANEL_GAP;
         }
     }
     if panels.is_empty() && view.run.faults.is_empty() {
         return drawing;
     }
-    let bottom = bottom.max(HEADER_HEIGHT + 20) - GAP;
+    let bottom = bottom.max(FAULT_NAMES_HEIGHT + 20) - PANEL_GAP;
     draw_faults(&mut drawing, view, bottom);
-    draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, bottom - HEADER_HEIGHT);
+    draw_time_axis(&mut drawing, &view.stretch, FAULT_NAMES_HEIGHT, bottom - FAULT_NAMES_HEIGHT);
     panels.into_iter().for_each(|(top, draw)| draw(&mut drawing, view, top));
     drawing
 }
@@ -47,7 +46,7 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
 /// Draws a panel whose top is at the given vertical position.
 type DrawPanel = fn(&mut Drawing, &RunView<'_>, u32);
 
-/// Draws the share of the old values that each part of the cluster has.
+/// Draws the share of values that each part of the cluster has. Values too recent to have spread are not counted.
 fn draw_completeness(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let title = format!("share of the values older than {} that the nodes have", view.spread.patience);
     let top = draw_panel_title(drawing, top, &title);
@@ -93,23 +92,13 @@ pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32
 /// Draws the title of a panel, and returns the vertical position below it.
 fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
     drawing.text(20, top + 11, Anchor::Start, "title quiet", title);
-    top + LABEL_HEIGHT
+    top + PANEL_TITLE_HEIGHT
 }
 
 /// Returns whether a fault affects links, and not nodes.
 fn is_link_fault(fault: &Fault) -> bool {
-    match &fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Hold { .. } | FaultKind::Link(_) => true,
-        FaultKind::Crash(_)
-        | FaultKind::Wipe(_)
-        | FaultKind::Pause(_)
-        | FaultKind::Skew(_)
-        | FaultKind::Kill(_)
-        | FaultKind::Join(_)
-        | FaultKind::Busy(_)
-        | FaultKind::Disk(_)
-        | FaultKind::Suspend(_) => false,
-    }
+    use FaultKind::{Cut, Hold, Link, Partition};
+    matches!(fault.fault, Partition(_) | Cut { .. } | Hold { .. } | Link(_))
 }
 
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.
@@ -134,25 +123,25 @@ fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     drawing.paths(top, MARKS_HEIGHT, &paths);
 }
 
-/// Marks on a line. Marks at the same position are drawn once.
+/// Tick marks on the time axis, as an SVG path. Positions are rounded down to multiples of 20, and repeats are drawn only once.
 #[derive(Default)]
 struct Marks {
     path: String,
-    last: Option<u32>,
+    last_x: Option<u32>,
     count: usize,
 }
 
 impl Marks {
     fn add(&mut self, x: u32) {
         self.count += 1;
-        if self.last != Some(x / 20) {
-            _ = write!(self.path, "M{} 2v{}", x / 20 * 20, MARKS_HEIGHT - 3);
-            self.last = Some(x / 20);
+        let x = x / 20 * 20;
+        if self.last_x.replace(x) != Some(x) {
+            _ = write!(self.path, "M{x} 2v{}", MARKS_HEIGHT - 3);
         }
     }
 }
 
-/// Draws the probability of failure if everything random is redrawn from each time on.
+/// Draws, for each time, the probability that the run still fails if it continues from there with another seed.
 fn draw_failure_curve(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let y = |share: f64| (f64::from(FAILURE_PROBABILITY_HEIGHT - 4) * (1.0 - share)) as u32 + 2;
     let path = polyline(view.why.iter().map(|(time, share)| (view.stretch.x(*time), y(*share))));

@@ -113,9 +113,8 @@ impl Runner<'_> {
             }
         };
         // As in Maelstrom, the history records the time at which the node sent the response, without the latency to the client.
-        let event =
-            TraceEvent::Response(operation, client, node, answer.as_ref().map(|body| body as &dyn Payload));
-        self.observer.see(now, &event);
+        let payload = answer.as_ref().map(|body| body as &dyn Payload);
+        self.observer.see(now, &TraceEvent::Response(operation, client, node, payload));
         self.clients.answer(operation, answer, now);
         self.continue_session();
     }
@@ -137,16 +136,13 @@ impl Runner<'_> {
         let (now, client) = (self.now(), self.clients.entry(operation).client);
         self.clients.late += 1;
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
-        // Do not blame the node if the request was delayed before delivery, or if the node was paused.
-        if now.since(sent_at) <= self.timeout || self.host(node).resumed_at > sent_at {
-            return;
-        }
-        if self.report_if_starved(node, sent_at) {
+        // The node is not to blame if the request was delayed on its way, or if the node was paused or had to wait for a CPU.
+        let (elapsed, was_paused) = (now.since(sent_at), self.host(node).resumed_at > sent_at);
+        if elapsed <= self.timeout || was_paused || self.report_if_starved(node, sent_at) {
             return;
         }
         let is_disconnected = self.open_requests.is_disconnected(client);
-        let (kind, text) =
-            describe_late_reply(client, now.since(sent_at), self.timeout, is_disconnected, body);
+        let (kind, text) = describe_late_reply(client, elapsed, self.timeout, is_disconnected, body);
         self.report_violation(node, kind, text);
     }
 }

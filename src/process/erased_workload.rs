@@ -45,7 +45,7 @@ pub trait ErasedWorkload: Sync {
     /// output of the node.
     fn waits_on(&self, read_or_write: ReadOrWrite) -> bool;
 
-    /// Returns the name prefixes of the figures that are computed from events that nodes emit. External programs cannot emit events.
+    /// Returns the name prefixes of the figures that need events from nodes. External programs emit no events, so they lack these figures.
     fn announced(&self) -> &'static [&'static str] {
         &[]
     }
@@ -61,7 +61,7 @@ pub trait ErasedWorkload: Sync {
     /// If the response is malformed or has an unknown type.
     fn response(&self, tag: &str, body: &str) -> Result<String, DecodeError>;
 
-    /// Judges a run of a scenario. The summary has no events and no digest.
+    /// Judges a run of a scenario. The returned summary has no digest.
     ///
     /// `violations` are the problems found during the run. The summary lists them first, and any of them prevents a pass. A node that loses
     /// its disk may lose the values that it acknowledged at most `grace` earlier.
@@ -90,14 +90,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             {
                 *value = to_sized_text(value, sizes);
             }
-            operations.push(Operation {
-                at,
-                client,
-                node,
-                request: Body::new(request.body()),
-                effect,
-                phase,
-            });
+            let request = Body::new(request.body());
+            operations.push(Operation { at, client, node, request, effect, phase });
         }
         let schedule = ClientSchedule { operations, when_busy, storm_end };
         let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
@@ -110,14 +104,10 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     }
 
     fn value_sizes(&self, scenario: &Scenario) -> Vec<ByteSize> {
-        let mut all_sizes = Vec::new();
-        if let Some(sizes) = scenario.value_sizes() {
-            for mut operation in scenario.client_schedule::<W>().operations {
-                all_sizes
-                    .extend(W::added_value_mut(&mut operation.request).map(|value| sizes.size_of(value)));
-            }
-        }
-        all_sizes
+        let Some(sizes) = scenario.value_sizes() else { return Vec::new() };
+        let mut operations = scenario.client_schedule::<W>().operations;
+        let values = operations.iter_mut().filter_map(|operation| W::added_value_mut(&mut operation.request));
+        values.map(|value| sizes.size_of(value)).collect()
     }
 
     fn tells_topology(&self) -> bool {
@@ -148,10 +138,8 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         violations: Vec<Problem>,
         grace: Span,
     ) -> Summary {
-        let mut history = Vec::with_capacity(observed.history.len());
-        for entry in std::mem::take(&mut observed.history) {
-            history.push(parse_entry::<W>(entry));
-        }
+        let history: Vec<_> =
+            std::mem::take(&mut observed.history).into_iter().map(parse_entry::<W>).collect();
         let config = scenario.workload_config::<W>();
         let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&config);
         let run_context = RunContext {

@@ -11,7 +11,7 @@ use crate::sim::fault::{FaultKind, TransitionKind, cancel_next_pulse, insert_tra
 use crate::sim::network::Override;
 use crate::sim::{Cause, Observer as _, TraceEvent};
 
-/// Time slice of a process under a `busy` fault. A real process cannot be stopped after exactly one input.
+/// How long a process runs between two stops of a `busy` fault. The simulator allows one input instead, but a signal cannot be so exact.
 const BUSY_TIME_SLICE: Span = Span::from_millis(1);
 
 /// Whether the judge assumes that a node's disk survives the kill of its process.
@@ -67,12 +67,8 @@ impl Runner<'_> {
                     self.take_down(node, now, DiskAfterKill::Kept);
                     self.backlogs.open_queue(node);
                 }
-                FaultKind::Partition(_)
-                | FaultKind::Cut { .. }
-                | FaultKind::Link(_)
-                | FaultKind::Skew(_)
-                | FaultKind::Disk(_)
-                | FaultKind::Hold { .. } => {}
+                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => {}
+                FaultKind::Skew(_) | FaultKind::Disk(_) | FaultKind::Hold { .. } => {}
             }
         }
     }
@@ -94,12 +90,8 @@ impl Runner<'_> {
                 FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Kill(_) | FaultKind::Join(_) => {
                     self.restart(node)?
                 }
-                FaultKind::Partition(_)
-                | FaultKind::Cut { .. }
-                | FaultKind::Link(_)
-                | FaultKind::Skew(_)
-                | FaultKind::Disk(_)
-                | FaultKind::Hold { .. } => {}
+                FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => {}
+                FaultKind::Skew(_) | FaultKind::Disk(_) | FaultKind::Hold { .. } => {}
             }
         }
         Ok(())
@@ -122,8 +114,8 @@ impl Runner<'_> {
         host.pause_faults -= 1;
         if host.pause_faults == 0 {
             host.resumed_at = now;
-            let event =
-                if host.down_faults > 0 { TraceEvent::PauseEnds(node) } else { TraceEvent::Resume(node) };
+            let is_down = host.down_faults > 0;
+            let event = if is_down { TraceEvent::PauseEnds(node) } else { TraceEvent::Resume(node) };
             self.signal(node, Signal::CONT);
             self.observer.see(now, &event);
         }
@@ -156,6 +148,7 @@ impl Runner<'_> {
         if !was_up {
             return;
         }
+        // Dropping the process kills it.
         (host.process, host.stdout_closed_at) = (None, None);
         host.incarnation += 1;
         self.counters.crashes += 1;

@@ -144,9 +144,9 @@ impl<'a> Report<'a> {
 
     /// Returns the results as the EDN map that Maelstrom prints at the end of a test.
     pub fn map(&self) -> String {
-        let mut text = String::new();
         let results = Results::new(self.scenario, self.summary);
         let edn = edn::pretty(&serde_json::to_string(&results).expect("results can be written as JSON"));
+        let mut text = String::new();
         edn.lines().for_each(|line| write_line(&mut text, &printable(line)));
         text
     }
@@ -159,7 +159,7 @@ impl<'a> Report<'a> {
         write_line(text, &format!("{:<15} {}", "replay", printable(self.replay)));
     }
 
-    /// Writes the verdict with the summary sentence, then what was run, then the strict verdict and Maelstrom's.
+    /// Writes three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict and Maelstrom's verdict.
     fn write_header(&self, text: &mut String, colour: ColourMode) {
         // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
         let verdict = match (self.exit_code(), self.summary.verdict) {
@@ -167,14 +167,17 @@ impl<'a> Report<'a> {
             (_, verdict) => verdict,
         };
         let verdict_word = verdict.to_string().to_uppercase();
-        let coloured = match (colour, verdict) {
-            (ColourMode::Plain, _) => verdict_word.clone(),
-            (ColourMode::Colour, Verdict::Pass) => format!("\x1b[1;32m{verdict_word}\x1b[0m"),
-            (ColourMode::Colour, Verdict::Unknown) => format!("\x1b[1;33m{verdict_word}\x1b[0m"),
-            (ColourMode::Colour, Verdict::Fail) => format!("\x1b[1;31m{verdict_word}\x1b[0m"),
+        let ansi_colour = match verdict {
+            Verdict::Pass => 32,
+            Verdict::Unknown => 33,
+            Verdict::Fail => 31,
+        };
+        let coloured = match colour {
+            ColourMode::Plain => verdict_word.clone(),
+            ColourMode::Colour => format!("\x1b[1;{ansi_colour}m{verdict_word}\x1b[0m"),
         };
         let Scenario { name, workload, protocol, .. } = self.scenario;
-        // Omit a generated name ("WORKLOAD-PROTOCOL", from `test`), because the header already shows both parts.
+        // Omit a name that `test` generated, such as "broadcast-gossip": the same line already names the workload and the protocol.
         let generated_names = [&protocol.name, self.scenario.protocol_or_program()]
             .map(|protocol| format!("{}-{protocol}", workload.name));
         let name = if generated_names.contains(name) { String::new() } else { format!("{name}: ") };
@@ -192,9 +195,8 @@ impl<'a> Report<'a> {
         let is_expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
         let unmet_count = self.all_unmet().len();
         if self.summary.passes_unexpectedly(self.scenario) {
-            let expected_unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
-            return if expected_unknown { " (unknown was expected)" } else { " (a failure was expected)" }
-                .to_owned();
+            let expects_unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
+            return format!(" ({} was expected)", if expects_unknown { "unknown" } else { "a failure" });
         }
         match (is_expected, verdict, unmet_count) {
             (true, _, 0) => " (as expected)".to_owned(),
@@ -204,11 +206,10 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Returns the protocol, the workload, the number of nodes and the seed, in a phrase.
+    /// Returns a phrase such as "gossip under broadcast, 5 nodes, seed 7".
     fn describe_setup(&self) -> String {
         let Scenario { workload, seed, .. } = self.scenario;
-        let present = self.scenario.members().present_count();
-        let nodes = format_count(present.into(), "node");
+        let nodes = format_count(self.scenario.members().present_count().into(), "node");
         format!("{} under {}, {nodes}, seed {seed}", self.scenario.protocol_or_program(), workload.name)
     }
 
@@ -233,7 +234,7 @@ impl<'a> Report<'a> {
         format!("strict verdict {verdict}{suffix}; Maelstrom {maelstrom}")
     }
 
-    /// Returns the verdict in the map that Maelstrom would have printed, or "aborted" if it would not have printed one.
+    /// Returns the verdict that Maelstrom would have printed for this run, or "aborted" if Maelstrom would have aborted the test.
     fn maelstrom_verdict(&self) -> &'static str {
         match map::verdict(self.scenario, self.summary) {
             _ if self.summary.aborts => ABORTED,
@@ -361,10 +362,10 @@ fn write_item(text: &mut String, marker: &str, item: &str) {
 const FIXED_BUG_ADVICE: &str = ". If you fixed the bug, change `expect` in the file to { \"verdict\": \"pass\" }; the scenario is then a \
     regression test";
 
-/// Maelstrom's verdict for a run that it would abort.
+/// Stands in for Maelstrom's verdict if Maelstrom would have aborted the test.
 const ABORTED: &str = "aborted";
 
-/// Explains why a run's digest may differ from the one in `expect`. Returns `None` if they are equal or no digest is expected.
+/// Describes how a run's digest differs from the one in `expect`. Returns `None` if they are equal or no digest is expected.
 fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
     let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
     if expect.engine == Some(ENGINE) {
@@ -374,14 +375,12 @@ fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
         ));
     }
     let origin = match expect.engine {
-        Some(engine) => format!("it is from engine {engine}, and this program has engine {ENGINE}"),
-        None => {
-            format!("`expect` does not say which engine it is from, and this program has engine {ENGINE}")
-        }
+        Some(engine) => format!("it is from engine {engine}"),
+        None => "`expect` does not say which engine it is from".to_owned(),
     };
     Some(format!(
-        "the digest {pinned} in `expect` was not checked: {origin}. The verdict and the bounds were checked. To check the digest, \
-         too, write \"digest\": \"{digest}\", \"engine\": {ENGINE}"
+        "the digest {pinned} in `expect` was not checked: {origin}, and this program has engine {ENGINE}. The verdict and the bounds \
+         were checked. To check the digest, too, write \"digest\": \"{digest}\", \"engine\": {ENGINE}"
     ))
 }
 
@@ -407,19 +406,16 @@ fn space_after_operator(bound: &str) -> String {
 
 /// Describes how many messages were dropped or duplicated, by cause: "3 lost, 1 duplicated" or "all arrived".
 fn describe_message_outcomes(counters: &Counters) -> String {
-    let mut outcomes = Vec::new();
-    for (count, label) in [
+    let counts = [
         (counters.lost_at_random(), "lost"),
         (counters.overflows, SendFailure::QueueFull.describe()),
         (counters.too_long, SendFailure::TooLong.describe()),
         (counters.cut, "dropped at cut links"),
         (counters.down, "dropped at unavailable hosts"),
         (counters.duplicated, "duplicated"),
-    ] {
-        if count > 0 {
-            outcomes.push(format!("{count} {label}"));
-        }
-    }
+    ];
+    let nonzero = counts.iter().filter(|(count, _)| *count > 0);
+    let outcomes: Vec<String> = nonzero.map(|(count, label)| format!("{count} {label}")).collect();
     if !outcomes.is_empty() {
         return outcomes.join(", ");
     }

@@ -7,8 +7,8 @@ use std::borrow::Cow;
 pub mod decode;
 pub mod file_names;
 
-/// Returns whether a character is invisible and can reorder a line or make different words look the same. Zero-width joiners are allowed, because
-/// some scripts and emoji need them.
+/// Returns whether `c` is an invisible character that can reorder a line or make different words look the same.
+/// Zero-width joiners do not count, because some scripts and emoji need them.
 fn is_deceptive(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
@@ -30,10 +30,7 @@ pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {
         return Cow::Borrowed(text);
     }
-    let escape = |c: char| match is_deceptive(c) {
-        true => format!("\\u{:04x}", u32::from(c)),
-        false => c.to_string(),
-    };
+    let escape = |c: char| if is_deceptive(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() };
     Cow::Owned(text.chars().map(escape).collect())
 }
 
@@ -64,8 +61,8 @@ pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
 /// Assumed width of a terminal, in columns.
 pub const WIDTH: usize = 80;
 
-/// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. Breaks after a comma, colon or
-/// semicolon if that fills more than two thirds of the line.
+/// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. A line ends after a comma,
+/// colon or semicolon if there is one in its last third, and otherwise after the last word that fits.
 pub fn wrapped(text: &str, indent: usize) -> String {
     let (mut lines, mut remaining, mut width) = (String::new(), text.trim_end(), WIDTH);
     while remaining.chars().count() > width
@@ -130,7 +127,7 @@ pub fn shell_word(text: &str) -> String {
     }
 }
 
-/// Formats a standard error, such as " +- 1.00e-3". Returns a note instead of an error of zero, which would suggest an exact result.
+/// Formats a standard error, such as " +- 1.00e-3". An error of zero would suggest an exact result, so it becomes a note instead.
 pub fn plus_minus(error: f64) -> String {
     if error > 0.0 { format!(" +- {error:.2e}") } else { " (all trials gave equal results)".to_owned() }
 }

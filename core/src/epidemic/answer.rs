@@ -7,7 +7,7 @@ use thiserror::Error;
 pub struct Answer {
     /// The probability that a given node, other than the source, is uninformed at the end.
     pub per_node_miss: f64,
-    /// The probability that at least one node is uninformed at the end. It is summed directly, not as 1 - p, so small values are precise.
+    /// The probability that at least one node is uninformed at the end. Not derived from its complement, so tiny values stay precise.
     pub p_not_all: f64,
     /// The mean number of informed nodes at the end, including the source.
     pub mean_informed: f64,
@@ -27,8 +27,8 @@ pub struct Answer {
     /// The number of rounds until all nodes are informed, if rounds go on without a limit. `None` if some node may never be informed,
     /// or if the tail of the distribution is too long to compute.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// The number of rounds until all nodes are informed, conditional on this happening within the round limit. Monte Carlo simulation
-    /// estimates this number. `None` if the condition has a probability below 10^-12, or if only the final state is known.
+    /// The number of rounds until all nodes are informed, among the runs in which this happens within the round limit. Comparable to the
+    /// result of a Monte Carlo simulation. `None` if such runs have a probability below 10^-12, or if only the final state is known.
     pub rounds_to_all_if_reached: Option<RoundsToAll>,
     /// The distribution of the number of informed nodes at the end: entry i is the probability of i. `None` for approximations.
     pub informed: Option<Vec<f64>>,
@@ -80,8 +80,8 @@ pub enum Method {
     },
     /// The distribution of the number of informed nodes was approximated by a mixture of normal distributions.
     Approximate {
-        /// An estimate of the absolute error of `per_node_miss` and `p_not_all`: several times the error measured by comparison with exact
-        /// answers.
+        /// An estimated bound on the absolute error of `per_node_miss` and `p_not_all`. It is a multiple of the error that was measured
+        /// against exact answers.
         error_bound: f64,
     },
 }

@@ -47,7 +47,7 @@ pub mod txn;
 #[doc(hidden)]
 pub mod unique_ids;
 
-/// The functions of a protocol that are compiled for its type of node.
+/// The entry points of a protocol: generic code that was instantiated for its node type.
 #[derive(Clone, Copy)]
 #[doc(hidden)]
 pub struct CompiledProtocol {
@@ -59,13 +59,13 @@ pub struct CompiledProtocol {
     pub serve: fn(&Document, u64) -> Result<Stdio, ScenarioError>,
 }
 
-/// Compiles a protocol in the calling package.
+/// Instantiates the generic code for node type `N`. It is compiled as part of the calling crate, with that crate's optimisation level.
 #[doc(hidden)]
 pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledProtocol {
     CompiledProtocol { protocol: of::<N>(), schemas: settings_schemas::<N>, serve: serve::<N> }
 }
 
-/// Returns a built-in protocol as compiled in this package, which is optimised even in test builds.
+/// Returns the built-in protocol with this name. Its code is instantiated in this crate, which is optimised even in test builds.
 ///
 /// # Panics
 /// If there is no built-in protocol with this name.
@@ -112,24 +112,16 @@ where
     N: Node<Workload: Workload, Config: JsonSchema>,
 {
     let protocol = N::Config::json_schema(generator);
-    let workload = <N::Workload as Workload>::Config::json_schema(generator);
-    let rejects_size = has_unused_size::<N::Workload>();
-    SettingsSchemas { protocol, workload: if rejects_size { without_size(workload) } else { workload } }
-}
-
-/// Removes the key `size` from the schema of a workload's load.
-fn without_size(mut load: Schema) -> Schema {
-    if let Some(keys) = load.get_mut("properties").and_then(|keys| keys.as_object_mut()) {
+    let mut workload = <N::Workload as Workload>::Config::json_schema(generator);
+    let keys = workload.get_mut("properties").and_then(|keys| keys.as_object_mut());
+    if let Some(keys) = keys.filter(|_| has_unused_size::<N::Workload>()) {
         keys.remove("size");
     }
-    load
+    SettingsSchemas { protocol, workload }
 }
 
 /// Creates a stdio host for a node with the settings in the document.
 fn serve<N: Node>(settings: &Document, seed: u64) -> Result<Stdio, ScenarioError> {
-    settings
-        .root()
-        .read()
-        .map(|config| Stdio::new::<N>(config, seed))
-        .map_err(|error| settings.locate_error(error))
+    let config = settings.root().read().map_err(|error| settings.locate_error(error))?;
+    Ok(Stdio::new::<N>(config, seed))
 }

@@ -5,9 +5,9 @@
 //! change the order, and nodes store nothing on disk.
 //!
 //! A leader (the "scribe" in the settings) appends for all nodes, so appends rarely conflict. The others forward their transactions to it and get the
-//! results back. A node that gets no reply within `patience` reads the log and appends its transactions itself. If it keeps losing the race
-//! to an unreachable leader, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled. A transaction
-//! may therefore be in the log twice; the second copy is ignored.
+//! results back. A node that gets no reply within `patience` reads the log and appends its transactions itself. If it keeps
+//! losing the race for the next key, it writes at an index beyond the end of the log. That entry takes effect once the gap is filled.
+//! A transaction may therefore be in the log twice; the second copy is ignored.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ impl Default for Config {
 pub struct Job<S: Store> {
     /// The node whose client requested the transaction.
     pub node: NodeId,
-    /// A random number for the incarnation of that node. It changes at each restart.
+    /// The incarnation of `node`: a random number that it draws at each start.
     pub life: u64,
     /// Sequence number within that incarnation.
     pub number: u64,
@@ -99,11 +99,12 @@ pub enum Timer {
 /// Maximum number of transactions in an entry. This limit keeps entries below the maximum length of a value.
 const MAX_JOBS_PER_ENTRY: usize = 1_000;
 
-/// Number of log entries in the first read. Each further read covers twice as many, up to [`MAX_READ_SIZE`].
+/// Number of log entries that a node requests at once when it begins to catch up. Each further read doubles the number.
 const FIRST_READ_SIZE: u64 = 2;
+/// Maximum number of log entries that a node requests at once.
 const MAX_READ_SIZE: u64 = 512;
 
-/// Maximum number of lost append races after which a node still writes at the end of the log, instead of beyond the end.
+/// Number of append races that a node may lose at the end of the log. After more, it writes at an index beyond the end.
 const MAX_CONFLICTS_AT_END: u32 = 2;
 /// Maximum number of times that the distance beyond the end of the log doubles.
 const MAX_GAP_DOUBLINGS: u32 = 8;
@@ -243,7 +244,7 @@ impl<S: Store> Node for Logger<S> {
 }
 
 impl<S: Store> Logger<S> {
-    /// Appends the waiting transactions, unless a lin-kv request is in flight. After the first lost race, forwards them to the leader instead.
+    /// Appends the waiting transactions, unless a lin-kv request is in flight. After exactly one lost race, forwards them to the leader.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Self>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
@@ -282,8 +283,8 @@ impl<S: Store> Logger<S> {
         };
         // Appending at the end makes this node the leader. An entry beyond the end keeps the current leader.
         let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
-        let entry =
-            TxnLogEntry { leader, jobs: self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect() };
+        let jobs = self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect();
+        let entry = TxnLogEntry { leader, jobs };
         let to =
             Value::from_serialize(&entry).expect("an entry does not exceed the maximum length of a value");
         let index = self.next_index + gap;
@@ -297,8 +298,8 @@ impl<S: Store> Logger<S> {
         for index in self.next_index..self.next_index + batch_size {
             ctx.ask(Service::LinKv, index, Ask::Read { key: Value::from(index as i64) });
         }
-        self.in_flight =
-            LogAccess::Read { batch_size, outstanding: batch_size, entries: IndexMap::default() };
+        let entries = IndexMap::default();
+        self.in_flight = LogAccess::Read { batch_size, outstanding: batch_size, entries };
     }
 
     /// Executes the fetched entries up to the first gap. If all `batch_size` requested entries exist, fetches twice as many next.

@@ -5,10 +5,11 @@
 //! - a 64-bit nonce drawn in `start`, which distinguishes the incarnations of a node (it gets a new one at each restart);
 //! - a counter, which distinguishes the ids of one incarnation, even at the same instant.
 //!
-//! Nothing is stored on disk. A stored counter would need a write before each reply, and would still restart from zero after the disk is
-//! lost. So a nonce is needed anyway, and makes storage unnecessary. Two incarnations of a node draw the same nonce with a probability of
-//! 2^-64. Among a million incarnations, the probability of any collision is 3 in 10^8. The nonce is text because some JSON readers keep
-//! only 53 bits of a number.
+//! Nothing is stored on disk. A stored counter would restart from zero if the disk is lost, so the nonce would still be needed.
+//! It would also cost a write before each reply.
+//!
+//! Two incarnations of a node draw the same nonce with a probability of 2^-64. Among a million, a collision has a chance of 3 in 10^8.
+//! The nonce is written as text because some JSON readers keep only 53 bits of a number.
 
 use serde::{Deserialize, Serialize};
 

@@ -3,9 +3,9 @@
 //! The search neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller answers whether each still fails. The
 //! proposals depend only on these answers. So [`shrink`] can test several candidates in parallel and still get the same result.
 //!
-//! From lists (faults, deviations, operations, nodes), ever shorter ranges of entries are removed, as in delta debugging (Zeller and Hildebrandt,
-//! "Simplifying and Isolating Failure-Inducing Input", 2002). Then each remaining setting is simplified. These passes are repeated until none
-//! changes anything: a fixed point.
+//! Each round first removes ever shorter ranges from the lists of faults, deviations, operations and nodes, as in delta debugging (Zeller
+//! and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Then it simplifies each remaining setting. Rounds repeat
+//! until one changes nothing: a fixed point.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -90,9 +90,8 @@ impl Shrinker {
     /// # Panics
     /// Panics if there is no candidate.
     pub fn accept(&mut self) {
-        let smaller = self.candidate.take().expect("there is a candidate");
+        self.smallest = self.candidate.take().expect("there is a candidate");
         self.decided_count += 1;
-        self.smallest = smaller;
         self.has_progressed = true;
         match &mut self.pass {
             // Stay at this index: the entries after the removed range have moved here.
@@ -156,8 +155,7 @@ impl Shrinker {
         self.pass = match (next_list, next_setting) {
             (Some(list), _) => ShrinkPass::for_list(list, &self.smallest),
             (None, Some(setting)) => {
-                let candidates = setting.candidates(&self.smallest).into_iter();
-                ShrinkPass::Setting { setting, candidates }
+                ShrinkPass::Setting { setting, candidates: setting.candidates(&self.smallest).into_iter() }
             }
             (None, None) if std::mem::take(&mut self.has_progressed) => {
                 ShrinkPass::for_list(List::FIRST, &self.smallest)
@@ -247,24 +245,15 @@ fn first_failing(candidates: &[Scenario], fails: &FailureTest<'_>) -> Option<usi
 
 /// Returns the scenario without faults, deviations, message loss, duplicates and link overrides.
 ///
-/// A failure caused by the storm disappears in this version. A candidate that fails even without faults fails for another reason, for
-/// example because removed nodes have split its topology.
+/// If a candidate still fails in this version, its faults are not the cause. Removing nodes may have split its topology, for example.
 pub fn without_faults(scenario: &Scenario) -> Scenario {
-    Scenario {
-        faults: Vec::new(),
-        deviations: Vec::new(),
-        network: NetworkConfig {
-            loss: Chance::NEVER,
-            duplicate: Chance::NEVER,
-            links: Vec::new(),
-            ..scenario.network.clone()
-        },
-        ..scenario.clone()
-    }
+    let (loss, duplicate) = (Chance::NEVER, Chance::NEVER);
+    let network = NetworkConfig { loss, duplicate, links: Vec::new(), ..scenario.network.clone() };
+    Scenario { faults: Vec::new(), deviations: Vec::new(), network, ..scenario.clone() }
 }
 
-/// Returns the scenario with a full mesh as its topology. More nodes can be removed from it if the topology must [stay
-/// connected](Reason::keeps_connected).
+/// Returns the scenario with a full mesh as its topology. A mesh [stays connected](Reason::keeps_connected) whichever nodes are
+/// removed, so it may shrink further.
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, topology_seed: None, edges: None, ..scenario.clone() }
 }

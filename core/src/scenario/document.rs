@@ -24,7 +24,7 @@ use parser::ItemParser;
 /// Maximum number of nested objects and lists in a document.
 const MAX_NESTING: usize = 64;
 
-/// Maximum width of a list or an object that [`Item::pretty`] keeps on one line, with its indentation and key.
+/// Maximum width of a line, in bytes, up to which [`Item::pretty`] writes a list or an object on one line.
 const MAX_LINE_WIDTH: usize = 116;
 
 /// A parsed JSON document with its text.
@@ -52,7 +52,7 @@ enum ItemKind {
     Object(Vec<(String, Item)>),
 }
 
-/// The origin of a value.
+/// Where a value was written: in the text or on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ItemOrigin {
     /// Byte offset in the text.
@@ -69,15 +69,14 @@ fn json_error_message(error: &serde_json::Error) -> String {
     text.split(" at line ").next().unwrap_or_default().to_owned()
 }
 
-/// Returns the line and the column of a byte offset. Both start at 1, and columns count characters. A line may also end with a carriage
-/// return only.
+/// Returns the line and the column of a byte offset. Both start at 1, and columns count characters. LF, CRLF and CR end a line.
 fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..text.floor_char_boundary(offset)];
     let line_breaks = before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
     (line_breaks + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
 }
 
-/// Converts a syntax error in `json`, the strict version of `text`, into an error with a position and, if possible, a hint.
+/// Adds a position and, if possible, a hint to a syntax error. `json` is what was parsed: `text` after [`lenient::to_strict_json`].
 fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -> ScenarioError {
     let line_start: usize =
         json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
@@ -96,7 +95,6 @@ impl Document {
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
-        let null = Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null };
         // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
             Ok(_) => Cow::Borrowed(text),
@@ -105,11 +103,10 @@ impl Document {
         let json = &*json;
         let raw: &RawValue =
             serde_json::from_str(json).map_err(|error| syntax_error(name, text, json, &error))?;
-        let parser = ItemParser { text: json };
-        match parser.parse_item(raw, 0) {
-            Ok(root) => Ok(document(root)),
-            Err(error) => Err(document(null).locate_error(error)),
-        }
+        let root = ItemParser { text: json }.parse_item(raw, 0);
+        // Locating an error needs only the text, so a null root will do.
+        let null = Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null };
+        root.map(document).map_err(|error| document(null).locate_error(error))
     }
 
     /// Returns the root value.
@@ -119,11 +116,8 @@ impl Document {
 
     /// Reads the value at a path as `T`, or returns `None` if there is no such value. The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
-        Some(match self.root.find(path)?.read() {
-            Ok(value) => Ok(value),
-            Err(error) if path.is_empty() => Err(self.locate_error(error)),
-            Err(error) => Err(self.locate_error(error.under_key(path))),
-        })
+        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.under_key(path) };
+        Some(self.root.find(path)?.read().map_err(|error| self.locate_error(with_path(error))))
     }
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
@@ -148,7 +142,7 @@ impl Document {
         self.root.set_path(&keys, value).map_err(|error| error.with_position(&position))
     }
 
-    /// Returns a copy with the values at these paths replaced by JSON texts. Errors in a new value point to the value that it replaces.
+    /// Returns a copy with each (path, JSON text) of `values` applied. A new value keeps the position of the old one, for error messages.
     pub(super) fn with_values(&self, values: &[(String, String)]) -> Document {
         let mut document = self.clone();
         for (path, json) in values {
@@ -161,7 +155,7 @@ impl Document {
         document
     }
 
-    /// Records that the values at these paths were set by options of the command line.
+    /// Records which option set the value at each path, such as `("seed", "--seed")`, so that errors in the value name that option.
     pub fn set_option_origins(&mut self, options: &[(&str, &'static str)]) {
         for (path, option) in options {
             let item = path.split('.').try_fold(&mut self.root, |item, key| item.field_mut(key));
@@ -214,7 +208,7 @@ impl Item {
         T::deserialize(self).map_err(|error| error.or_origin(&self.origin))
     }
 
-    /// Returns the value at a path.
+    /// Returns the value at a dotted path, such as "faults.0.at".
     pub fn find(&self, path: &str) -> Option<&Item> {
         if path.is_empty() {
             return Some(self);
@@ -237,7 +231,7 @@ impl Item {
         }
     }
 
-    /// Returns the value of a key or of a list index.
+    /// Returns the field `key` of an object, or the element of a list if `key` is an index such as "0".
     pub fn child(&self, key: &str) -> Option<&Item> {
         match &self.kind {
             ItemKind::Object(fields) => fields.iter().find(|(name, _)| name == key).map(|(_, item)| item),
@@ -314,8 +308,7 @@ impl Item {
     pub fn pretty(&self) -> String {
         let mut text = String::new();
         self.write_pretty(0, 0, &mut text);
-        text.push('\n');
-        text
+        text + "\n"
     }
 
     /// Appends indented JSON to `text`. `key_width` is the length of the key that is already on the current line.
@@ -326,11 +319,10 @@ impl Item {
                 ('{', '}', fields.iter().map(|(key, item)| (format!("{}: ", quoted(key)), item)).collect())
             }
             ItemKind::List(items) => ('[', ']', items.iter().map(|item| (String::new(), item)).collect()),
-            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => {
-                return text.push_str(&line);
-            }
+            _ => return text.push_str(&line),
         };
-        if children.is_empty() || (depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH) {
+        let fits_on_line = depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH;
+        if children.is_empty() || fits_on_line {
             return text.push_str(&line);
         }
         text.push(open);

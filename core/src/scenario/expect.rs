@@ -21,10 +21,10 @@ use crate::workload::Verdict;
 /// Expected results of a run.
 #[derive(Clone, Debug, PartialEq, Default)]
 pub struct Expect {
-    /// The strict verdict. `None` means pass.
+    /// The expected strict verdict. `None` means pass.
     pub verdict: Option<Verdict>,
-    /// Bounds on figures, by their names. Names and units depend on the workload, so they are checked later. Parse errors are kept until then, so
-    /// that a misspelt `verdict` is reported as an unknown name.
+    /// Bounds on figures, by figure name. The names are checked later, when the workload is known. Until then a parse error is only
+    /// stored, so that `"verdcit": "pass"` is reported as an unknown name and not as an invalid bound.
     pub bounds: Bounds,
     /// Bounds that check whether the storm, the phase with load and faults, had an effect. They say nothing about the protocol, so runs
     /// with other seeds and searches for failures ignore them.
@@ -36,7 +36,7 @@ pub struct Expect {
 }
 
 impl Expect {
-    /// Sets the expected digest, produced by the present engine.
+    /// Sets the expected digest, and records the current engine version with it.
     pub fn pin(&mut self, digest: String) {
         (self.digest, self.engine) = (Some(digest), Some(ENGINE));
     }
@@ -68,7 +68,7 @@ enum Operand {
 }
 
 impl Relation {
-    /// Longer signs come first, so that "<=" is not parsed as "<".
+    /// Each relation with its sign. Longer signs come first, so that "<=" is not parsed as "<".
     const ALL: [(&'static str, Relation); 5] = [
         ("<=", Relation::AtMost),
         (">=", Relation::AtLeast),
@@ -93,8 +93,8 @@ impl Relation {
 }
 
 impl Bound {
-    /// Returns whether a figure satisfies the bound. A figure without a value satisfies no bound. A number never satisfies a bound that is
-    /// a duration, and a duration never satisfies a bound that is a number.
+    /// Returns whether a figure satisfies the bound. Returns `false` if the figure has no value, or if one of the two is a
+    /// duration and the other a number.
     pub fn is_satisfied_by(&self, metric: Metric) -> bool {
         match (metric, self.limit) {
             // `Never` is the time until an event that did not happen. It counts as longer than any limit.
@@ -102,32 +102,25 @@ impl Bound {
             (Metric::Count(count), Operand::Number(limit)) => self.relation.holds(count as f64, limit),
             (Metric::Number(number), Operand::Number(limit)) => self.relation.holds(number, limit),
             (Metric::Span(span), Operand::Span(limit)) => self.relation.holds(span, limit),
-            (Metric::None | Metric::Never | Metric::Count(_) | Metric::Number(_) | Metric::Span(_), _) => {
-                false
-            }
+            _ => false,
         }
     }
 
     /// Returns a description of the error if the bound does not suit the unit of its figure.
     pub fn validation_error(&self, name: &str, unit: Unit) -> Option<String> {
-        match (unit, self.limit) {
-            (Unit::Span, Operand::Number(limit)) => Some(format!(
-                "{name} is a duration, and {limit} has no unit; write \"{}{limit}ms\", for example",
-                self.relation.sign()
+        let is_share = matches!(unit, Unit::Share | Unit::Within);
+        let (sign, kind) = (self.relation.sign(), if is_share { "share from 0 to 1" } else { "number" });
+        match self.limit {
+            Operand::Number(limit) if unit == Unit::Span => Some(format!(
+                "{name} is a duration, and {limit} has no unit; write \"{sign}{limit}ms\", for example"
             )),
-            (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Operand::Span(limit)) => {
-                Some(format!(
-                    "{name} is a {}, and {limit} is a duration; write a number without a unit",
-                    if matches!(unit, Unit::Share | Unit::Within) { "share from 0 to 1" } else { "number" }
-                ))
+            Operand::Span(limit) if unit != Unit::Span => {
+                Some(format!("{name} is a {kind}, and {limit} is a duration; write a number without a unit"))
             }
-            (Unit::Share | Unit::Within, Operand::Number(limit)) if !(0.0..=1.0).contains(&limit) => {
+            Operand::Number(limit) if is_share && !(0.0..=1.0).contains(&limit) => {
                 Some(format!("{name} is a share from 0 to 1, and {limit} is outside; 99 % is 0.99"))
             }
-            (Unit::Span, Operand::Span(_))
-            | (Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within, Operand::Number(_)) => {
-                None
-            }
+            Operand::Number(_) | Operand::Span(_) => None,
         }
     }
 
@@ -232,10 +225,8 @@ impl<'de> Deserialize<'de> for Expect {
                         "digest" => expect.digest = Some(map.next_value::<DigestText>()?.0),
                         "engine" => expect.engine = Some(map.next_value()?),
                         "storm" => {
-                            expect.storm.clear();
-                            for (name, json) in map.next_value::<IndexMap<String, Raw>>()? {
-                                expect.storm.insert(name, parse_bound(json));
-                            }
+                            let bounds = map.next_value::<IndexMap<String, Raw>>()?.into_iter();
+                            expect.storm = bounds.map(|(name, json)| (name, parse_bound(json))).collect();
                         }
                         _ => _ = expect.bounds.insert(key, parse_bound(map.next_value::<Raw>()?)),
                     }
@@ -254,12 +245,9 @@ impl<'de> Deserialize<'de> for DigestText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<DigestText, D::Error> {
         let text = String::deserialize(deserializer)?;
         let is_hex = |c: char| c.is_ascii_digit() || ('a'..='f').contains(&c);
-        match text.len() == 16 && text.chars().all(is_hex) {
-            true => Ok(DigestText(text)),
-            false => Err(de::Error::custom(format!(
-                "`{text}` is not a digest; write the 16 hexadecimal digits that a run prints"
-            ))),
-        }
+        let error = format!("`{text}` is not a digest; write the 16 hexadecimal digits that a run prints");
+        let is_digest = text.len() == 16 && text.chars().all(is_hex);
+        if is_digest { Ok(DigestText(text)) } else { Err(de::Error::custom(error)) }
     }
 }
 
@@ -267,7 +255,7 @@ impl JsonSchema for Expect {
     fn schema_name() -> Cow<'static, str> {
         "Expect".into()
     }
-    /// Returns a schema without figures. The registry of protocols adds the existing figures.
+    /// Returns the schema of the fixed keys only. The registry of protocols later adds a key for each figure.
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let verdict = generator.subschema_for::<Verdict>();
         json_schema!({

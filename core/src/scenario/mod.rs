@@ -1,6 +1,6 @@
 //! The scenario file: its format, strict parsing, validation and writing.
 //!
-//! A file names its protocol and its workload. Their settings stay JSON text here, because this module does not know their types.
+//! A scenario names a protocol and a workload. The settings of both stay JSON text here, because this module does not know their types.
 //! [`Scenario::setup`] draws everything that the file leaves open from the seed, so the simulator receives plain data.
 
 use std::collections::BTreeMap;
@@ -8,7 +8,6 @@ use std::fmt;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, MapAccess, Visitor};
-use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[doc(hidden)]
@@ -196,7 +195,7 @@ fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     deserializer.deserialize_u64(NodeCountVisitor)
 }
 
-/// A name with its settings, written as an object with one key.
+/// A protocol or a workload with its settings, written as an object with one key: `{ "gossip": { "fanout": 3 } }`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct Choice {
@@ -215,20 +214,18 @@ impl<'de> Deserialize<'de> for Choice {
                 f.write_str("an object with a name as its only key, such as { \"gossip\": {} }")
             }
             fn visit_str<E: de::Error>(self, name: &str) -> Result<Choice, E> {
-                Err(E::custom(format!(
-                    "the settings are missing; write {{ \"{name}\": {{}} }} to use the defaults"
-                )))
+                let text =
+                    format!("the settings are missing; write {{ \"{name}\": {{}} }} to use the defaults");
+                Err(E::custom(text))
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Choice, A::Error> {
                 let empty_error =
                     || de::Error::custom("write one name and its settings, such as { \"gossip\": {} }");
                 let (name, config) = map.next_entry()?.ok_or_else(empty_error)?;
-                match map.next_key::<String>()? {
-                    None => Ok(Choice { name, config }),
-                    Some(second) => Err(de::Error::custom(format!(
-                        "both `{name}` and `{second}` are given; write only one of them"
-                    ))),
-                }
+                let Some(second) = map.next_key::<String>()? else { return Ok(Choice { name, config }) };
+                Err(de::Error::custom(format!(
+                    "both `{name}` and `{second}` are given; write only one of them"
+                )))
             }
         }
         deserializer.deserialize_any(ChoiceVisitor)
@@ -237,9 +234,7 @@ impl<'de> Deserialize<'de> for Choice {
 
 impl Serialize for Choice {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(Some(1))?;
-        map.serialize_entry(&self.name, &self.config)?;
-        map.end()
+        serializer.collect_map([(&self.name, &self.config)])
     }
 }
 
@@ -286,10 +281,7 @@ impl Scenario {
         if document.root().child("timeout").is_none() {
             scenario.timeout = scenario.default_timeout();
         }
-        match scenario.find_error() {
-            None => Ok(scenario),
-            Some(error) => Err(document.locate_error(error)),
-        }
+        scenario.find_error().map_or(Ok(scenario), |error| Err(document.locate_error(error)))
     }
 
     /// Returns an error if the scenario simulates disks, which external programs do not use.
@@ -344,12 +336,12 @@ impl Scenario {
         Members::all(self.nodes).without(&self.absent)
     }
 
-    /// Returns the nodes that go down or hang, and never return.
+    /// Returns the nodes that a fault takes down or stops for the rest of the run.
     pub fn permanently_down(&self) -> NodeSet {
         NodeSet::from_nodes(self.faults.iter().filter_map(Fault::permanently_down).flat_map(NodeSet::iter))
     }
 
-    /// Returns the number of clients that take turns.
+    /// Returns the number of clients: `concurrency`, or else one per node.
     pub fn client_count(&self) -> u32 {
         self.concurrency.unwrap_or(self.nodes)
     }
@@ -359,8 +351,7 @@ impl Scenario {
         let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
             .and_then(|document| Scenario::read(&document));
         let mut defaults = minimal.expect("the minimal scenario is valid");
-        // Keys with the same value as in `defaults` are left out. The seed, the format and the number of nodes must always be written, so
-        // `defaults` gets different values for them.
+        // Keys that equal those of `defaults` are left out. To keep `seed`, `nodes` and `format`, make them differ.
         (defaults.seed, defaults.nodes, defaults.format) = (!self.seed, 0, 0);
         defaults.timeout = self.default_timeout();
         let mut document = self.to_document();

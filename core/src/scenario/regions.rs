@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::document::{Document, nearest};
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -90,20 +90,17 @@ impl Regions {
                 return Some((path, "the region has no nodes".into()));
             }
             for node in nodes.iter() {
-                match region_of.get_mut(node.index()) {
-                    None => {
-                        let last = members.id_count() - 1;
-                        return Some((path, format!("there is no {node}; the nodes are n0 to n{last}")));
-                    }
-                    Some(Some(earlier)) => {
-                        return Some((path, format!("{node} is in the region {earlier}, too")));
-                    }
-                    Some(slot) => *slot = Some(name),
+                let Some(region) = region_of.get_mut(node.index()) else {
+                    let last = members.id_count() - 1;
+                    return Some((path, format!("there is no {node}; the nodes are n0 to n{last}")));
+                };
+                if let Some(earlier) = region.replace(name) {
+                    return Some((path, format!("{node} is in the region {earlier}, too")));
                 }
             }
         }
         let known = self.names();
-        let check_name = |name: &str| {
+        let unknown_name_error = |name: &str| {
             let hint = || match nearest(name, &known) {
                 Some(closest) => format!("did you mean `{closest}`?"),
                 None => format!("the regions are {}", known.join(", ")),
@@ -112,7 +109,7 @@ impl Regions {
         };
         for (index, pair) in self.pairs.iter().enumerate() {
             for (position, name) in pair.regions.iter().enumerate() {
-                if let Some(text) = check_name(name) {
+                if let Some(text) = unknown_name_error(name) {
                     return Some((format!("pairs.{index}.regions.{position}"), text));
                 }
             }
@@ -122,7 +119,7 @@ impl Regions {
             }
         }
         for (name, place) in &self.places {
-            if let Some(text) = check_name(name) {
+            if let Some(text) = unknown_name_error(name) {
                 return Some((format!("places.{name}"), text));
             }
             if cloud::location(place).is_none() {
@@ -143,7 +140,7 @@ impl Regions {
         Regions { jitter: Span::ZERO, loss: None, pairs: pairs.collect(), ..self.clone() }
     }
 
-    /// Returns the name of each region with its nodes, filtered by `keep`.
+    /// Returns the name of each region, with those of its nodes for which `keep` returns `true`.
     pub fn with_nodes(&self, keep: &dyn Fn(NodeId) -> bool) -> Vec<(String, NodeSet)> {
         let filter = |nodes: &NodeSet| NodeSet::from_nodes(nodes.iter().filter(|node| keep(*node)));
         self.nodes.iter().map(|(name, nodes)| (name.clone(), filter(nodes))).collect()
@@ -210,6 +207,7 @@ impl Regions {
             let mut cursor = 0;
             while let Some(start) = text[cursor..].find(&pattern).map(|offset| cursor + offset) {
                 let end = start + pattern.len();
+                // The match may be only a part of a longer name or list, such as "n1" in "n12" or in "n1, n4".
                 let is_partial_match = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
                     || text[end..].starts_with(", n")
                     || text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '.');
@@ -250,16 +248,13 @@ fn collect_replacements(
     let region_nodes = |item: &Value| regions.get(item.as_str()?);
     match value {
         Value::String(name) => {
-            if let Some(nodes) = regions.get(name) {
-                changes.push((path.to_owned(), serde_json::json!(nodes).to_string()));
-            }
+            changes.extend(regions.get(name).map(|nodes| (path.to_owned(), json!(nodes).to_string())));
         }
         Value::Array(items) if items.iter().any(|item| region_nodes(item).is_some()) => {
             let mut expanded = Vec::new();
             for item in items {
                 match region_nodes(item) {
-                    Some(nodes) => expanded
-                        .extend_from_slice(serde_json::json!(nodes).as_array().map_or(&[], Vec::as_slice)),
+                    Some(nodes) => expanded.extend(json!(nodes).as_array().into_iter().flatten().cloned()),
                     None => expanded.push(item.clone()),
                 }
             }

@@ -1,4 +1,4 @@
-//! Messages, responses and service requests that are still in flight. The digest covers them, and a trace lists the messages at its end.
+//! Messages, responses and service requests that are still in flight. The digest covers all three; a trace lists the messages at its end.
 
 use std::hash::Hasher;
 
@@ -23,13 +23,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         };
         self.backlogs.for_each(&mut visit_queued);
-        // Inboxes fill only during a pause or a sync. Most runs have neither, so they skip the search.
+        // Inputs wait in an inbox only while a node is paused or syncs its disk. Most runs have neither, and skip this loop.
         if self.counters.held > 0 || N::DURABILITY.needs_sync() {
             for node in (0..self.env.members.id_count()).map(NodeId) {
                 let Some(cold) = self.hosts[node.index()].cold_state() else { continue };
-                for input in &cold.inbox {
-                    visit_queued(node, input);
-                }
+                cold.inbox.iter().for_each(|input| visit_queued(node, input));
             }
         }
     }

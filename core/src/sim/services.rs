@@ -1,4 +1,4 @@
-//! Requests of nodes to services, and their responses. The content of a response is computed by [`Services`].
+//! Requests of nodes to services such as lin-kv, and the responses. This module carries them; [`Services`] computes the responses.
 //!
 //! A request and a response each count as one message, and have the latency of a message between nodes. The network never loses or duplicates
 //! them. A response is dropped if its node is down or has restarted; a paused node receives the response when it resumes.
@@ -28,7 +28,7 @@ pub(super) struct ServiceQueue {
     responses: Slab<(RequestOrigin, Box<Result<Answer, Rejection>>)>,
 }
 
-/// The origin of a request to a service. The node chooses `request_id`.
+/// Identifies a request to a service, so that the response finds its way back. The node chooses `request_id`.
 #[derive(Clone, Copy, Debug)]
 struct RequestOrigin {
     node: NodeId,
@@ -87,10 +87,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.counters.sent += 1;
         self.counters.services += 1;
         let incarnation = self.hosts[node.index()].incarnation;
-        let slot = self
-            .service_queue
-            .requests
-            .insert((RequestOrigin { node, incarnation, service, request_id }, request));
+        let origin = RequestOrigin { node, incarnation, service, request_id };
+        let slot = self.service_queue.requests.insert((origin, request));
         let due = match self.deliverers {
             None => self.network.service_due(service, node, RpcDirection::Request, self.now),
             Some(_) => self.now + self.pipes.delay(node, self.now),
@@ -138,7 +136,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(node, InputSource::Answer);
         }
         let host = &self.hosts[node.index()];
-        // A crash increases the incarnation at once, so this also drops responses to nodes that are down.
+        // The incarnation changes at the crash, not at the restart. So this test covers nodes that are still down, too.
         if host.incarnation != incarnation {
             return self.drop_service_response(slot);
         }

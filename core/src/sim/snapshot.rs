@@ -1,4 +1,4 @@
-//! Snapshots of a running cluster, from which searches resume runs that share a prefix.
+//! Snapshots of a running cluster. A search whose runs all begin alike resumes them from a snapshot, instead of repeating the beginning.
 
 use super::{RunOutcome, Sim};
 use crate::base::rng::Reseed;
@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::node::{EventOf, Node, Outbox};
 use crate::workload::EventCollector;
 
-/// Non-inlined `clone`, so that the code for each `T` is shared by all node types.
+/// Clones a value. Never inlined, so that the cloning code of a `T` is compiled once, and not again for each node type.
 #[inline(never)]
 fn copy<T: Clone>(value: &T) -> T {
     value.clone()
@@ -73,7 +73,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         outcome
     }
 
-    /// Changes the seed of all random decisions at this instant and later. No event at this instant may have happened yet.
+    /// Changes the seed of all random decisions from the time in `reseed` on. Call it before any event of that time is processed.
     pub fn reseed(&mut self, reseed: Reseed) {
         self.env.keys.reseed(reseed, "node");
         self.network.reseed(reseed);

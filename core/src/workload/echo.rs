@@ -4,8 +4,8 @@
 //! keeps no state for an echo.
 //!
 //! Maelstrom expects an echo for every request that ended in ok or fail (maelstrom/src/maelstrom/workload/echo.clj, with `pair-index` of
-//! knossos/src/knossos/history.clj). So it counts a rejected request as a wrong echo, which the strict verdict does not. Both skip requests
-//! without a response.
+//! knossos/src/knossos/history.clj). So Maelstrom counts a rejected request as a wrong echo; the strict verdict does not. Both ignore
+//! requests without a response.
 
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +50,7 @@ pub enum Response {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Event {}
 
-/// Figures of an echo run: Maelstrom's under its names, then the strict ones.
+/// Figures of an echo run. `valid` and `errors` are the figures that Maelstrom reports; `strict` holds additional counts.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
@@ -111,17 +111,17 @@ impl Workload for Echo {
     fn judge(history: &[EntryOf<Echo>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
         let (attempts, mut acknowledged) = (history.len() as u64, 0);
         let (mut wrong, mut rejected, mut problems) = (Vec::new(), Vec::new(), Vec::new());
-        for Entry { node, request: Request::Echo { echo: sent }, invoked, completed, outcome, .. } in history
-        {
+        for Entry { node, request, invoked, completed, outcome, .. } in history {
+            let Request::Echo { echo: sent } = request;
             let mismatch = |received| Mismatch { expected: sent.clone(), received, node: *node };
             match outcome {
                 Outcome::Ok(Response::EchoOk { echo: received }) => {
                     acknowledged += 1;
                     if sent != received {
                         wrong.push(mismatch(Some(received.clone())));
+                        let (start, end) = (invoked.at, completed.at);
                         let text = format!(
-                            "{node} was asked at {} to echo {sent}, and answered {received} at {}",
-                            invoked.at, completed.at
+                            "{node} was asked at {start} to echo {sent}, and answered {received} at {end}"
                         );
                         problems.push(Problem::new("wrong", text));
                     }

@@ -9,20 +9,20 @@ use crate::node::{Interface, Rejection};
 pub struct Operation<Q> {
     /// When the client sends the request.
     pub at: Time,
-    /// The client that sends the request. If clients have [state](super::Workload::memory), a new client may replace this one permanently.
-    /// The new id is this id plus a multiple of the number of workers.
+    /// The client that is planned to send the request. If clients have [state](super::Workload::memory), a new client may take over for
+    /// good. With 5 concurrent clients, for example, c2 is replaced by c7, then by c12.
     pub client: ClientId,
     /// The node that receives the request.
     pub node: NodeId,
     /// The request.
     pub request: Q,
-    /// Whether the operation only reads. This decides its outcome if no response arrives.
+    /// Whether the operation only reads. Without a response, a read counts as failed, and any other operation has an unknown outcome.
     pub effect: ReadOrWrite,
     /// Whether the operation belongs to the load or to the final reads.
     pub phase: Phase,
 }
 
-/// Whether an operation can change the state of the cluster. A read without a response has certainly failed.
+/// Whether an operation can change the state of the cluster. If not, a missing response counts as a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReadOrWrite {
     /// The operation only reads.
@@ -40,7 +40,7 @@ pub enum Phase {
     Final,
 }
 
-/// A time with its position in the history.
+/// The position and the time of an invocation or a completion in the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct HistoryIndex {
     /// Position in the history, from 0. Invocations and completions are numbered together.
@@ -76,7 +76,7 @@ pub enum Outcome<A> {
 /// One operation of the history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry<Q, A> {
-    /// The client that sent the request. It is not the planned client if the planned client was still waiting for a response.
+    /// The client that sent the request. If the planned client was still waiting for a response, this is its substitute.
     pub client: ClientId,
     /// The node that received the request.
     pub node: NodeId,

@@ -1,4 +1,4 @@
-//! The judge of the workloads whose clients add values to a set and read it: broadcast and g-set. It knows no names of messages.
+//! The judge of the workloads whose clients add values to a set and read it: broadcast and g-set. It is generic over their requests.
 
 use super::deliveries::PropagationLog;
 use super::set_figures::{self, Figures};
@@ -14,7 +14,7 @@ pub(crate) trait SetWorkload: Workload {
     fn read_values(response: &Self::Response) -> Option<&ValueList>;
 }
 
-/// Judges a history. Only the `requested_figures` are certain to be computed; `None` requests all.
+/// Judges a history. Figures that are not in `requested_figures` may be skipped; `None` requests all.
 pub(super) fn judge<W: SetWorkload>(
     history: &[EntryOf<W>],
     log: &PropagationLog,

@@ -36,14 +36,14 @@ use draw::TxnKeyPool;
 use results::Figures;
 use step::{Step, Store};
 
-/// A transaction workload; `S` says what keys hold.
+/// A transaction workload. `S` is the type of data under each key: lists or registers.
 #[derive(Clone, Copy, Debug)]
 pub struct Txn<S>(PhantomData<fn() -> S>);
 
-/// Keys hold lists.
+/// The workload txn-list-append: each key holds a list, to which writes append.
 pub type ListAppend = Txn<append::Lists>;
 
-/// Keys hold one value each.
+/// The workload txn-rw-register: each key holds one value, which writes replace.
 pub type RwRegister = Txn<register::Registers>;
 
 /// A request of a client.

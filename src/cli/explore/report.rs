@@ -22,7 +22,7 @@ use crate::scenario::Scenario;
 /// How long the runs with each number of deviations took. Runs that were read from a folder are not included.
 pub(super) type LevelDurations = BTreeMap<u32, Duration>;
 
-/// The version of the JSON.
+/// Format version of the output of `--json`.
 const FORMAT: u32 = 1;
 
 /// The first run that breaks the protocol.
@@ -54,7 +54,7 @@ pub(super) fn print_report(
     let text = format_text(scope, &results, remaining_text, breaking_run.as_ref());
     let json = as_json.then(|| format_json(scope, &results, remaining_runs, breaking_run.as_ref()));
     print(out, json.as_ref().unwrap_or(&text))?;
-    if let (Some(path), false) = (&html.html, is_runnable) {
+    if !is_runnable && let Some(path) = &html.html {
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
         return Err(Failure::usage(text));
     }
@@ -71,23 +71,20 @@ pub(super) fn print_report(
 
 /// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
 fn exit_code(scope: &ExploreScope<'_>, results: &ExploreResults) -> u8 {
-    let is_conclusive = results.is_complete() && inconclusive_reason(scope, results).is_none();
-    let is_broken = results.has_answer();
-    match (is_broken, is_conclusive) {
-        (true, _) => 1,
-        (false, true) => 0,
-        (false, false) => 2,
+    if results.has_answer() {
+        return 1;
     }
+    let is_conclusive = results.is_complete() && inconclusive_reason(scope, results).is_none();
+    if is_conclusive { 0 } else { 2 }
 }
 
-/// Returns why the exploration proves nothing. A shard that has no deviations to try is normal, and gives `None`.
+/// Returns why the exploration proves nothing, if that is so. A single shard may well have no deviation to try, so that is no reason.
 fn inconclusive_reason(scope: &ExploreScope<'_>, results: &ExploreResults) -> Option<VacuousReason> {
-    results
-        .vacuous_reason()
-        .filter(|reason| scope.shard.is_none() || *reason == VacuousReason::NothingToJudge)
+    let reason = results.vacuous_reason()?;
+    (scope.shard.is_none() || reason == VacuousReason::NothingToJudge).then_some(reason)
 }
 
-/// Returns the error for a merged exploration of an external program: `merge` cannot repeat its runs.
+/// Returns the error message for when `merge` would have to repeat a run of an external program, which it cannot start.
 fn missing_program_error(scope: &ExploreScope<'_>) -> String {
     let arguments = tested_program::program_arguments(scope.loaded.protocol(), &scope.base);
     format!(
@@ -162,10 +159,11 @@ fn format_conclusion(scope: &ExploreScope<'_>, results: &ExploreResults) -> Stri
         1 => "no single deviation breaks the protocol".to_owned(),
         _ => format!("no combination of up to {count} deviations breaks the protocol"),
     };
-    if let (false, Some(reason)) = (results.has_answer(), inconclusive_reason(scope, results)) {
+    let is_broken = results.has_answer();
+    if !is_broken && let Some(reason) = inconclusive_reason(scope, results) {
         return reason.to_string();
     }
-    if scope.shard.is_some() && !results.has_answer() {
+    if !is_broken && scope.shard.is_some() {
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
     match results.minimal_failure(Class::Broken) {
@@ -191,7 +189,7 @@ fn format_conclusion(scope: &ExploreScope<'_>, results: &ExploreResults) -> Stri
     }
 }
 
-/// Writes the bounds for which the result holds.
+/// Writes the rows that say what was explored: the kinds, times and nodes of deviations, and the time to settle.
 fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let ExploreScope { base, bounds, .. } = scope;
     let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();

@@ -1,7 +1,7 @@
 //! Stores the results of an exploration in a folder, and merges its shards.
 //!
-//! The folder has the format of a sweep, with the number of deviations as the varied key. The runs of each level are divided into parts,
-//! whose numbers take the place of seeds. Each line holds the result of one part.
+//! The folder has the format of a sweep that varies the number of deviations. The runs with the same number of deviations are divided
+//! into numbered parts. Where a sweep has one line per seed, this folder has one line per part.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -34,7 +34,7 @@ struct ExploreSettings {
     bounds: Bounds,
 }
 
-/// Returns the manifest of this exploration, and its points: one for each number of deviations.
+/// Returns the manifest of this exploration, and a sweep [`Point`] for each number of deviations.
 pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
     let about = tested_program::about_with_program(&base.about, loaded.protocol(), base);
@@ -64,7 +64,7 @@ pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>)
 pub(super) struct StoredPart {
     part: u64,
     line: String,
-    /// `None` if the part was skipped, since fewer deviations break the protocol.
+    /// The results of the part's runs. `None` if they were skipped, because a run with fewer deviations already breaks the protocol.
     runs: Option<Part>,
 }
 

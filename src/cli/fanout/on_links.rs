@@ -1,4 +1,4 @@
-//! The fanout in a cluster whose nodes contact only their neighbours. It is found by trials, because there is no exact calculation.
+//! `fanout --topology`: the fanout needed if nodes contact only their neighbours. No exact calculation exists, so it is simulated.
 
 use serde::Serialize;
 
@@ -30,7 +30,7 @@ struct TopologyFanoutReport {
     push_once: SampledFanouts,
 }
 
-/// The smallest fanouts at which the measured share reaches the target.
+/// The smallest fanouts that reach a given node (`per_node`) and all nodes (`atomic`) often enough, with the results measured at them.
 #[derive(Debug, Default, Serialize)]
 struct SampledFanouts {
     min_fanout_per_node: Option<u64>,
@@ -102,8 +102,8 @@ fn search_fanouts(
 impl TopologyFanoutReport {
     fn to_text(&self) -> String {
         let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
-        let (cluster, rounds_and_loss) =
-            (format_count(*nodes, "node"), format_rounds_and_loss(*rounds, self.loss));
+        let cluster = format_count(*nodes, "node");
+        let rounds_and_loss = format_rounds_and_loss(*rounds, self.loss);
         let title = format!(
             "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {rounds_and_loss}"
         );

@@ -1,4 +1,4 @@
-//! What a live page can change in its scenario. Each slider has a list of steps, and no other key or value is accepted.
+//! The scenario settings that the user can change on a live page. Each has a slider with fixed steps; other keys and values are rejected.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ pub(super) struct Settings {
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Changes {
-    /// The keys of sliders, each with one of its steps.
+    /// Maps the scenario key of a slider to the chosen step, such as "network.loss" to "0.1".
     settings: BTreeMap<String, String>,
     /// The faults that replace those of the scenario.
     faults: Option<Vec<Json>>,
@@ -93,12 +93,12 @@ impl Settings {
         })
     }
 
-    /// Returns the name and the text of a scenario's file, and the command that runs it.
+    /// Returns what the page needs to save a scenario: a file name, the file's text, and the command that runs the file.
     pub(super) fn to_download(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
         let about = tested_program::about_with_program(&about, self.protocol, scenario);
         let text = to_document_without_expect(&Scenario { about, ..scenario.clone() }).root().pretty();
-        // Browsers rename a download if its name is taken. With the hash, the command still runs the right scenario.
+        // Browsers rename a download if its name is taken, and the command would then run the older file. The hash keeps names distinct.
         let name = format!("{}-{:06x}.json", sanitize_file_name(&scenario.name), hash_of(&text) >> 40);
         let name = name.trim_start_matches('-');
         json!({ "name": name, "text": text, "command": run_command(self.protocol, scenario, &shell_word(name)) })
@@ -131,6 +131,7 @@ impl Settings {
                     steps.extend(is_valid("0").then_some(0));
                     number_steps(count, steps)
                 }
+                // A fraction that may not be 2 is taken for a probability.
                 (None, value) if value <= 1.0 && !is_valid("2") => {
                     number_steps(value, PROBABILITIES.to_vec())
                 }
@@ -148,7 +149,8 @@ impl Settings {
             Json::Null if is_valid("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
             Json::Null | Json::Array(_) => return,
         };
-        if initial == "null" || key.starts_with("protocol.") && is_valid("null") {
+        let can_be_disabled = initial == "null" || (key.starts_with("protocol.") && is_valid("null"));
+        if can_be_disabled {
             steps.push("null".to_owned());
         }
         self.add_slider(key, label, (steps, initial));

@@ -30,7 +30,7 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::{Problem, Verdict};
 
-/// Maximum size of all values of a run together, so that the response to a read fits into a line of 4 MiB.
+/// Maximum total size of a run's values, in bytes. A response to a read holds all of them, and must fit into a line of 4 MiB.
 const MAX_READ_BYTES: usize = 4_000_000;
 
 /// The settings that the runs of all seeds share.
@@ -57,9 +57,8 @@ pub(super) fn test(
 ) -> CliResult {
     args.bin.check_nodes()?;
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
-    let has_skew =
-        scenario.nemesis.as_ref().is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
-            || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
+    let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
+        || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
     let has_hold = scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. }));
     let has_group_bandwidth = scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some());
     let NetworkConfig { bandwidth, longest: max_message_size, .. } = &scenario.network;
@@ -83,7 +82,7 @@ pub(super) fn test(
     if args.seeds.is_some() {
         return test.test_many_seeds(seeds, out);
     }
-    // For the seed `u64::MAX` the range is empty, because its exclusive end saturates.
+    // A single seed gives a range of length 1, except `u64::MAX`, whose range is empty because the end saturates.
     if seeds.end - seeds.start <= 1 {
         return test.test_one_seed(seeds.start, None, colours, out);
     }
@@ -124,17 +123,15 @@ impl RealTimeTest<'_> {
         let setup = judge.setup(&scenario).with_node_ids(&self.nodes);
         let (storm_end, settled, members) = (setup.storm_end, setup.end, setup.members.clone());
         let mut recorder = Some(Recorder::for_page(Window::ALL));
-        let measures_bytes = self.loaded.scenario.measures_bytes();
-        let mut traffic = measures_bytes
-            .then(|| Traffic::new(setup.members.id_count(), setup.network.regions.clone(), None));
+        let new_traffic = || Traffic::new(members.id_count(), setup.network.regions.clone(), None);
+        let mut traffic = self.loaded.scenario.measures_bytes().then(new_traffic);
         let mut observers = tracing::combine_observers(tracer, &mut recorder);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        let result = run_with_errors(setup, judge, program, self.interrupt.flag(), observers.as_observer())
-            .map_err(|error| spawn_failure(&program.path, &error))?;
-        let (RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted }, errors) =
-            result;
+        let result = run_with_errors(setup, judge, program, self.interrupt.flag(), observers.as_observer());
+        let (result, errors) = result.map_err(|error| spawn_failure(&program.path, &error))?;
+        let RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted } = result;
         if interrupted {
             return Ok(None);
         }
@@ -186,15 +183,15 @@ impl RealTimeTest<'_> {
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
         print(out, &self.args.format_report(&report, colours))?;
-        let result = report.to_summary();
-        let trace_result = tracing::end_trace(tracer, trace, Some((summary.ended, &result)));
-        let page_result = RunPage::new(scenario, &recording, &result).write(html);
+        let report_summary = report.to_summary();
+        let trace_result = tracing::end_trace(tracer, trace, Some((summary.ended, &report_summary)));
+        let page_result = RunPage::new(scenario, &recording, &report_summary).write(html);
         trace_result.and(page_result).map(|()| report.exit_code())
     }
 
     /// Runs many seeds in parallel, and prints a summary.
     fn test_many_seeds(&self, seeds: Range<u64>, out: &mut dyn Write) -> CliResult {
-        let default_figures = [
+        let default_set_figures = [
             "msgs_per_value",
             "time_to_all_p99",
             "time_to_all_max",
@@ -205,7 +202,7 @@ impl RealTimeTest<'_> {
         let has_figure =
             |name: &str| self.loaded.registry_entry.figures.iter().any(|figure| figure.name == name);
         let figures = match self.args.figures.is_empty() && has_figure("stable_latency_max") {
-            true => default_figures.map(str::to_owned).to_vec(),
+            true => default_set_figures.map(str::to_owned).to_vec(),
             false => self.args.figures.clone(),
         };
         let columns = &load::columns(&figures, self.loaded)?;

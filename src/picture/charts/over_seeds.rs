@@ -49,14 +49,14 @@ impl SeedValues {
         [self.sorted[0], self.sorted[self.sorted.len() - 1]]
     }
 
-    /// Samples values at evenly spaced ranks, including both extremes. Each comes with a jitter from 0 to 10, so that dots overlap less.
+    /// Returns up to `MAX_DOTS` values at evenly spaced ranks. Each comes with a sideways offset from 0 to 10, so that dots overlap less.
     fn dots(&self) -> impl Iterator<Item = (f64, u32)> {
         let (count, last) = (self.sorted.len().min(MAX_DOTS), self.sorted.len() - 1);
-        (0..count)
-            .map(move |index| (self.sorted[index * last / (count - 1).max(1)], (5 + 7 * index as u32) % 11))
+        let rank = move |dot: usize| dot * last / (count - 1).max(1);
+        (0..count).map(move |dot| (self.sorted[rank(dot)], (5 + 7 * dot as u32) % 11))
     }
 
-    /// Returns the 95th percentile from 20 runs on, and the 99th from 100 runs on. With fewer runs, a percentile equals the worst run.
+    /// Returns the labelled percentiles to mark: the 95th needs 20 runs and the 99th needs 100, or they would just be the worst run.
     fn tail_marks(&self) -> impl Iterator<Item = (&'static str, f64)> {
         let Quantiles { runs, p95, p99, .. } = self.quantiles;
         [(runs >= 20).then_some(("95 %", p95)), (runs >= 100).then_some(("99 %", p99))].into_iter().flatten()
@@ -75,8 +75,9 @@ impl SeedValues {
 fn median_interval(sorted: &[f64]) -> Option<[f64; 2]> {
     let count = sorted.len();
     let ranks: Vec<usize> = (0..count / 2).collect();
-    let valid_ranks = ranks.partition_point(|rank| sign_test(*rank as u64, (count - rank) as u64) <= 0.05);
-    let rank = valid_ranks.checked_sub(1)?;
+    // The interval leaves out `rank` values at each end: as many as a sign test at the 5 % level allows.
+    let is_wide_enough = |rank: &usize| sign_test(*rank as u64, (count - rank) as u64) <= 0.05;
+    let rank = ranks.partition_point(is_wide_enough).checked_sub(1)?;
     Some([sorted[rank], sorted[count - 1 - rank]])
 }
 
@@ -102,15 +103,14 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
 
 /// Returns a scale for all runs, and its tick marks. If a run has an infinite value, the last mark is infinite.
 fn choose_axis(column: &Column, settings: &[SeedValues]) -> (Scale, Vec<f64>) {
-    let mut values = Vec::new();
-    settings.iter().for_each(|setting| values.extend_from_slice(&setting.sorted));
+    let values: Vec<f64> = settings.iter().flat_map(|setting| &setting.sorted).copied().collect();
     let scale = choose_scale(column, &values);
     let mut marks = if values.iter().any(|value| value.is_finite()) { scale.ticks() } else { Vec::new() };
     marks.extend(values.into_iter().find(|value| value.is_infinite()));
     (scale, marks)
 }
 
-/// Draws a row for each setting.
+/// Draws a horizontal strip for each setting: a dot for each run, the median with its error bar, and marks for the tail percentiles.
 pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) -> Drawing {
     let (scale, marks) = choose_axis(column, settings);
     let x = |value: f64| {
@@ -133,12 +133,9 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
         let paths = [(pale, &*dots), ("worst", &ticks), (solid, &bar), ("grid", &divider)];
         drawing.paths(top, STRIP_HEIGHT, &paths);
         drawing.dot(x(p50), top + 40, solid, &setting.tooltip(column), "");
-        // The labels point away from each other, since the marks can be close.
-        let anchors = if column.unit.is_lower_worse() {
-            [Anchor::Start, Anchor::End]
-        } else {
-            [Anchor::End, Anchor::Start]
-        };
+        // The labels of the two percentiles extend in opposite directions, so that they do not overlap.
+        let is_tail_left = column.unit.is_lower_worse();
+        let anchors = if is_tail_left { [Anchor::Start, Anchor::End] } else { [Anchor::End, Anchor::Start] };
         for ((name, value), anchor) in setting.tail_marks().zip(anchors) {
             let x = if anchor == Anchor::End { x(value) - 25 } else { x(value) + 25 };
             drawing.text(x, top + 14, anchor, "bad", name);
@@ -147,7 +144,8 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
     with_axes(&drawing, "", &scale.axis_title(&figure_label(&column.name)))
 }
 
-/// Draws a figure against a varied number, with a line through the medians. `numbers` has the number of each setting, in ascending order.
+/// Plots a figure against the numeric key `x_key`, with a line through the medians. `numbers[i]` is the key's value in `settings[i]`;
+/// the numbers must be ascending.
 pub(in crate::picture) fn line_chart(
     column: &Column,
     x_key: &str,
@@ -163,15 +161,15 @@ pub(in crate::picture) fn line_chart(
     let points = || numbers.iter().map(x).zip(settings);
     draw_y_grid(&mut drawing, HEIGHT, label_ticks(column, &marks, &y));
     draw_x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())).collect());
-    let step = (150 / settings.len() as u32).min(30);
+    let jitter_width = (150 / settings.len() as u32).min(30);
     let (mut dots, mut ticks, mut bars) = (String::new(), String::new(), String::new());
     for (x, setting) in points() {
         // The dots lie beside the error bar, so that they do not hide it.
         for (value, jitter) in setting.dots() {
-            _ = write!(dots, "M{} {}h0", x + 80 + step * jitter, y(value));
+            _ = write!(dots, "M{} {}h0", x + 80 + jitter_width * jitter, y(value));
         }
         for (_, value) in setting.tail_marks() {
-            _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * step);
+            _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * jitter_width);
         }
         if let Some([low, high]) = setting.interval {
             _ = write!(bars, "M{} {}h100m-50 0V{}m-50 0h100", x - 50, y(low), y(high));

@@ -26,20 +26,20 @@ use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
-/// Time that a node has to replicate a value. A node may lose the values that it acknowledged this shortly before a crash.
+/// Time that a node has to replicate a value after acknowledging it. If the node crashes sooner, losing the value is forgiven.
 const REPLICATION_GRACE: Span = Span::from_secs(1);
 
 /// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
 const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
 
-/// File descriptors are reserved for this many fork templates per node. A template is a stopped process that is forked.
+/// Number of fork templates per node for which file descriptors are reserved. A template is a stopped process from which nodes are forked.
 const TEMPLATES_PER_NODE: u64 = 3;
 
 /// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
 /// each line, so a livelock is found within seconds.
 const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
 
-/// Maximum size of all values of a run together. The history keeps the text of every read, so memory grows quadratically with this size.
+/// Maximum total size of a run's values, in bytes. Every read returns all values and the history keeps every read, so memory grows fast.
 const MAX_READ_BYTES: usize = 16_000_000;
 
 /// A protocol whose nodes are processes of an external program.
@@ -62,7 +62,7 @@ impl Protocol for ExternalProtocol {
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).with_position("--virtual");
         self.pool.mode(&scenario.members()).map_err(to_error)?;
         let (program, workload) = (&self.pool.name, &scenario.workload.name);
-        // A generated name contains the name of the protocol. Replace the protocol's name with the program's name.
+        // In a generated name such as "broadcast-gossip", the program replaces the protocol.
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
         let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
         Ok(Scenario { name, program: Some(program.clone()), ..scenario })
@@ -100,9 +100,11 @@ fn check_bounds(
     judge: &dyn ErasedWorkload,
     document: &Document,
 ) -> Result<(), ScenarioError> {
-    let is_counted = |name: &str| sized_values::FIGURES.contains(&name) && scenario.value_sizes().is_some();
+    // Some of these figures can be measured from messages instead, if values have a size.
+    let is_measurable =
+        |name: &str| sized_values::FIGURES.contains(&name) && scenario.value_sizes().is_some();
     let needs_events =
-        |name: &&str| judge.announced().iter().any(|prefix| name.starts_with(prefix)) && !is_counted(name);
+        |name: &&str| judge.announced().iter().any(|prefix| name.starts_with(prefix)) && !is_measurable(name);
     let Some(name) = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name).find(needs_events) else {
         return Ok(());
     };
@@ -127,10 +129,9 @@ impl ExternalProtocol {
         injection_window: Option<&Range<Time>>,
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
-        let nodes = u64::from(scenario.members().present_count());
-        let run_files = pool.files_per_node * nodes;
-        let (limit, template_files) =
-            (open_file_limit::raise_to_hard_limit(), TEMPLATES_PER_NODE * run_files);
+        let run_files = pool.files_per_node * u64::from(scenario.members().present_count());
+        let template_files = TEMPLATES_PER_NODE * run_files;
+        let limit = open_file_limit::raise_to_hard_limit();
         // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
         // such as the initial pid from their template.
         let (spawn_mode, available_files) = match observer {
@@ -181,17 +182,14 @@ impl ExternalProtocol {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        if let Some(observer) = observer {
-            observers.0.push(observer);
-        }
-        let (mut storm_limit, cancellation) =
-            (MessageStormLimit::new(members.present_count()), Cancellation::new());
+        observers.0.extend(observer.map(|observer| observer as &mut dyn Observer));
+        let mut storm_limit = MessageStormLimit::new(members.present_count());
+        let cancellation = Cancellation::new();
         let mut check_abort =
             |now, counters: &_| cancellation.check().or_else(|| storm_limit.check(now, counters));
         let FinishedRun { mut sim, problem: abort_reason, .. } =
             run_or_abort(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
-        let (injection_points, missed_deviations) =
-            (sim.injection_points().to_vec(), sim.missed_deviations());
+        let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
         // A crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk.
         let mut wipes = sim.wipes().to_vec();
         wipes.extend(sim.crashes().iter().filter(|crash| !sim.kills().contains(crash)));
@@ -219,9 +217,7 @@ impl ExternalProtocol {
         observed.observations = Observations::from_recording(&recording);
         // An aborted run reports only the reason and the violations. The judge's problems would be mere consequences of the abort.
         let is_aborted = abort_reason.is_some();
-        if let Some(reason) = abort_reason {
-            problems.insert(0, reason);
-        }
+        problems.splice(..0, abort_reason);
         let mut summary = self.judge.judged(scenario, observed, problems.clone(), REPLICATION_GRACE);
         if is_aborted {
             summary.problems = problems;
@@ -230,8 +226,7 @@ impl ExternalProtocol {
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
-        let summary =
-            Summary { storm_end, settled, warnings, stories, digest, missed: missed_deviations, ..summary };
+        let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);

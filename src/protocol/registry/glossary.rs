@@ -1,6 +1,6 @@
 //! Generates the glossary: a Markdown page that describes every figure, setting, fault and key of the scenario file.
 //!
-//! Descriptions of figures come from the `METRICS` lists. All others are doc comments, taken from the JSON [schema] of scenario files.
+//! Descriptions of figures come from the `METRICS` lists. All other descriptions are doc comments, read from the JSON [schema].
 
 use std::fmt::Write as _;
 
@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::{ProtocolEntry, Protocols, schema};
 use crate::base::figure::{Figure, Unit};
+use crate::base::text::capitalized;
 pub use crate::former_names::glossary::*;
 use crate::run::METRICS;
 use crate::workload::broadcast::Broadcast;
@@ -74,7 +75,7 @@ pub fn glossary(protocols: &Protocols) -> String {
     let workloads = &schema["properties"]["workload"]["properties"];
     let mut previous_settings = Vec::new();
     for protocol in protocols.one_for_each_workload() {
-        _ = write!(page, "\n### {}\n\n{}.\n", protocol.workload, capitalize(protocol.workload_about));
+        _ = write!(page, "\n### {}\n\n{}.\n", protocol.workload, capitalized(protocol.workload_about));
         let settings = settings_from_schema(&workloads[protocol.workload]);
         if settings != previous_settings {
             write_settings(&mut page, &settings);
@@ -89,11 +90,11 @@ pub fn glossary(protocols: &Protocols) -> String {
     write_variants(&mut page, &schema["$defs"]["NemesisKind"]);
     page.push_str("\n## The scenario file\n");
     write_settings(&mut page, &settings_from_schema(&schema));
-    for (title, key) in
-        [("network", "NetworkConfig"), ("nemesis", "Nemesis"), ("operations", "ExplicitOperation")]
-    {
+    let sections =
+        [("network", "NetworkConfig"), ("nemesis", "Nemesis"), ("operations", "ExplicitOperation")];
+    for (title, type_name) in sections {
         _ = write!(page, "\n### `{title}`\n");
-        write_settings(&mut page, &settings_from_schema(&schema["$defs"][key]));
+        write_settings(&mut page, &settings_from_schema(&schema["$defs"][type_name]));
     }
     page
 }
@@ -168,9 +169,4 @@ fn write_variants(page: &mut String, schema: &Value) {
         let about = collapse_whitespace(variant["description"].as_str().unwrap_or_default());
         _ = writeln!(page, "- `{name}`: {about}");
     }
-}
-
-fn capitalize(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().map_or(String::new(), |first| first.to_uppercase().chain(chars).collect())
 }

@@ -1,4 +1,4 @@
-//! The storm in the text report: the number of faults by kind, and the effect of each fault.
+//! The faults in the text report: their number by kind, and the effect of each.
 
 use std::fmt::Write as _;
 
@@ -67,8 +67,8 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
         };
         format!("{} to {}, {}{dropped}", format_seconds(begin), end, descriptions::fault(index, fault))
     };
-    let mut lines: Vec<String> =
-        faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS).map(describe).collect();
+    let listed = faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS);
+    let mut lines: Vec<String> = listed.map(describe).collect();
     if faults.len() > MAX_LISTED_FAULTS {
         lines.push(format!("and {} more (--json lists them)", faults.len() - MAX_LISTED_FAULTS));
     }

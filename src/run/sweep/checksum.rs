@@ -5,7 +5,7 @@
 use crate::base::hash::hash_of;
 pub use crate::former_names::checksum::*;
 
-/// A line consists of the object's other fields, `PREFIX`, the checksum as 16 hex digits, and `SUFFIX`.
+// A line is the JSON object without its closing brace, then `PREFIX`, 16 hex digits and `SUFFIX`.
 const PREFIX: &str = ",\"sum\":\"";
 const SUFFIX: &str = "\"}\n";
 

@@ -118,7 +118,7 @@ pub struct Folder {
     pub runs: u64,
     /// Number of damaged or incomplete bytes that were removed from the end of the file when it was opened.
     pub cut_off: u64,
-    /// Number of intact runs among the removed bytes. Runs after a damaged line are removed, because the file must be in order.
+    /// Number of intact runs that were removed on opening because they came after a damaged line. The file may have no gaps.
     pub behind: u64,
     /// Description of the sweep.
     pub manifest: Box<Manifest>,
@@ -169,10 +169,9 @@ impl Folder {
     ) -> Result<Folder, FolderError> {
         let partial_path = path.join(PARTIAL_RUNS);
         let (file_len, runs) = (reader.valid_bytes, reader.line_count);
-        let removed_runs = reader.count_intact_lines()?;
-        let removed_bytes = file.metadata().map_err(io_error(partial_path.display()))?.len() - file_len;
+        let behind = reader.count_intact_lines()?;
+        let cut_off = file.metadata().map_err(io_error(partial_path.display()))?.len() - file_len;
         file.set_len(file_len).map_err(io_error(partial_path.display()))?;
-        let (cut_off, behind) = (removed_bytes, removed_runs);
         Ok(Folder { path, file, file_len, unsynced_bytes: 0, runs, cut_off, behind, manifest })
     }
 
@@ -278,7 +277,7 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
         // Some file systems do not support locks. There, users must not start the same sweep twice.
         Ok(()) | Err(TryLockError::Error(_)) => true,
     };
-    // Another process may have finished the sweep since the first check. In that case, `open` has just created a stray empty file.
+    // Another process may have finished the sweep since the first check. Then the file opened above is new and empty, and is removed.
     let has_finished_meanwhile = is_complete(path, expected);
     let is_empty = || partial_path.metadata().is_ok_and(|metadata| metadata.len() == 0);
     if has_lock && path.join(RUNS).exists() && is_empty() {
@@ -328,7 +327,7 @@ fn write_manifest(path: &Path, manifest: &Manifest) -> Result<(), FolderError> {
 
 /// Returns whether the folder holds all runs of this sweep.
 fn is_complete(path: &Path, expected: &Manifest) -> Result<bool, FolderError> {
-    // A concurrent writer creates the manifest before the runs. Checking in the reverse order never finds runs without a manifest.
+    // Look for the runs first. A concurrent writer creates the manifest before the runs, so if the runs exist, the manifest is found too.
     let (has_runs, stored) = (path.join(RUNS).exists(), manifest(path)?);
     let name = || path.display().to_string();
     match stored.map(|stored| stored.differences(expected)) {
@@ -395,7 +394,7 @@ fn visit_valid_runs<L: Line>(
     Ok(())
 }
 
-/// Returns the keys of the figures stored for each run. Returns `None` if the folder is not complete or does not hold single runs.
+/// Returns the keys of the figures stored for each run. `None` if the sweep is incomplete or its lines have no figures, as for `explore`.
 pub fn stored_figure_keys(folder: &Path) -> Option<BTreeSet<String>> {
     let format = manifest(folder).ok()??.format;
     RunReader::open(&folder.join(RUNS), format).ok()?.figure_keys()

@@ -72,7 +72,7 @@ impl RunReader {
         if self.format == 1 { format_1::upgrade_line(&line).map(Cow::Owned) } else { Some(line) }
     }
 
-    /// Returns the number of intact lines in the rest of the file, whichever runs they belong to.
+    /// Returns the number of remaining lines that have a valid checksum.
     pub(super) fn count_intact_lines(mut self) -> Result<u64, FolderError> {
         let mut count = 0;
         while self.read_line()? > 0 {
@@ -93,7 +93,7 @@ impl RunReader {
     /// Reads the next run, and fails if it is missing or damaged.
     pub(super) fn expect_run<L: Line>(&mut self, seed: u64, point: &Point) -> Result<L, FolderError> {
         let settings = point.to_string();
-        let suffix = if settings.is_empty() { settings } else { format!(" with {settings}") };
+        let suffix = if settings.is_empty() { String::new() } else { format!(" with {settings}") };
         self.next_run(seed, point)?.ok_or_else(|| self.damaged_line_error(format!("seed {seed}{suffix}")))
     }
 

@@ -33,13 +33,11 @@ impl<'a> ShortForm<'a> {
 
 /// Converts a protocol in short form to JSON. Text that does not begin with a letter is returned unchanged.
 pub(crate) fn expand(text: &str) -> Result<String, String> {
-    match text.starts_with(char::is_alphabetic) {
-        true => Ok(ShortForm::parse(text)?.to_json()),
-        false => Ok(text.to_owned()),
-    }
+    let is_short_form = text.starts_with(char::is_alphabetic);
+    Ok(if is_short_form { ShortForm::parse(text)?.to_json() } else { text.to_owned() })
 }
 
-/// Converts each protocol in a list to JSON. A `KEY=VALUE` after a comma belongs to the protocol before it.
+/// Converts each protocol in a comma-separated list to JSON. `gossip:fanout=3,anti_entropy=1s,flood` has two: gossip and flood.
 pub(super) fn expand_list(text: &str) -> Result<String, String> {
     let mut protocols: Vec<String> = Vec::new();
     for item in split_at_commas(text) {

@@ -1,4 +1,4 @@
-//! Exact answers for the limited mode, round by round.
+//! Exact answers, round by round, for the limited mode, in which each node sends a fixed number of copies.
 //!
 //! A node sends for several rounds, and its *age* is the number of rounds since it was informed. A state consists of the number of
 //! uninformed nodes and the number of senders of each age.
@@ -38,7 +38,7 @@ struct NodeCounts {
     full_senders: usize,
 }
 
-/// Computes the given number of rounds. If it is `None`, continues until no node has anything left to send.
+/// Computes the spread for `rounds` rounds. If `rounds` is `None`, continues until no node has anything left to send.
 pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> Result<Trajectory, NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;
@@ -82,7 +82,7 @@ impl StateEncoding {
         (uninformed as u128) << (self.digit_bits * self.sending_rounds) | sender_digits
     }
 
-    /// Returns `state` without the number of uninformed nodes.
+    /// Returns the digits of `state` that count the senders, with the digit of the uninformed nodes cleared.
     fn sender_digits(self, state: u128) -> u128 {
         state & ((1 << (self.digit_bits * self.sending_rounds)) - 1)
     }
@@ -168,11 +168,7 @@ fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u1
         }
         is_same
     });
-    states.retain(|&(_, p)| {
-        if p < MIN_MASS {
-            mass.dropped += p;
-        }
-        p >= MIN_MASS
-    });
+    states.iter().filter(|(_, p)| *p < MIN_MASS).for_each(|(_, p)| mass.dropped += p);
+    states.retain(|(_, p)| *p >= MIN_MASS);
     if states.len() > MAX_AGE_STATES { Err(NoAnswer::TooLarge) } else { Ok(states) }
 }

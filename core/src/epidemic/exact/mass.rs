@@ -19,7 +19,7 @@ pub(crate) struct Mass {
 }
 
 impl Mass {
-    /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes. `padding` further entries can be read and are 0.
+    /// Creates an empty mass for 0 to `max_uninformed` uninformed nodes. Appends `padding` zeros, so that callers can read past the end.
     pub(crate) fn empty(max_uninformed: usize, padding: usize) -> Mass {
         let entries = vec![0.0; max_uninformed + 1 + padding];
         Mass { entries, start: 0, end: 0, dropped: 0.0, scratch: Vec::new() }
@@ -41,10 +41,8 @@ impl Mass {
 
     /// Extends the window so that it includes `start..end`.
     pub(super) fn widen(&mut self, start: usize, end: usize) {
-        match self.is_empty() {
-            true => (self.start, self.end) = (start, end),
-            false => (self.start, self.end) = (self.start.min(start), self.end.max(end)),
-        }
+        let (old_start, old_end) = if self.is_empty() { (start, end) } else { (self.start, self.end) };
+        (self.start, self.end) = (old_start.min(start), old_end.max(end));
     }
 
     /// Adds `mass` to the probability that `uninformed` nodes are uninformed.
@@ -86,12 +84,12 @@ impl Mass {
             self.scratch.push(term);
         }
         let scale = mass / self.scratch.iter().sum::<f64>();
-        let (low, end) = (offset + low as usize, offset + high as usize + 1);
-        self.widen(low, end);
-        for (probability, term) in self.entries[low..end].iter_mut().zip(&self.scratch) {
+        let (start, end) = (offset + low as usize, offset + high as usize + 1);
+        self.widen(start, end);
+        for (probability, term) in self.entries[start..end].iter_mut().zip(&self.scratch) {
             *probability += term * scale;
         }
-        end - low
+        end - start
     }
 
     /// Narrows the window by dropping negligible entries at both edges. Their probability is added to `dropped`.

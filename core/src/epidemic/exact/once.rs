@@ -24,7 +24,7 @@ struct PushOnceChain {
     active: Vec<f64>,
     /// The probability of states in which no node has anything left to send, by the number of uninformed nodes.
     absorbed: Mass,
-    /// Scratch buffer: the states that follow from all states with a given number of uninformed nodes.
+    /// Scratch buffer: the next round's distribution, for those current states that share one number of uninformed nodes.
     successors: Mass,
 }
 
@@ -82,7 +82,8 @@ impl PushOnceChain {
     fn step(&mut self, budget: &mut Work) -> Result<Mass, NoAnswer> {
         let mut next_mass = self.absorbed.clone();
         for uninformed in 1..self.nodes {
-            // A state with m senders is added when m iterations are left, so the kernel is applied to this state m times.
+            // Each iteration applies one sender's messages to everything added so far. A state with m senders is added m iterations
+            // before the end, so it gets the messages of exactly m senders.
             for uninformed_before in (uninformed + 1..self.nodes).rev() {
                 let mass = std::mem::take(&mut self.active[uninformed_before * self.nodes + uninformed]);
                 match mass < MIN_MASS {
@@ -101,7 +102,8 @@ impl PushOnceChain {
         Ok(next_mass)
     }
 
-    /// Moves the `successors` of the states with `uninformed` nodes into `active`, or into `absorbed` where the epidemic has ended.
+    /// Empties `successors`, which were reached from `uninformed` uninformed nodes. A state goes into `absorbed` if the round informed no
+    /// new node or the last one, and otherwise into `active`.
     fn store_successors(&mut self, uninformed: usize) {
         for remaining in self.successors.window() {
             let mass = self.successors.probability(remaining);

@@ -1,7 +1,7 @@
-//! The final state of push-once and limited, if there is no round limit.
+//! The final state of an epidemic without a round limit, in the two modes in which nodes stop sending: push-once and limited.
 //!
-//! The order in which informed nodes send does not affect which nodes are reached. So the model lets one node after the other send all its messages. If
-//! only j nodes are informed after j nodes have sent, no sender is left and the state is final.
+//! The order in which informed nodes send does not affect which nodes are reached, so the model lets one node after the other send all
+//! its messages. If only j nodes are informed after j nodes have sent, no sender is left and the state is final.
 
 use super::kernel::Kernel;
 use super::mass::Mass;
@@ -16,9 +16,10 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     let mut mass = Mass::empty(nodes, batches.padding());
     let mut final_mass = Mass::empty(nodes, 0);
     apply_source(setting, &mut batches, &mut mass, budget)?;
-    for informed in 1..=nodes {
-        let uninformed = nodes - informed;
-        if informed > 1 {
+    for senders in 1..=nodes {
+        // If only the nodes that have sent are informed, the epidemic has ended.
+        let uninformed = nodes - senders;
+        if senders > 1 {
             batches.apply(&mut mass, budget)?;
         }
         final_mass.add(uninformed, mass.take(uninformed));
@@ -32,7 +33,8 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     Ok((final_mass, relative_error))
 }
 
-/// Applies the messages of the source. Unlike other nodes, the source has no sender to exclude from its targets.
+/// Applies the messages of the source to `mass`. In push-once mode the source is a special case: other nodes may exclude the node that
+/// informed them from their targets, but the source has no such node.
 fn apply_source(
     setting: &Setting,
     batches: &mut Batches,
@@ -82,7 +84,7 @@ impl Batches {
     /// Applies all messages of one node to the distribution.
     fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         for _ in 0..self.full_count {
-            // If all nodes are informed, further messages have no effect.
+            // Only the state with 0 uninformed nodes is left, so further messages have no effect.
             if mass.window().end <= 1 {
                 break;
             }
@@ -105,6 +107,7 @@ impl Batches {
         self.partial.is_some()
     }
 
+    /// Returns the number of spare entries that a [`Mass`] needs so that these batches can be applied to it.
     pub(super) fn padding(&self) -> usize {
         let padding = |kernel: &Option<Kernel>| kernel.as_ref().map_or(0, Kernel::padding);
         padding(&self.full).max(padding(&self.partial))

@@ -9,7 +9,7 @@ use crate::epidemic::estimate::{Estimate, Moments};
 pub(super) struct Wave {
     pub(super) round: u32,
     pub(super) count: u32,
-    /// Index of the first of these nodes in the order in which nodes were informed.
+    /// Where these nodes begin in the list of all informed nodes, which is sorted by the time of being informed.
     pub(super) first_index: usize,
 }
 
@@ -30,14 +30,13 @@ pub struct Trials {
     pub messages: Estimate,
     /// Number of rounds until all nodes were informed, over the trials in which this happened. `None` if there are no such trials.
     pub rounds_to_all: Option<RoundsToAll>,
-    /// The mean share of informed nodes, including the source, by round, from round 0 on. Rounds in which no trial informed a
-    /// node are left out.
+    /// Maps a round to the mean share of informed nodes after it, including the source. Omits rounds in which no trial informed a node.
     pub shares: BTreeMap<u32, f64>,
-    /// Number of trials for each number of nodes that were informed at the end, including the source.
+    /// Maps a final number of informed nodes, including the source, to the number of trials that ended with it.
     pub histogram: BTreeMap<u64, u64>,
 }
 
-/// The first round after which all nodes were informed.
+/// Statistics of the number of rounds until all nodes were informed.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RoundsToAll {
     /// The mean number of rounds.
@@ -124,7 +123,7 @@ impl TrialSums {
     }
 }
 
-/// Returns the sums of a histogram that maps each value to its number of occurrences.
+/// Returns the moments of a histogram that maps each value to its number of occurrences.
 fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
     let mut moments = Moments::default();
     counts.iter().for_each(|(value, count)| moments.add_repeated(*value, *count));

@@ -10,7 +10,7 @@ use crate::base::value::{Value, feed_unreadable};
 
 /// A message that only a library can read. It can be the whole [`Node::Message`](crate::node::Node::Message), or a part of it.
 ///
-/// Reports follow values from message to message. They cannot look into bytes, so a node can say what a packet contains:
+/// Reports show which messages carried a workload's value. They cannot decode the bytes, so a node can declare what a packet contains:
 ///
 /// ```
 /// use rumormill::library::Packet;
@@ -71,7 +71,7 @@ impl fmt::Debug for Packet {
     }
 }
 
-/// Hashes the declared values, so that reports can find them, or a marker if the packet's contents are unknown.
+/// Reports find the values in a message by hashing it. So the hash includes the declared values or, if none were declared, a marker.
 impl Hash for Packet {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.text.hash(state);
@@ -83,7 +83,7 @@ impl Hash for Packet {
     }
 }
 
-/// The form on the wire. It is an enum with one variant, because each message has a type.
+/// The serialized form of a [`Packet`]. It is an enum because a message's `type` on the wire is the name of its variant.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum WirePacketRef<'a> {

@@ -45,8 +45,7 @@ impl Replica {
     fn merge(&mut self, source: Replica) {
         self.clock = self.clock.max(source.clock);
         for (key, (value, timestamp)) in source.values {
-            let is_newer = self.values.get(&key).is_none_or(|(_, local)| timestamp >= *local);
-            if is_newer {
+            if self.values.get(&key).is_none_or(|(_, local_timestamp)| timestamp >= *local_timestamp) {
                 self.values.insert(key, (value, timestamp));
             }
         }
@@ -61,8 +60,7 @@ impl Replica {
         let current = self.values.get(key).map(|(value, _)| value);
         let (answer, new_value) = apply_request(&request, current);
         if let (Err(_), Some(current), Ask::Cas { from, .. }) = (&answer, current, &request) {
-            // Like Maelstrom's lww-kv, print the expected value without quotes, and null as an empty string. The other stores print both as
-            // EDN.
+            // Like Maelstrom's lww-kv, and unlike the other stores, print an expected string without quotes, and null as nothing.
             let unquoted = match &*from.text() {
                 "null" => String::new(),
                 text => serde_json::from_str::<String>(text).unwrap_or_else(|_| edn::to_edn(from)),

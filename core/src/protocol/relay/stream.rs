@@ -1,18 +1,17 @@
-//! Streams of values, and an index number for each.
+//! Streams of values, and a compact id for each.
 //!
-//! A node stores several stream lengths for each of its peers. To save memory, a [`StreamInterner`] assigns an index (a [`StreamId`]) to each stream,
-//! and all other data refers to streams by this index.
+//! A node keeps data for every pair of peer and stream. To save memory, that data refers to a stream by its [`StreamId`].
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeId;
 
-/// The values that one node received from clients while it had one disk, in order of arrival.
+/// The sequence of values that one node received from clients. A node that loses its disk starts a new stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stream {
     /// The node that received the values.
     pub node: NodeId,
-    /// The nonce of the disk that the node had then.
+    /// A random number that identifies the node's disk. It changes when the disk is lost.
     pub disk: u64,
 }
 
@@ -42,7 +41,7 @@ impl From<usize> for StreamId {
 /// All streams that a node knows, with an index for each ([`StreamId`]). The index of a stream never changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StreamInterner {
-    /// The node and the disk of each stream. Two lists avoid the padding that a list of pairs would need.
+    /// The node of each stream, by id. Kept apart from `disks`, because a list of pairs would waste memory on padding.
     nodes: Vec<NodeId>,
     disks: Vec<u64>,
     /// The indices of all streams, sorted by stream.

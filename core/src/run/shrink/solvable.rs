@@ -19,12 +19,12 @@ use crate::workload::Verdict;
 #[derive(Clone)]
 pub struct Reference<'a> {
     protocol: &'a dyn Protocol,
-    /// The protocol with all its settings.
+    /// The name and the settings of `protocol`, as they appear in a scenario.
     choice: Choice,
 }
 
 impl<'a> Reference<'a> {
-    /// Returns the protocol `name` with its default settings, unless it fails the original scenario, too.
+    /// Uses the protocol `name`, with its default settings, as the reference. Returns `None` if it does not pass `failing` either.
     pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
         let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
         let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };

@@ -1,4 +1,4 @@
-//! A thread pool for reruns. Threads live for the whole search, so that each can cache its snapshots.
+//! A thread pool for the reruns of `why`. Its threads live for the whole search, so that each can reuse its snapshots of the simulation.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -67,7 +67,7 @@ impl ReplayPool {
         }
     }
 
-    /// Runs these jobs on the workers and on the calling thread. Returns their outcomes in any order, or `None` if `stop` was set.
+    /// Replays `runs` on the workers and on the calling thread. Returns their outcomes in any order, or `None` if `stop` was set.
     pub(super) fn run_all(
         &self,
         runs: impl Iterator<Item = Reseed>,
@@ -93,25 +93,20 @@ impl ReplayPool {
             return (!stop.load(Ordering::Relaxed)).then_some(outcomes);
         }
     }
-
-    fn close(&self) {
-        self.lock().is_closed = true;
-        self.changed.notify_all();
-    }
 }
 
-/// Calls `search` with a pool of `jobs` threads, counting the caller's. Each thread calls `new_replay` once to create its replay function.
+/// Calls `search` with a pool of `thread_count` threads, including the caller's. Each thread gets its replay function from `new_replay`.
 ///
 /// # Panics
 /// If a run panics.
 pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
-    jobs: usize,
+    thread_count: usize,
     new_replay: impl Fn() -> F + Sync,
     search: impl FnOnce(&ReplayPool, F) -> T,
 ) -> T {
     let (pool, new_replay) = (ReplayPool::default(), &new_replay);
     std::thread::scope(|scope| {
-        for _ in 1..jobs {
+        for _ in 1..thread_count {
             // If spawning fails, continue with fewer threads.
             if Builder::new().spawn_scoped(scope, || pool.run_worker(new_replay())).is_err() {
                 break;
@@ -119,7 +114,8 @@ pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
         }
         // Close the pool even after a panic, or the scope would never finish joining the workers.
         let result = std::panic::catch_unwind(AssertUnwindSafe(|| search(&pool, new_replay())));
-        pool.close();
+        pool.lock().is_closed = true;
+        pool.changed.notify_all();
         result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }

@@ -8,7 +8,7 @@ use crate::base::time::Time;
 use crate::sim::network::Cut;
 use crate::workload::fault_period::{CutLinks, FaultLog, FaultPeriod};
 
-/// The faults of a run, with what is needed to compute their times and links.
+/// The faults of a run. `members` and `storm_end` determine which links a fault cuts and when it ends.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultHistory<'a> {
     pub faults: &'a [Fault],

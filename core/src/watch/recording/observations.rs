@@ -1,4 +1,4 @@
-//! When values reached nodes, as a recording shows it. Judges use this for external programs, which cannot report deliveries.
+//! The times at which values reached nodes, derived from a recording. Judges need this for external programs, which do not report them.
 
 use std::ops::Range;
 
@@ -17,31 +17,28 @@ pub struct Observations {
     /// The time, the node, and the index of the value in `values`.
     arrivals: Vec<(Time, NodeId, u32)>,
     recoveries: Vec<(Time, NodeId)>,
-    /// Number of messages sent after the last arrival. `None` if no message visibly carried a value, because reads alone do not show when spreading
-    /// ended.
+    /// Number of messages sent after the last arrival. `None` if all arrivals were seen only in reads, which do not show their true times.
     idle_messages: Option<u64>,
 }
 
 impl Observations {
-    /// Creates the observations of a run. They are empty if its nodes emit events about their values.
+    /// Derives the observations from a recording. There are no arrivals if the nodes reported their values themselves, through events.
     pub fn from_recording(recording: &Recording) -> Observations {
         // A paused process reads a message only after its pause.
         let pauses = find_pauses(recording);
         let mut arrivals = Vec::new();
-        for update in
-            recording.news.iter().filter(|update| update.how.is_new() && !recording.given.is_empty())
-        {
+        let new_values = || recording.news.iter().filter(|update| update.how.is_new());
+        let has_values = !recording.given.is_empty();
+        for update in new_values().filter(|_| has_values) {
             let pause =
                 pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
             arrivals.push((pause.map_or(update.at, |(_, period)| period.end), update.node, update.value));
         }
         sort::by_key(&mut arrivals, |(time, ..)| *time);
         let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
-        let has_readable_messages =
-            recording.news.iter().any(|update| update.how.is_new() && update.message.is_some());
-        let sent_after =
-            || recording.messages.iter().filter(|message| message.passage.sent > last_arrival).count() as u64;
-        let idle_messages = has_readable_messages.then(sent_after);
+        let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
+        let has_readable_messages = new_values().any(|update| update.message.is_some());
+        let idle_messages = has_readable_messages.then(|| sent_after.count() as u64);
         let recoveries = recording.recoveries().collect();
         Observations { values: recording.given.clone(), arrivals, idle_messages, recoveries }
     }

@@ -1,6 +1,6 @@
-//! Draws a sequence diagram: a column for each node, arrows between columns, and a note at the right of each line.
+//! Draws a sequence diagram: a lane (column) for each node, arrows between lanes, and a note at the right of each line.
 //!
-//! A column is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down.
+//! A lane is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down.
 
 use std::fmt::Write as _;
 
@@ -9,18 +9,18 @@ use crate::base::id::NodeId;
 use crate::watch::descriptions::format_seconds;
 
 const MAX_DIAGRAM_LANES: usize = 8;
-/// Maximum total width of the columns in characters.
+/// Maximum total width of the lanes in characters.
 const MAX_TOTAL_WIDTH: usize = 76;
-/// Maximum width of a column in characters.
-const MAX_COLUMN_WIDTH: usize = 20;
-/// Width of the last column in characters: its line, and the gap before the note.
-const LAST_COLUMN_WIDTH: usize = 3;
+/// Maximum width of a lane in characters.
+const MAX_LANE_WIDTH: usize = 20;
+/// Width of the last lane in characters: one for its vertical line, and two for the gap before the note.
+const LAST_LANE_WIDTH: usize = 3;
 
 /// Draws the rows with a lane for each node, or as a plain list if there are more than `MAX_DIAGRAM_LANES` nodes.
 pub(super) fn draw(nodes: &[NodeId], initially_up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
     let lanes = if nodes.len() > MAX_DIAGRAM_LANES { &[] } else { nodes };
     let state = |node| if initially_up.contains(node) { LaneState::Up } else { LaneState::Down };
-    let lane_width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_COLUMN_WIDTH);
+    let lane_width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_LANE_WIDTH);
     let lanes = lanes.iter().map(|node| (*node, state(node))).collect();
     let mut canvas = Canvas { lanes, lane_width, text: String::new() };
     canvas.draw_header();
@@ -80,16 +80,14 @@ impl Canvas {
                 match (self.lane_index(*src), self.lane_index(*dst)) {
                     (Some(src), Some(dst)) if src != dst => {
                         let (from, to) = (src * self.lane_width, dst * self.lane_width);
-                        if !draw_arrow(&mut cells, from, to, label, dropped.is_some()) {
-                            notes.push(label.clone());
-                        }
+                        let has_label = draw_arrow(&mut cells, from, to, label, dropped.is_some());
+                        notes.extend((!has_label).then(|| label.clone()));
                     }
                     (_, _) => notes.push(format!("{src} to {dst}: {label}")),
                 }
                 notes.extend(dropped.clone());
-                if sent.0 != line.time {
-                    notes.push(format!("sent {}", format_seconds(sent.0)));
-                }
+                let sent_at = sent.0;
+                notes.extend((sent_at != line.time).then(|| format!("sent {}", format_seconds(sent_at))));
                 notes.join(", ")
             }
         };
@@ -102,9 +100,9 @@ impl Canvas {
 
     /// Returns the cells of a line without events.
     fn empty_cells(&self) -> Vec<char> {
-        let last_lane_offset = self.lane_width * self.lanes.len().saturating_sub(1);
-        let mut cells =
-            vec![' '; if self.lanes.is_empty() { 0 } else { last_lane_offset + LAST_COLUMN_WIDTH }];
+        let width =
+            self.lanes.len().checked_sub(1).map_or(0, |last| last * self.lane_width + LAST_LANE_WIDTH);
+        let mut cells = vec![' '; width];
         for (lane, (_, state)) in self.lanes.iter().enumerate() {
             cells[lane * self.lane_width] = match state {
                 LaneState::Up => '│',

@@ -1,4 +1,4 @@
-//! Describes the findings of the judge for logs in sentences.
+//! Turns the anomalies that the kafka judge finds into sentences for the report.
 
 use super::log::KeyLog;
 use super::rules::{Finding, LogAnomaly};
@@ -27,9 +27,9 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
         }
         LogAnomaly::G1cRealtime => format!("{poll} shows message {message} of key {key:?} before {send}"),
         LogAnomaly::InconsistentOffsets => {
-            let (first_offsets, second_offsets) =
-                (&log.message(index).offsets, &log.message(indexes[1]).offsets);
-            let shared_offset = first_offsets.iter().find(|offset| second_offsets.contains(offset));
+            let other_offsets = &log.message(indexes[1]).offsets;
+            let shared_offset =
+                log.message(index).offsets.iter().find(|offset| other_offsets.contains(offset));
             let offset = shared_offset.map_or(String::new(), i64::to_string);
             let describe =
                 |index: &usize| format!("{} ({})", log.payload(*index), describe_send(log, *index));
@@ -40,10 +40,11 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
             format!("message {message} of key {key:?} was sent once, but has {}: {send}", offsets())
         }
         LogAnomaly::LostWrite | LogAnomaly::Unseen => {
-            let evidence = match log.message(index).owned_ranks {
-                _ if *kind == LogAnomaly::Unseen => "",
-                Some(_) => ", although later messages were polled",
-                None => ", although another message with the same offset was polled",
+            let is_first_at_its_offset = log.message(index).owned_ranks.is_some();
+            let evidence = match kind {
+                LogAnomaly::Unseen => "",
+                _ if is_first_at_its_offset => ", although later messages were polled",
+                _ => ", although another message with the same offset was polled",
             };
             let ack = match log.message(index).send.map(|send| &send.outcome) {
                 Some(Outcome::Ok(Response::SendOk { offset })) => {
@@ -57,8 +58,8 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
         }
         LogAnomaly::NonmonotonicSend => {
             let client = operation.map_or(String::new(), |send| send.client.to_string());
-            let (second, offsets) =
-                (log.payload(indexes[1]), [offsets(), format_offsets(log, indexes[1])].join(" and "));
+            let second = log.payload(indexes[1]);
+            let offsets = format!("{} and {}", offsets(), format_offsets(log, indexes[1]));
             format!(
                 "{client} sent message {message} of key {key:?} first and then {second}, but they have {offsets}"
             )
@@ -73,11 +74,12 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
                 "{poll} continues with message {to} of key {key:?}, although the last one that the client saw was {from}; {skipped}"
             )
         }
-        LogAnomaly::IntNonmonotonicPoll => format!(
-            "{poll} shows message {} of key {key:?} and then {}, which comes before it in the log",
-            with_offsets(0),
-            with_offsets(1)
-        ),
+        LogAnomaly::IntNonmonotonicPoll => {
+            let (from, to) = (with_offsets(0), with_offsets(1));
+            format!(
+                "{poll} shows message {from} of key {key:?} and then {to}, which comes before it in the log"
+            )
+        }
         LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
             format!("{poll} shows message {} of key {key:?} to the same client again", with_offsets(0))
         }
@@ -118,9 +120,7 @@ fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
     let describe =
         |index: &usize| format!("{}: {}", format_with_offsets(log, *index), describe_send(log, *index));
     let examples: Vec<String> = skipped.iter().take(MAX_LISTED_SKIPS).map(describe).collect();
-    let more_note = match skipped.len().saturating_sub(MAX_LISTED_SKIPS) {
-        0 => String::new(),
-        count => format!(" and {count} more"),
-    };
+    let unlisted = skipped.len() - examples.len();
+    let more_note = if unlisted == 0 { String::new() } else { format!(" and {unlisted} more") };
     format!("it skips {}{more_note}", examples.join(", "))
 }

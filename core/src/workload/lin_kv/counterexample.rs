@@ -1,7 +1,7 @@
 //! Shrinks a non-linearizable history to a minimal counterexample.
 //!
 //! The counterexample keeps only the operations that the contradiction needs: making any one of them optional would allow a linearization.
-//! To help the reader, the writers of the values that were read are then added. This module knows no client and creates no text.
+//! To help the reader, the writes of the values that these operations read are then added. This module creates no text.
 
 use super::register::{Certainty, Linearization, NULL, Op, search};
 use crate::base::sort;
@@ -18,22 +18,21 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     let mut candidates: Vec<usize> = (0..ops.len()).filter(|index| is_candidate(&ops[*index])).collect();
     // Start with the operations that ended last, because they are closest to the contradiction.
     sort::by_key(&mut candidates, |index| std::cmp::Reverse(ops[*index].ended));
-    let is_impossible =
-        |conflict: &[usize], extra: &[usize]| is_contradictory(ops, &[conflict, extra].concat(), end);
+    let contradicts = |kept: &[usize], extra: &[usize]| is_contradictory(ops, &[kept, extra].concat(), end);
     // Exponential search for a prefix of `candidates` that already contradicts the failing operation.
-    let prefix_lens = std::iter::successors(Some(1), |count| Some(count * 2))
-        .take_while(|count| *count < 2 * candidates.len());
-    let prefix_len = prefix_lens
-        .map(|count| count.min(candidates.len()))
-        .find(|count| is_impossible(&[failing_op], &candidates[..*count]));
+    let powers_of_two = std::iter::successors(Some(1), |len| Some(len * 2));
+    let prefix_len = powers_of_two
+        .take_while(|len| *len < 2 * candidates.len())
+        .map(|len| len.min(candidates.len()))
+        .find(|len| contradicts(&[failing_op], &candidates[..*len]));
     candidates.truncate(prefix_len.unwrap_or(0));
     let mut conflict = vec![failing_op];
-    while !candidates.is_empty() && !is_impossible(&conflict, &[]) {
+    while !candidates.is_empty() && !contradicts(&conflict, &[]) {
         // Binary search for the shortest prefix of `candidates` that breaks linearizability. Its last operation is part of the conflict.
         let (mut low, mut high) = (0, candidates.len());
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
-            match is_impossible(&conflict, &candidates[..middle]) {
+            match contradicts(&conflict, &candidates[..middle]) {
                 true => high = middle,
                 false => low = middle,
             }
@@ -44,8 +43,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
-/// Returns whether the operations in `required` contradict each other, even if all other operations are optional. Considers the history
-/// up to the index `end`.
+/// Returns whether the history up to position `end` has no linearization, even if only the operations in `required` must take effect.
 fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     let make_optional = |(index, op): (usize, &Op)| match required.contains(&index) {
         true => Some(*op),
@@ -68,10 +66,8 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
         };
         let writes_value = |candidate: &usize| {
             let op = &ops[*candidate];
-            *candidate != reader
-                && op.action.written_value() == Some(observed)
-                && !op.action.is_read_only()
-                && Some(op.invoked) < ops[reader].ended
+            let is_writer = op.action.written_value() == Some(observed) && !op.action.is_read_only();
+            *candidate != reader && is_writer && Some(op.invoked) < ops[reader].ended
         };
         if !conflict.iter().any(writes_value) {
             let writers = (0..ops.len()).filter(writes_value);
@@ -82,13 +78,13 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     conflict
 }
 
-/// Returns whether any client had tried to write the value that an operation read, before that operation ended.
+/// Returns whether the value that `ops[index]` read can be explained: it is null, or a write of it began before the read ended.
+/// Also true if the operation read nothing.
 pub(super) fn was_ever_written(ops: &[Op], index: usize) -> bool {
     let Some(observed) = ops[index].action.required_value() else { return true };
     let is_writer = |(candidate, op): (usize, &Op)| {
-        candidate != index
-            && Some(op.invoked) < ops[index].ended
-            && op.action.written_value() == Some(observed)
+        let began_in_time = Some(op.invoked) < ops[index].ended;
+        candidate != index && began_in_time && op.action.written_value() == Some(observed)
     };
     observed == NULL || ops.iter().enumerate().any(is_writer)
 }

@@ -33,8 +33,7 @@ impl<'a> KeyHistory<'a> {
     }
 
     fn new(key: &'a Value) -> KeyHistory<'a> {
-        let mut values = IndexSet::default();
-        values.insert(Value::parse("null").expect("null is JSON"));
+        let values = IndexSet::from_iter([Value::parse("null").expect("null is JSON")]);
         KeyHistory { key, ops: Vec::new(), entries: Vec::new(), values }
     }
 
@@ -66,7 +65,7 @@ impl<'a> KeyHistory<'a> {
         &self.values[id as usize]
     }
 
-    /// Returns the operations without reads of null, which Maelstrom's model accepts at any time.
+    /// Returns all operations except reads of null. Maelstrom's model accepts such a read at any time.
     pub(super) fn without_null_reads(&self) -> Vec<Op> {
         self.ops.iter().filter(|op| op.action != RegisterAction::Read(NULL)).copied().collect()
     }

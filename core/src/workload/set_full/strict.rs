@@ -13,21 +13,20 @@ use crate::workload::{DowntimeIndex, Phase, RunContext, Verdict, node_slot};
 pub struct Strict {
     /// Acknowledged values, each with the live nodes whose final reads lack it.
     pub lost: Vec<(Value, Vec<NodeId>)>,
-    /// Acknowledged values that are missing but forgiven: the node that acknowledged them lost its disk before any other node had
-    /// them.
+    /// Like `lost`, but not a problem: the node that acknowledged the value lost its disk before it could replicate the value.
     pub forgiven: Vec<(Value, Vec<NodeId>)>,
     /// Acknowledged values that survived a crash only because a disk kept them (see [`SetHistory::survived_only_on_disk`]). They are not a problem.
     pub kept: Vec<Value>,
     /// Nodes that did not answer their final read.
     pub silent: Vec<NodeId>,
-    /// Values that a read of this node shows more than once.
+    /// Values that appear more than once in a read, each with the node that answered the read.
     pub duplicated: Vec<(Value, NodeId)>,
-    /// Values that a read of this node shows, although no client had tried to add them.
+    /// Values that appear in a read although no client had tried to add them, each with the node that answered the read.
     pub invented: Vec<(Value, NodeId)>,
 }
 
 impl Strict {
-    /// Returns fail if there is a problem, and unknown if no value was acknowledged.
+    /// Returns fail if there is a problem, otherwise unknown if no value was acknowledged, and otherwise pass.
     pub fn verdict(&self, acknowledged: u64) -> Verdict {
         let problem_count = self.lost.len() + self.silent.len() + self.duplicated.len() + self.invented.len();
         strict_verdict(problem_count, acknowledged)
@@ -37,7 +36,7 @@ impl Strict {
 impl SetHistory<'_> {
     /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a final read.
     ///
-    /// `first_two` returns when a value reached its first and its second node.
+    /// `first_two` returns the times at which a value reached its first and its second node.
     pub fn strict(
         &self,
         run_context: &RunContext<'_>,
@@ -60,24 +59,18 @@ impl SetHistory<'_> {
             };
             let (mut is_satisfied, mut missing_count) = (is_optional.clone(), required_count);
             for value in final_read.values.iter() {
-                if let Some(index) = self.small_ints.find(&self.elements, value) {
-                    missing_count -= usize::from(!std::mem::replace(&mut is_satisfied[index], true));
-                }
+                let Some(index) = self.small_ints.find(&self.elements, value) else { continue };
+                let is_new = !std::mem::replace(&mut is_satisfied[index], true);
+                missing_count -= usize::from(is_new);
             }
             if missing_count == 0 {
                 continue;
             }
-            for (lacking, is_satisfied) in lacking.iter_mut().zip(&is_satisfied) {
-                if !is_satisfied {
-                    lacking.push(node);
-                }
-            }
+            let missing = lacking.iter_mut().zip(&is_satisfied).filter(|(_, is_satisfied)| !**is_satisfied);
+            missing.for_each(|(nodes, _)| nodes.push(node));
         }
         let wipes = run_context.disk_losses();
-        for (element, lacking) in self.elements.values().zip(lacking) {
-            if lacking.is_empty() {
-                continue;
-            }
+        for (element, lacking) in self.elements.values().zip(lacking).filter(|(_, nodes)| !nodes.is_empty()) {
             let is_forgiven =
                 is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
                     || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
@@ -97,10 +90,8 @@ impl SetHistory<'_> {
         first_two: impl Fn(&Value) -> Option<FirstTwo>,
     ) -> Vec<Value> {
         let crashes = DowntimeIndex::new(crashes);
-        let mut missing = IndexSet::default();
-        for (value, _) in strict.lost.iter().chain(&strict.forgiven) {
-            missing.insert(value);
-        }
+        let missing: IndexSet<_> =
+            strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
         let is_only_on_disk = |element: &&Element<'_>| {
             !element.acknowledgements.is_empty()
                 && is_lost_before_replication(ack_times(element), &crashes, first_two(element.value))

@@ -47,7 +47,7 @@ impl Default for Config {
     }
 }
 
-/// Upper bound of `max_writes_per_key`. The judge slows down on long lists, because a read of a short list depends on all later writes.
+/// Upper bound of `max_writes_per_key`. Each read gets a dependency on every later write of its key, so long lists slow the judge down.
 const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {

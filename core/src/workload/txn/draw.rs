@@ -18,7 +18,7 @@ pub(super) struct TxnKeyPool {
 
 struct ActiveKey {
     key: i64,
-    /// The values of a key are 1, 2, 3 and so on.
+    /// The next value to write to this key. Each key gets the values 1, 2, 3 and so on.
     next_value: i64,
 }
 
@@ -30,7 +30,7 @@ impl TxnKeyPool {
         TxnKeyPool { slots, next_key: count, max_writes, max_steps: u64::from(config.max_txn_length) }
     }
 
-    /// Returns the next transaction. Its values are not used again, even if the transaction fails.
+    /// Draws the next transaction. No value is written to the same key twice, even if a transaction fails.
     pub(super) fn draw_txn<S: Store>(&mut self, stream: &mut Stream) -> Vec<Step<S>> {
         let length = 1 + stream.below(self.max_steps);
         (0..length).map(|_| self.draw_step(stream)).collect()

@@ -32,9 +32,8 @@ pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'
                 && acknowledged_at < txn(newer).invoked
             {
                 let proof = OrderProof { earlier_txn: older.txn, later_txn: newer.txn };
-                let pair =
-                    OrderedPair { older: older.value, newer: newer.value, newer_writer: newer.writer, proof };
-                pairs.push(pair);
+                let newer_writer = newer.writer;
+                pairs.push(OrderedPair { older: older.value, newer: newer.value, newer_writer, proof });
             }
             if let Some(acknowledged_at) = txn(newer).acknowledged_at() {
                 last_acknowledged = Some((newer, acknowledged_at));
@@ -48,7 +47,7 @@ pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'
 pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPair<'a>>> {
     let mut successors: IndexMap<&Value, Vec<&OrderedPair<'a>>> = IndexMap::default();
     pairs.iter().for_each(|pair| successors.entry(pair.older).or_default().push(pair));
-    // Depth-first search. `on_path` maps each version on the stack to its next edge.
+    // Depth-first search. `on_path` is the stack: each version with the index of its next edge to try. `path` has the edges between them.
     let mut explored: IndexSet<&Value> = IndexSet::default();
     for start in successors.keys() {
         let mut path: Vec<&OrderedPair<'a>> = Vec::new();

@@ -1,11 +1,13 @@
 //! Finds functions in shared libraries (ELF), so that the simulator can overwrite them.
 
-/// A shared library in memory. All numbers in its methods are offsets from its ELF header.
+/// A shared library in memory. Its methods take and return byte offsets from the start of the image.
 pub(super) struct ElfImage(pub(super) Vec<u8>);
 
-/// Sizes of `Elf64_Phdr` and `Elf64_Sym` in bytes, followed by constants from elf(5).
+/// Size of `Elf64_Phdr` in bytes.
 const PROGRAM_HEADER_SIZE: u64 = 56;
+/// Size of `Elf64_Sym` in bytes.
 const SYMBOL_SIZE: u64 = 24;
+// Segment types and tags of the dynamic section, from elf(5).
 const PT_LOAD: u64 = 1;
 const PT_DYNAMIC: u64 = 2;
 const DT_STRTAB: u64 = 5;
@@ -43,11 +45,11 @@ impl ElfImage {
             Some(self.read_u64(table_entry + 8)?.wrapping_sub(load_address))
         };
         let (string_table, symbol_table) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
-        // The string table follows the symbol table.
-        let mut symbols = (0..string_table.checked_sub(symbol_table)? / SYMBOL_SIZE)
-            .map(|index| symbol_table + index * SYMBOL_SIZE);
-        let name_offset =
-            memchr::memmem::find(self.0.get(string_table as usize..)?, format!("\0{name}\0").as_bytes())? + 1;
+        // The string table directly follows the symbol table, so their distance gives the number of symbols.
+        let symbol_count = string_table.checked_sub(symbol_table)? / SYMBOL_SIZE;
+        let mut symbols = (0..symbol_count).map(|index| symbol_table + index * SYMBOL_SIZE);
+        let strings = self.0.get(string_table as usize..)?;
+        let name_offset = memchr::memmem::find(strings, format!("\0{name}\0").as_bytes())? + 1;
         // In a symbol, `st_name` is at byte 0 and `st_value` at byte 8.
         let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
         self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(load_address))

@@ -61,7 +61,7 @@ impl Signals {
 
     /// Returns whether a pending signal would interrupt a system call.
     pub(super) fn would_interrupt(self) -> bool {
-        // SIGSTOP comes from the watchdog.
+        // SIGSTOP does not count: the watchdog sends it, and the program never sees it.
         let ignored = signal_bit(SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
         self.pending & !self.blocked & !ignored != 0
     }

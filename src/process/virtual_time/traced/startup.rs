@@ -13,13 +13,14 @@ use crate::process::Program;
 use crate::process::guard::{Launch, program_stopped_at_start};
 use crate::process::process_tree::{ProcessTimeout, read_thread_state};
 use crate::process::stderr::format_stderr_tail;
+use crate::process::virtual_time::UnsupportedProgram::{NotStarted, Unready};
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::stepped_process::{
     POLL_INTERVAL, Process, ProcessFailure, STARTUP_TIMEOUT,
 };
 use crate::process::virtual_time::{Incarnation, UnsupportedProgram};
 
-/// Maximum number of sleeps before a program is given its first line.
+/// Maximum number of sleeps that are skipped during startup. After that, the program gets its first line even if it is not reading yet.
 const MAX_STARTUP_SLEEPS: u32 = 1_000;
 
 /// Environment variables that adapt language runtimes to tracing, where only one thread runs at a time.
@@ -29,9 +30,9 @@ const RUNTIME_ENV: [(&str, &str); 5] = [
     ("UV_USE_IO_URING", "0"),
     // Hides the instructions RDRAND and RDSEED from OpenSSL.
     ("OPENSSL_ia32cap", "~0x4000000000000000:~0x40000"),
-    // The debugging pipes of .NET would stay behind when a node is killed.
+    // Otherwise .NET creates debugging pipes, which stay on disk when a node is killed.
     ("DOTNET_EnableDiagnostics", "0"),
-    // Schedulers of the Erlang VM would spin before they sleep.
+    // Stops the schedulers of the Erlang VM from spinning before they sleep.
     ("ERL_AFLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
 ];
 
@@ -59,13 +60,14 @@ impl TracedProcess {
         if launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
-        let process = Process::start(&program_stopped_at_start(program, launch), &variables)
-            .map_err(UnsupportedProgram::NotStarted)?;
+        let process =
+            Process::start(&program_stopped_at_start(program, launch), &variables).map_err(NotStarted)?;
         let mut traced_process =
             TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
         if launch == Launch::WithSockets {
+            // Simulated sockets need to duplicate the process's file descriptors. Check that this is permitted, with stdin.
             if let Err(error) = duplicate_file(traced_process.tracer.root_environment().pid, 0) {
-                return Err(UnsupportedProgram::Unready(format!("{SOCKETS_DENIED} ({error})")));
+                return Err(Unready(format!("{SOCKETS_DENIED} ({error})")));
             }
             traced_process.tracer.root_environment().hides_pid = true;
             traced_process.tracer.sockets = Some(SocketTable::new(incarnation));
@@ -91,28 +93,25 @@ impl TracedProcess {
     ) -> Result<TracedProcess, UnsupportedProgram> {
         let mut timeout = ProcessTimeout::start(STARTUP_TIMEOUT);
         let pid = loop {
-            match process.handle.pid().filter(|pid| read_thread_state(*pid) == 'T') {
-                Some(pid) => break pid,
-                None if process.handle.exit_status().is_some() || timeout.is_expired(&process.handle) => {
-                    _ = process.read_output();
-                    let error = process.spawn_error().map(UnsupportedProgram::NotStarted);
-                    return Err(error.unwrap_or_else(|| {
-                        UnsupportedProgram::Unready(process.describe_failure(ProcessFailure::Ended))
-                    }));
-                }
-                None => std::thread::sleep(POLL_INTERVAL),
+            let is_stopped = |pid: &i32| read_thread_state(*pid) == 'T';
+            if let Some(pid) = process.handle.pid().filter(is_stopped) {
+                break pid;
             }
+            if process.handle.exit_status().is_some() || timeout.is_expired(&process.handle) {
+                _ = process.read_output();
+                return Err(match process.spawn_error() {
+                    Some(error) => NotStarted(error),
+                    None => Unready(process.describe_failure(ProcessFailure::Ended)),
+                });
+            }
+            std::thread::sleep(POLL_INTERVAL);
         };
-        let tracer =
-            create_environment(pid).and_then(Ptracer::attach).map_err(|error| match error.kind() {
-                io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => {
-                    UnsupportedProgram::Unready(PTRACE_DENIED.to_owned())
-                }
-                io::ErrorKind::Other => {
-                    UnsupportedProgram::Unready(format!("cannot run in virtual time: {error}"))
-                }
-                _ => UnsupportedProgram::NotStarted(error),
-            })?;
+        let tracer = create_environment(pid).and_then(Ptracer::attach);
+        let tracer = tracer.map_err(|error| match error.kind() {
+            io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => Unready(PTRACE_DENIED.to_owned()),
+            io::ErrorKind::Other => Unready(format!("cannot run in virtual time: {error}")),
+            _ => NotStarted(error),
+        })?;
         tracer.pin_to(sched_getcpu());
         Ok(TracedProcess {
             process,
@@ -147,7 +146,7 @@ impl TracedProcess {
     /// Explains why the program failed before it read its first line.
     fn startup_error(&mut self, failure: ProcessFailure) -> UnsupportedProgram {
         if let Some(error) = self.process.spawn_error() {
-            return UnsupportedProgram::NotStarted(error);
+            return NotStarted(error);
         }
         let text = match (self.tracer.error.take(), failure) {
             (Some(error), _) => format!("cannot run in virtual time: {error}"),
@@ -159,6 +158,6 @@ impl TracedProcess {
             (None, failure) => self.describe_failure(failure),
         };
         let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
-        UnsupportedProgram::Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}")))
+        Unready(tail.map_or(text.clone(), |tail| format!("{text}\n{tail}")))
     }
 }

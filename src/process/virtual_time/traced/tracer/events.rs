@@ -1,4 +1,4 @@
-//! Stops of a thread other than system calls: it starts a thread or a process, executes a program, receives a signal, computes, or ends.
+//! Handles the ptrace stops of a thread: signals, new threads and processes, exec and exit. System calls are passed on to `handle_call`.
 
 use std::path::Path;
 use std::time::Duration;
@@ -15,11 +15,11 @@ use crate::process::virtual_time::caveat::Caveat;
 
 /// CPU time without a system call after which a thread is preempted, because it may be spinning until another thread acts.
 const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
-/// The time slice once any thread has been preempted.
+/// Replaces `FIRST_TIME_SLICE` after the first preemption, since the program is then likely to spin again.
 const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
 
 impl Ptracer {
-    /// Returns what happens next to a thread that has stopped.
+    /// Updates the tracer's state for a thread that has stopped, and returns what to do with the thread next.
     pub(super) fn handle_stop(&mut self, id: ThreadId, stop: TraceStop) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pid) = (thread.tracee, thread.pid);
@@ -54,11 +54,9 @@ impl Ptracer {
             }
             TraceStop::Spawned { child, is_vfork } => {
                 self.add_child(id, child);
-                if is_vfork {
-                    self.scheduler.wait(id, WaitKind::Process(child.0), None)
-                } else {
-                    Action::Continue
-                }
+                // After vfork(2), the parent waits until the child executes a program or exits.
+                let wait = WaitKind::Process(child.0);
+                if is_vfork { self.scheduler.wait(id, wait, None) } else { Action::Continue }
             }
             TraceStop::Exec => {
                 // All other threads have ended, and this one has taken over the id of the main thread.
@@ -89,7 +87,8 @@ impl Ptracer {
                 }
                 Action::Switch
             }
-            // The whole process ends or executes another program. The kernel reports both for the main thread.
+            // The thread died because its whole process exits or executes another program. The kernel reports either event for the
+            // main thread, so wait for that one.
             TraceStop::Exited(_) => {
                 self.scheduler.thread(id).tracee = Tracee(pid);
                 let stop = self.watchdog.wait(Tracee(pid));
@@ -103,7 +102,8 @@ impl Ptracer {
         child.wait();
         self.calls_in_turn = 0;
         let pid = self.scheduler.thread(parent).pid;
-        if Path::new(&format!("/proc/{pid}/task/{}", child.0)).exists() {
+        let is_thread = Path::new(&format!("/proc/{pid}/task/{}", child.0)).exists();
+        if is_thread {
             return self.scheduler.add(child, pid);
         }
         self.child_count += 1;
@@ -124,7 +124,8 @@ impl Ptracer {
         }
     }
 
-    /// Handles a thread that the watchdog has stopped. Such stops occur at random times, so they must not affect the program.
+    /// Handles a SIGSTOP from the watchdog: restarts an interrupted system call, or preempts a thread that has used up its time slice.
+    /// These stops occur at random times, so they must have no other effect on the program.
     fn handle_watchdog(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let Some(registers) = thread.tracee.registers() else { return Action::Continue };
@@ -134,9 +135,10 @@ impl Ptracer {
             return Action::Continue;
         }
         let (cpu_used, _) = read_cpu_time_and_wait(&thread.tracee.0.to_string());
-        let time_slice =
-            if self.caveats.contains(&Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
-        if cpu_used.saturating_sub(*self.compute_started_at.get_or_insert(cpu_used)) < time_slice {
+        let has_preempted = self.caveats.contains(&Caveat::Preempted);
+        let time_slice = if has_preempted { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
+        let cpu_at_start = *self.compute_started_at.get_or_insert(cpu_used);
+        if cpu_used.saturating_sub(cpu_at_start) < time_slice {
             return Action::Continue;
         }
         if self.scheduler.has_ready() {
