@@ -137,6 +137,6 @@ fn nodes_that_are_not_deterministic_fail_the_test() {
 #[test]
 #[expect(deprecated, reason = "older nodes use it for quorums and for tables")]
 fn a_majority_counts_only_nodes_that_are_present() {
-    let members = Members::all(7).without(&NodeSet::of([1, 4, 5, 6].map(NodeId)));
+    let members = Members::all(7).without(&NodeSet::from_nodes([1, 4, 5, 6].map(NodeId)));
     assert_eq!((members.majority(), members.present(), members.count(), members.id_count()), (2, 3, 4, 7));
 }

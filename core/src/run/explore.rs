@@ -13,7 +13,7 @@
 //!     "workload": { "broadcast": { "rate": 1.0, "time_limit": "1s" } },
 //!     "operations": [{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }] }"#;
 //! let scenario = read(of::<Gossip>(), "small", scenario).unwrap();
-//! explore(of::<Gossip>(), &scenario, &Bounds::of(2, [Kind::Lose])).assert_survived();
+//! explore(of::<Gossip>(), &scenario, &Bounds::new(2, [Kind::Lose])).assert_survived();
 //! ```
 //!
 //! The search is a tree. Each run reports its decisions: the messages and inputs at which it could deviate. A child adds one deviation,

@@ -56,7 +56,7 @@ fn a_write_survives_any_two_faults() {
     cluster.call(0, write(1)).unwrap();
     cluster.run_for(secs(2));
     cluster.call(1, read()).unwrap();
-    let bounds = Bounds::of(2, [Kind::Lose, Kind::Crash]);
+    let bounds = Bounds::new(2, [Kind::Lose, Kind::Crash]);
     explore(of::<MyNode>(), &cluster.scenario(), &bounds).assert_survived();
 }
 

@@ -22,7 +22,7 @@ pub fn find_failure<N: Node<Workload: Workload>>(text: &str, seeds: Range<u64>) 
     })?;
 
     let original = explicit(protocol, &failing);
-    let (reason, _) = Reason::of(protocol, &original).expect("the failure repeats");
+    let (reason, _) = Reason::from_run(protocol, &original).expect("the failure repeats");
     let mut shrinker = Shrinker::new(original);
     shrink(&mut shrinker, 1, |candidate| reason.holds(protocol, candidate), |_| true);
     let smallest = shrinker.smallest().clone();
