@@ -1,7 +1,8 @@
-//! Time grows linearly with the number of faults and of wrong values: eight times as many take about eight times as long.
+//! Time grows linearly with the number of faults, of adds and of wrong values: eight times as many take about eight times as long.
 
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Node};
+use rumormill::protocol::counter::GCounter;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::value::ValueList;
 use rumormill::workload::Verdict;
@@ -29,6 +30,17 @@ fn cpu_time(work: impl Fn()) -> f64 {
 fn assert_linear(count: usize, work: impl Fn(usize)) {
     let (few, many) = (cpu_time(|| work(count)), cpu_time(|| work(8 * count)));
     assert!(many < 16.0 * few, "{:.1} ms for {count}, {:.1} ms for {}", few / 1e6, many / 1e6, 8 * count);
+}
+
+#[test]
+fn time_is_linear_in_the_number_of_adds_to_a_counter() {
+    assert_linear(5, |seconds| {
+        let summary = run_text::<GCounter>(&format!(
+            r#"{{ "name": "adds", "nodes": 1, "protocol": {{ "g-counter": {{}} }}, "settle": "1s",
+                  "workload": {{ "g-counter": {{ "rate": 1000, "time_limit": "{seconds}s" }} }} }}"#
+        ));
+        assert_eq!(summary.verdict, Verdict::Pass);
+    });
 }
 
 #[test]

@@ -24,6 +24,7 @@ pub struct Ledger {
 
 #[derive(Clone, Debug, Default)]
 struct SlotLog {
+    /// In the order of their times.
     adds: Vec<AcceptedAdd>,
     /// The highest extent that any node other than the slot's owner has learned, as `(time, extent)` pairs, ascending in both.
     replicated: Vec<(Time, u64)>,
@@ -43,7 +44,8 @@ struct AcceptedAdd {
 impl SlotLog {
     /// Returns the adds of `delta` that the slot's owner accepted in `from..=until`.
     fn matching_adds(&self, delta: i64, from: Time, until: Time) -> impl Iterator<Item = &AcceptedAdd> {
-        self.adds.iter().filter(move |add| add.delta == delta && from <= add.time && add.time <= until)
+        let later = &self.adds[self.adds.partition_point(|add| add.time < from)..];
+        later.iter().take_while(move |add| add.time <= until).filter(move |add| add.delta == delta)
     }
 
     /// Returns the highest extent (slot version) that any other node had learned by `time`, or 0 if none had.
