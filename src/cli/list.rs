@@ -57,7 +57,6 @@ pub(super) fn list(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     Ok(0)
 }
 
-/// Writes a description in an indented paragraph.
 fn write_description(text: &mut String, indent: usize, about: &str) {
     _ = writeln!(text, "{}", wrapped(&format!("{:indent$}{about}", ""), indent));
 }

@@ -40,8 +40,7 @@ pub(super) fn load_stored_scenario<'a>(
     }))
 }
 
-/// Returns the stored version of a built-in scenario, if the scenario has changed since the sweep in `folder` began. Returns `None`
-/// otherwise, or if the folder holds another sweep.
+/// Returns the scenario stored in `folder`, if it is an earlier version of the built-in scenario `name` with the same `--set` values.
 pub(super) fn load_original_scenario<'a>(
     protocols: &'a Protocols,
     folder: &Path,
@@ -58,13 +57,13 @@ pub(super) fn load_original_scenario<'a>(
         overrides.set.iter().all(|assignment| apply_assignment(&mut patched, assignment).is_ok())
             && patched.root().json() == original.document.root().json();
     let has_changed = id(&original.scenario) != id(&current.scenario);
-    Ok((has_same_overrides && has_changed && original.scenario.name == current.scenario.name)
-        .then_some(original))
+    let has_same_name = original.scenario.name == current.scenario.name;
+    Ok((has_same_name && has_same_overrides && has_changed).then_some(original))
 }
 
-/// Adapts the `current` manifest to the sweep that is stored in `folder`, if there is one: the result lists the engines of the stored runs.
+/// Returns the manifest for resuming the sweep in `folder`: `current`, with the engine versions of the stored runs, if there are any.
 ///
-/// Another version may have serialized the same scenario differently. The result then keeps the stored text and id.
+/// If an earlier release serialized the same scenario differently, the result keeps the stored scenario text and id.
 pub(super) fn resume_manifest(
     protocols: &Protocols,
     folder: Option<&Path>,

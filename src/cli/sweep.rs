@@ -144,29 +144,22 @@ pub(super) fn sweep_loaded(
     let mut manifest = resume_manifest(protocols, out_folder, manifest)?;
     let summary = args.exports.empty_summary(&base, points.len(), out_folder.as_slice())?;
     let quiet = QuietPanics::begin();
-    let (summary, interrupted) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
+    let (summary, is_interrupted) = run_remaining(args, &mut manifest, &points, &loaded, summary)?;
     drop(quiet);
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
     let code = summary::print_summary(protocols, &args.exports, &results, command_for_charts(), out)?;
-    Ok(if interrupted == Interrupted::Yes { Exit::Interrupted as u8 } else { code })
+    Ok(if is_interrupted { Exit::Interrupted as u8 } else { code })
 }
 
-/// Whether a sweep was interrupted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Interrupted {
-    No,
-    Yes,
-}
-
-/// Executes the runs that are not stored yet. Before resuming, repeats some stored runs to check that this build gives the same results.
+/// Executes the runs that are not stored yet. Returns the summary of all runs, and whether the sweep was interrupted.
 fn run_remaining(
     args: &Args,
     manifest: &mut Manifest,
     points: &[Point],
     loaded: &[LoadedScenario<'_>],
     mut summary: SweepSummary,
-) -> Result<(SweepSummary, Interrupted), Failure> {
+) -> Result<(SweepSummary, bool), Failure> {
     let interrupt = Interrupt::install()?;
     let columns = summary.columns.clone();
     let empty_summary = summary.clone();
@@ -175,11 +168,12 @@ fn run_remaining(
     let total = seeds_per_point.saturating_mul(points.len() as u64);
     let mut folder = None;
     if let Some(path) = &args.out {
-        // `samples` collects the stored runs 1, 2, 4, 8, ... and the last one. Rerunning them detects a changed program.
+        // Before resuming, rerun a sample of the stored runs (numbers 1, 2, 4, 8, ... and the last) to detect a changed program.
         let (mut stored_count, mut samples) = (0_u64, Vec::new());
         let state = Folder::open(path, manifest, points, |point, record| {
             summary.add(point, record);
             stored_count += 1;
+            // The previous run stays in the sample only if its number is a power of two.
             if !(stored_count - 1).is_power_of_two() {
                 samples.pop();
             }
@@ -188,14 +182,15 @@ fn run_remaining(
         args.exports.check_figures_stored(&summary, path)?;
         let FolderState::Open(open_folder) = state else {
             print_note(&format!("{}: all {total} runs are stored already", path.display()));
-            return Ok((summary, Interrupted::No));
+            return Ok((summary, false));
         };
         let folder = folder.insert(open_folder);
         let has_current_engine = folder.manifest.has_current_engine();
-        let mut samples = samples.iter().rev().take(if has_current_engine { 1 } else { usize::MAX });
-        let mismatch =
-            samples.find_map(|(point, record)| find_rerun_mismatch(&points[*point], &loaded[*point], record));
-        match mismatch {
+        let rerun_count = if has_current_engine { 1 } else { samples.len() };
+        let rerun = |(point, record): &(usize, RunLine)| {
+            find_rerun_mismatch(&points[*point], &loaded[*point], record)
+        };
+        match samples.iter().rev().take(rerun_count).find_map(rerun) {
             None if folder.manifest.format == manifest.format => {
                 if !has_current_engine {
                     folder.add_this_engine()?;
@@ -217,8 +212,8 @@ fn run_remaining(
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
     let run = |run_index: u64| {
-        let (point_index, seed) =
-            ((run_index / seeds_per_point) as usize, seeds.start + run_index % seeds_per_point);
+        let point_index = (run_index / seeds_per_point) as usize;
+        let seed = seeds.start + run_index % seeds_per_point;
         Ok((point_index, run_seed(&loaded[point_index], &points[point_index], seed, &columns)))
     };
     run_in_parallel(done..total, jobs, interrupt.flag(), run, |(point_index, line): (usize, RunLine)| {
@@ -231,10 +226,10 @@ fn run_remaining(
     drop(bar);
     if summary.runs() == total {
         folder.map_or(Ok(()), Folder::finish)?;
-        return Ok((summary, Interrupted::No));
+        return Ok((summary, false));
     }
     report_interrupt(args, folder, summary.runs(), total)?;
-    Ok((summary, Interrupted::Yes))
+    Ok((summary, true))
 }
 
 /// Prints how many runs are stored, and which are damaged.
@@ -255,19 +250,14 @@ fn note_resume(path: &Path, folder: &Folder, total: u64) {
 
 /// Flushes the stored runs to disk, and prints how far the interrupted sweep got.
 fn report_interrupt(args: &Args, folder: Option<Folder>, runs: u64, total: u64) -> Result<(), Failure> {
-    match (folder, &args.out) {
-        (Some(mut folder), Some(path)) => {
-            let path = path.display();
-            folder.sync().map_err(|error| Failure::io(&path.to_string(), &error))?;
-            print_note(&format!(
-                "interrupted: {runs} of {total} runs are stored in {path}; the same command continues after them"
-            ));
-        }
-        (None, _) | (_, None) => {
-            print_note(&format!(
-                "interrupted after {runs} of {total} runs; with --out DIR they would be stored"
-            ));
-        }
+    if let (Some(mut folder), Some(path)) = (folder, &args.out) {
+        let path = path.display();
+        folder.sync().map_err(|error| Failure::io(&path.to_string(), &error))?;
+        print_note(&format!(
+            "interrupted: {runs} of {total} runs are stored in {path}; the same command continues after them"
+        ));
+    } else {
+        print_note(&format!("interrupted after {runs} of {total} runs; with --out DIR they would be stored"));
     }
     Ok(())
 }
@@ -284,15 +274,14 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
     Ok(())
 }
 
-/// Repeats a stored run. Returns the error for the user if this build gives another result than the build that began the sweep.
+/// Repeats a stored run. Returns an error message if the new result differs from the stored one.
 fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunLine) -> Option<String> {
     let rerun = run_seed(loaded, point, stored.seed, &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
         |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
-    if (&rerun.digest, &rerun.fingerprint) == (&stored.digest, &stored.fingerprint)
-        && stored.figures.iter().all(is_same)
-    {
+    let has_same_outcome = rerun.digest == stored.digest && rerun.fingerprint == stored.fingerprint;
+    if has_same_outcome && stored.figures.iter().all(is_same) {
         return None;
     }
     Some(format!(

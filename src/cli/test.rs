@@ -176,7 +176,7 @@ impl Args {
         return false;
     }
 
-    /// Whether the nodes are a program, in real or virtual time.
+    /// Whether each node runs an external program (`--bin`), in real or virtual time.
     fn runs_program(&self) -> bool {
         #[cfg(unix)]
         return self.bin.is_given();
@@ -191,7 +191,7 @@ impl Args {
         return self.node_count.unwrap_or(5);
     }
 
-    /// Formats the report of one run as the options ask for.
+    /// Formats the report of one run as JSON (`--json`) or as text. `--edn` appends Maelstrom's result map to the text.
     fn format_report(&self, report: &Report<'_>, colours: ColourMode) -> String {
         match (self.json, self.edn) {
             (true, _) => report.json(None) + "\n",
@@ -245,7 +245,7 @@ pub(super) fn test(built_in: &Protocols, args: &Args, colours: ColourMode, out: 
     save_result.transpose().map(|_| code)
 }
 
-/// Shrinks a failing scenario if `--shrink` is given, and writes the result next to the saved one.
+/// Shrinks a failing scenario if `--shrink` is given. The result goes to `saved_path` with the extension `.small.json`.
 fn shrink_if_requested(
     built_in: &Protocols,
     args: &Args,

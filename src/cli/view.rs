@@ -147,14 +147,13 @@ impl Args {
     fn show(&self, page: RunPage<'_>, out: &mut dyn Write) -> CliResult {
         let value = self.value.as_deref().or(page.value);
         let page = RunPage { from: self.from, until: self.until, value, ..page };
-        if self.from.is_some_and(|from| from >= page.recording.ended) {
-            let text =
-                format!("--from: the run ends at {}, so there is nothing to show", page.recording.ended);
+        let ended = page.recording.ended;
+        if self.from.is_some_and(|from| from >= ended) {
+            let text = format!("--from: the run ends at {ended}, so there is nothing to show");
             return Err(Failure::usage(text));
         }
-        let prefix = page
-            .report
-            .map_or(String::new(), |report| format!("{}  {}: ", format_verdict(report), report.scenario));
+        let prefix = page.report.map(|report| format!("{}  {}: ", format_verdict(report), report.scenario));
+        let prefix = prefix.unwrap_or_default();
         print(out, &format!("{prefix}{}\n", page.subject))?;
         if !page.annotations.note.is_empty() {
             print(out, &format!("{}\n", page.annotations.note))?;
@@ -162,7 +161,7 @@ impl Args {
         self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.page_path())
     }
 
-    /// Writes the drawing for `--svg`, or else the page. `default_path` is the path of the page without `--out`.
+    /// Writes the drawing if `--svg` is given. Otherwise writes the page to `--out`, or else to `default_path`.
     fn write_picture(
         &self,
         out: &mut dyn Write,
@@ -185,7 +184,6 @@ impl Args {
     }
 }
 
-/// Shows the sweep stored in a folder.
 fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn Write) -> CliResult {
     let stored = StoredSweep::open(protocols, folder)?;
     let StoredSweep { base, manifest, points, .. } = &stored;
@@ -219,7 +217,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     } else {
         Some(args.external.apply_to(protocols)?)
     };
-    // A scenario or a program that cannot be run is reported before the output begins.
+    // Load the scenario before the output is opened, so that an error in it leaves no partial output.
     let loaded = protocols.as_ref().map(|protocols| load_to_run(protocols, &args.input, &args.overrides));
     let loaded = loaded.transpose()?;
     let draft =
@@ -287,14 +285,12 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
     }
     let file = open_text(trace)?;
     let mut recorder = Recorder::for_page(args.window());
-    let reader = replay_trace(file, &mut recorder)
-        .map_err(|error| Failure::bad_scenario(format!("{path}: {error}")))?;
+    let invalid = |text: String| Failure::bad_scenario(format!("{path}: {text}"));
+    let reader = replay_trace(file, &mut recorder).map_err(|error| invalid(error.to_string()))?;
     let missing = reader.missing().unwrap_or_default();
     let TraceReader { header, result, .. } = reader;
-    let report: Option<ReportSummary> = result
-        .map(|result| serde_json::from_str(&result))
-        .transpose()
-        .map_err(|error| Failure::bad_scenario(format!("{path}: its last line cannot be read: {error}")))?;
+    let report = result.map(|result| serde_json::from_str::<ReportSummary>(&result)).transpose();
+    let report = report.map_err(|error| invalid(format!("its last line cannot be read: {error}")))?;
     let members = header.members();
     let nodes = format_count(members.present_count().into(), "node");
     let subject = format!("{}, {nodes}, seed {}", header.protocol, header.seed);

@@ -21,16 +21,18 @@ use over_seeds::SeedValues;
 
 /// Height of line charts, in pixels.
 const HEIGHT: u32 = 280;
-/// Left and right edge of the plotting area, in horizontal units.
+/// Left edge of the plotting area, on a scale where the drawing is [`WIDTH`] wide.
 const LEFT: u32 = 700;
+/// Right edge of the plotting area, on the same scale as [`LEFT`].
 const RIGHT: u32 = 9_750;
 /// Left edge of the cells of a heat map, which has names on the left.
 const CELLS_LEFT: u32 = 1_450;
-/// Height of a row with a name above it, and the position of its marks just below the name, in pixels.
+/// Height of a row of [`rate_chart`], in pixels.
 const ROW_HEIGHT: u32 = 34;
+/// Distance from the top of a row to its marks, in pixels. The row's name is above the marks.
 const MARK_Y: u32 = 19;
 
-/// Formats a value with few digits.
+/// Formats a value in the unit of its column, short enough for a label, such as "1.25 ms" or "99.5 %".
 pub(super) fn format_value(column: &Column, value: f64) -> String {
     match column.unit {
         _ if value.is_infinite() => NEVER.to_owned(),
@@ -98,13 +100,12 @@ fn choose_scale(column: &Column, values: &[f64]) -> Scale {
     }
 }
 
-/// Returns the lowest and the highest finite value, or (`f64::MAX`, 0) if there is none. The highest is at least 0.
+/// Returns the lowest and the highest finite value, or (`f64::MAX`, 0) if there is none. A negative maximum is returned as 0.
 fn finite_extremes(values: &[f64]) -> (f64, f64) {
     let finite = values.iter().filter(|value| value.is_finite());
     finite.fold((f64::MAX, 0.0), |(min, max), value| (value.min(min), value.max(max)))
 }
 
-/// Truncates a row label to the available width.
 fn shorten_label(name: &str) -> String {
     crate::base::text::truncate_chars(name, 42).into_owned()
 }
@@ -120,25 +121,26 @@ fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     }
 }
 
-/// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run. Each cell shows the median, the worst
-/// value, and the spread over the seeds. A frame marks cells whose worst run misses the limit of the scenario, according to `misses_bound`.
+/// Draws a figure against two varied settings as a heat map. The darker a cell, the worse its median run.
+///
+/// A cell shows the median, the worst value, and the spread over the seeds. It gets a frame if `misses_limit` holds for its worst value.
 pub(super) fn heat_map(
     column: &Column,
     [x_key, y_key]: [&str; 2],
     [x_names, y_names]: [&[String]; 2],
     cells: &[Option<SeedValues>],
-    misses_bound: &dyn Fn(f64) -> bool,
+    misses_limit: &dyn Fn(f64) -> bool,
 ) -> Drawing {
     const CELL_HEIGHT: u32 = 52;
     // Shares are shaded by their distance from 100 %, on a logarithmic scale.
     let is_share = matches!(column.unit, Unit::Share | Unit::Within);
     let badness = |value: f64| if is_share { (1.0 - value).max(1e-4) } else { value };
-    let (mut scores, mut extremes) = (Vec::new(), Vec::new());
+    let (mut median_badness, mut extremes) = (Vec::new(), Vec::new());
     for cell in cells.iter().flatten() {
-        scores.push(badness(cell.quantiles.p50));
+        median_badness.push(badness(cell.quantiles.p50));
         extremes.extend(cell.extremes());
     }
-    let (min, max) = finite_extremes(&scores);
+    let (min, max) = finite_extremes(&median_badness);
     let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::linear(max) };
     let bar_scale = choose_scale(column, &extremes);
     let width = (RIGHT - CELLS_LEFT) / x_names.len().max(1) as u32;
@@ -159,19 +161,19 @@ pub(super) fn heat_map(
                 true => 8 + shade_scale.position(badness(p50), 42),
                 false => 60,
             };
-            let is_over_limit = misses_bound(worst);
-            let tooltip = cell.tooltip(column) + if is_over_limit { ", misses the limit" } else { "" };
+            let is_missed = misses_limit(worst);
+            let tooltip = cell.tooltip(column) + if is_missed { ", misses the limit" } else { "" };
             let edges = [x(index), x(index + 1) - 20];
             drawing.cell(edges, top, CELL_HEIGHT - 2, opacity, &tooltip);
-            if is_over_limit {
+            if is_missed {
                 drawing.band(edges, top + 1, CELL_HEIGHT - 4, "missed", "");
             }
             bars.add(cell, &bar_scale, x(index) + width / 12, width * 5 / 6 - 20);
             if x_names.len() <= 12 {
                 let middle = x(index) + width / 2;
                 drawing.text(middle, top + 15, Anchor::Middle, "strong bare", &format_value(column, p50));
-                let worst =
-                    format!("{}{}", if is_over_limit { "✕ " } else { "" }, format_value(column, worst));
+                let cross = if is_missed { "✕ " } else { "" };
+                let worst = format!("{cross}{}", format_value(column, worst));
                 drawing.text(middle, top + 29, Anchor::Middle, "bare", &worst);
             }
         }
@@ -181,19 +183,19 @@ pub(super) fn heat_map(
     with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), last_segment(x_key))
 }
 
-/// The paths of small error bars, in a strip that is 10 pixels high.
+/// The SVG paths of the error bars in one row of a heat map. The bars are 10 pixels high.
 #[derive(Default)]
 struct SpreadBars {
-    /// The whole scale.
+    /// Background lines that span the whole scale.
     tracks: String,
-    /// From the lowest to the highest run.
+    /// Lines from the lowest to the highest value of any run.
     ranges: String,
     /// The confidence intervals of the medians.
     intervals: String,
 }
 
 impl SpreadBars {
-    /// Adds a bar whose scale begins at `left`. Runs that never finish are at its right end.
+    /// Adds a bar that spans `left..left + width`. Infinite values, from runs that never finish, are drawn at its right end.
     fn add(&mut self, values: &SeedValues, scale: &Scale, left: u32, width: u32) {
         let x = |value: f64| left + scale.position(value, width);
         _ = write!(self.tracks, "M{left} 5h{width}");
@@ -225,31 +227,31 @@ impl CostPoint {
 }
 
 /// Returns the indices of the (cost, latency) pairs on the Pareto front, the cheapest first. Each is faster than all cheaper pairs.
-fn pareto_front(choices: &[(f64, f64)]) -> Vec<usize> {
-    let mut order: Vec<usize> = (0..choices.len()).filter(|index| choices[*index].1.is_finite()).collect();
+fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..points.len()).filter(|index| points[*index].1.is_finite()).collect();
     sort::by(&mut order, |a, b| {
-        let (a, b) = (&choices[*a], &choices[*b]);
+        let (a, b) = (&points[*a], &points[*b]);
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
     });
     let mut best_latency = f64::INFINITY;
     order.retain(|index| {
-        let is_faster = choices[*index].1 < best_latency;
-        best_latency = best_latency.min(choices[*index].1);
+        let is_faster = points[*index].1 < best_latency;
+        best_latency = best_latency.min(points[*index].1);
         is_faster
     });
     order
 }
 
-/// Draws latency against cost, with a line from the median to the worst run for each choice, and error bars for both medians.
+/// Draws latency against cost. Each point has a line from its median latency to its worst latency, and error bars for both medians.
 pub(super) fn cost_chart(
     cost_column: &Column,
     latency_column: &Column,
-    choices: &[CostPoint],
+    points: &[CostPoint],
     limit: Option<Span>,
 ) -> Drawing {
     const COST_HEIGHT: u32 = 300;
     let (mut times, mut costs) = (Vec::new(), Vec::new());
-    for CostPoint { cost, latency, .. } in choices {
+    for CostPoint { cost, latency, .. } in points {
         times.extend(latency.extremes());
         costs.extend(cost.interval.unwrap_or([cost.quantiles.p50; 2]));
     }
@@ -267,24 +269,23 @@ pub(super) fn cost_chart(
         drawing.limit(y);
         drawing.text(WIDTH, y - 3, Anchor::End, "bad", &format!("limit {limit}"));
     }
-    let marks: Vec<(f64, f64)> = choices.iter().map(CostPoint::mark).collect();
+    let marks: Vec<(f64, f64)> = points.iter().map(CostPoint::mark).collect();
     let positions: Vec<(u32, u32)> = marks.iter().map(|(cost, worst)| (x(*cost), y(*worst))).collect();
     let front = pareto_front(&marks);
     let (mut whiskers, mut error_bars) = (String::new(), String::new());
-    for (choice, (mark_x, mark_y)) in choices.iter().zip(&positions) {
-        let median_y = y(choice.latency.quantiles.p50);
+    for (CostPoint { cost, latency, .. }, (mark_x, mark_y)) in points.iter().zip(&positions) {
+        let median_y = y(latency.quantiles.p50);
         _ = write!(whiskers, "M{mark_x} {median_y}V{mark_y}");
-        if let Some([low, high]) = choice.cost.interval {
+        if let Some([low, high]) = cost.interval {
             _ = write!(error_bars, "M{} {}v6m0 -3H{}m0 -3v6", x(low), median_y - 3, x(high));
         }
-        if let Some([low, high]) = choice.latency.interval {
+        if let Some([low, high]) = latency.interval {
             _ = write!(error_bars, "M{} {}h50m-25 0V{}m-25 0h50", mark_x - 25, y(low), y(high));
         }
     }
     let front_line = polyline(front.iter().map(|index| positions[*index]));
     drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
-    for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in choices.iter().zip(&positions)
-    {
+    for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in points.iter().zip(&positions) {
         let tooltip = format!("{name}. {}. {}.", cost.tooltip(cost_column), latency.tooltip(latency_column));
         match meets_requirements {
             true => drawing.dot(*x, *y, "", &tooltip, ""),
@@ -292,10 +293,10 @@ pub(super) fn cost_chart(
         }
     }
     // Label the cheapest choice first, then the rest of the front, then all others. Labels without room are left out.
-    let mut order: Vec<usize> = (0..choices.len()).collect();
-    sort::by_key(&mut order, |index| (!choices[*index].is_cheapest, !front.contains(index)));
+    let mut order: Vec<usize> = (0..points.len()).collect();
+    sort::by_key(&mut order, |index| (!points[*index].is_cheapest, !front.contains(index)));
     for index in order {
-        let CostPoint { name, is_cheapest, .. } = &choices[index];
+        let CostPoint { name, is_cheapest, .. } = &points[index];
         let (class, prefix) = match is_cheapest {
             true if limit.is_some() => ("name strong", "cheapest within the limit: "),
             true => ("name strong", "cheapest: "),
@@ -341,8 +342,7 @@ mod tests {
 
     #[test]
     fn the_pareto_front_has_no_choice_that_is_slower_and_costs_more() {
-        let choices =
-            [(30.0, 5.0), (10.0, 9.0), (20.0, 9.0), (10.0, 12.0), (5.0, f64::INFINITY), (40.0, 1.0)];
-        assert_eq!(pareto_front(&choices), [1, 0, 5]);
+        let points = [(30.0, 5.0), (10.0, 9.0), (20.0, 9.0), (10.0, 12.0), (5.0, f64::INFINITY), (40.0, 1.0)];
+        assert_eq!(pareto_front(&points), [1, 0, 5]);
     }
 }

@@ -9,7 +9,7 @@ use crate::base::text::format_thousands;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::run::explore::{Class, ExploreResults, Level};
 
-/// Left and right edge of the bars, in horizontal units.
+/// Left edge of the bars, on a scale where the drawing is 10,000 wide.
 const LEFT: u32 = 1_400;
 const RIGHT: u32 = 9_900;
 /// Height of the row of a bar, in pixels.
@@ -17,7 +17,7 @@ const ROW_HEIGHT: u32 = 20;
 
 /// Returns a section for an HTML page, with a chart and a table.
 ///
-/// `durations` has the time taken for each number of deviations. It lacks the numbers that were finished before the exploration was resumed.
+/// `durations` maps a number of deviations to the time that its runs took. Levels that finished before a resume have no entry.
 pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) -> String {
     let mut section = format!(
         "<section id=\"explored\">\n<h2>All runs, by number of deviations</h2>\n<p class=\"answer\">{}</p>\n\
@@ -47,8 +47,8 @@ pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) ->
 
 /// Returns one sentence with the result.
 fn sentence(results: &ExploreResults) -> String {
-    let Some((deviations, level)) = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0)
-    else {
+    let first_broken = results.0.iter().find(|(_, level)| level.failing(Class::Broken) > 0);
+    let Some((deviations, level)) = first_broken else {
         let runs = format_thousands(results.0.values().map(|level| level.runs).sum());
         let max_deviations = results.0.keys().last().copied().unwrap_or(0);
         return format!(

@@ -53,7 +53,7 @@ pub(super) fn slowest_first<'a>(view: &RunView<'a>) -> Vec<(usize, &'a ValueSpre
     values
 }
 
-/// Returns the time of the last activity plus a margin. Returns the end of the run instead if the idle tail is at most an eighth of the run.
+/// Returns the end of the time range to show: the last activity plus 1/16, or the end of the run if that would cut off 1/8 or less.
 fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     let run = view.run;
     let is_lost =
@@ -72,8 +72,9 @@ fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
     if has_idle_tail { with_margin } else { run.ended }
 }
 
-/// Returns whether the curves of all values would look vertical: there are 1 to 3 values, and each reaches 90 % of the nodes within a
-/// seventh of the visible time range, which ends at `until`.
+/// Returns whether the spread curves would look vertical on a linear time axis that ends at `until`.
+///
+/// That is the case if there are at most 3 values, and each reaches 90 % of the nodes within 1/7 of the axis.
 fn has_steep_curves(view: &RunView<'_>, until: Time) -> bool {
     let threshold = view.members.present_count() - view.members.present_count() / 10;
     let is_fast = |ValueSpread { holders, .. }: &ValueSpread| {

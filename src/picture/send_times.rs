@@ -66,9 +66,9 @@ fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64
         while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {
             handled.record(*node, *time);
         }
-        let count = handled.inputs_back(message.passage.src, sent);
-        inputs_back.push(count);
-        if count == 0 {
+        let steps_back = handled.inputs_back(message.passage.src, sent);
+        inputs_back.push(steps_back);
+        if steps_back == 0 {
             latencies.push(now - sent);
         }
         if message.dropped.is_none() {

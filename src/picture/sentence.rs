@@ -4,7 +4,7 @@ use super::RunView;
 use crate::run::report::ReportSummary;
 use crate::run::report::sentence::describe_run;
 
-/// Returns the sentence of the report. If a trace has no such sentence, builds one from the recording.
+/// Returns the report's summary sentence. A trace may lack the report or its sentence; the sentence is then built from the recording.
 pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
     if let Some(report) = report.filter(|report| !report.sentence.is_empty()) {
         return report.sentence.clone();

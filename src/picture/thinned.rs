@@ -36,17 +36,16 @@ pub(super) fn thin_run<'a>(view: &RunView<'a>, cursor: Option<Time>, max_events:
 
 /// Merges adjacent periods in which the same member is suspected. Periods that overlap `windows` keep their full detail.
 ///
-/// A new period begins whenever the number of suspecting nodes changes, so one refuted suspicion yields two periods for each node in the
-/// cluster. The merged period keeps the peak number of suspecting nodes.
+/// A new period begins whenever the number of suspecting nodes changes. Each node changes that number twice, when it begins and when it
+/// ceases to suspect, so one suspicion yields many periods. The merged period keeps the peak number.
 fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period> {
     let mut merged: Vec<Period> = Vec::new();
     // For each member, the index of its latest suspicion outside the windows.
     let mut latest_suspicion: IndexMap<NodeId, usize> = IndexMap::default();
     for period in periods {
         let next_window = windows.get(windows.partition_point(|window| window.end <= period.from));
-        if period.kind == PeriodKind::Suspected
-            && next_window.is_none_or(|window| period.until <= window.start)
-        {
+        let is_outside_windows = next_window.is_none_or(|window| period.until <= window.start);
+        if period.kind == PeriodKind::Suspected && is_outside_windows {
             let previous = latest_suspicion.get(&period.node).map(|index| &mut merged[*index]);
             if let Some(previous) = previous.filter(|previous| previous.until == period.from) {
                 (previous.until, previous.count) = (period.until, previous.count.max(period.count));
@@ -59,7 +58,7 @@ fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period
     merged
 }
 
-/// Returns a copy of the recording without the messages and timers outside the windows, except for messages with values or stored bodies.
+/// Returns a copy of the recording with only the messages and timers in `windows`, plus the messages that have values or stored bodies.
 fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     let (mut is_kept, mut firings) = (vec![false; run.messages.len()], Vec::new());
     for window in windows {
@@ -136,6 +135,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
     let selected = view.stretch.from..view.stretch.until;
     let is_selected = selected.start > Time::ZERO || selected.end < run.ended;
     let windows_with_length = |length: Span| {
+        // A window reaches from a quarter of `length` before a change to `length` after it.
         let window = |time: &Time| {
             Time::from_nanos(time.as_nanos().saturating_sub(length.as_nanos() / 4))..*time + length
         };

@@ -28,7 +28,7 @@ const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 
 /// The machine counts as overloaded if a node waits for a CPU for more than 1/`OVERLOAD_DIVISOR` of the run.
 ///
-/// For comparison, five Python nodes on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for more than 1/2.
+/// Measured: five Python nodes that kept up on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for over 1/2.
 const OVERLOAD_DIVISOR: u128 = 4;
 
 /// Maximum length of a stderr line in a report, in characters.
@@ -115,14 +115,12 @@ impl Runner<'_> {
         }
     }
 
-    /// Handles an output of a node's process.
+    /// Handles an event on the stdout of a node's process. Ignores events from the node's earlier processes.
     ///
     /// # Errors
     /// If the supervisor reports that the program could not be started.
-    pub(super) fn handle_output(
-        &mut self,
-        NodeOutput { node, incarnation, event, permit }: NodeOutput,
-    ) -> io::Result<()> {
+    pub(super) fn handle_output(&mut self, output: NodeOutput) -> io::Result<()> {
+        let NodeOutput { node, incarnation, event, permit } = output;
         if incarnation != self.host(node).incarnation {
             return Ok(());
         }
@@ -198,7 +196,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns whether a node's process has used up a time limit, or has ended.
+    /// Returns whether `timeout` has expired for the node's process. Also `true` if the node has no process.
     pub(super) fn has_timed_out(&self, node: NodeId, timeout: &mut ProcessTimeout) -> bool {
         self.host(node).process.as_ref().is_none_or(|process| timeout.is_expired(&process.handle))
     }
@@ -206,9 +204,9 @@ impl Runner<'_> {
     /// Reports a node whose last line has no newline.
     fn report_missing_newline(&mut self, node: NodeId) {
         let Some(text) = self.hosts[node.index()].partial_line.take() else { return };
+        let line = shorten_line(&text);
         let text = format!(
-            "printed this without an end of line: {}; end each message with a newline, and flush stdout",
-            shorten_line(&text)
+            "printed this without an end of line: {line}; end each message with a newline, and flush stdout"
         );
         self.report_violation(node, "no newline", text);
     }
@@ -249,7 +247,7 @@ impl Runner<'_> {
         })
     }
 
-    /// Records a "starved" warning if a response is late only because the node or the runner waited for a CPU. Returns whether it did so.
+    /// Returns whether a response is late only because the node or the runner waited for a CPU. If so, records a "starved" warning.
     pub(super) fn report_if_starved(&mut self, node: NodeId, sent_at: Time) -> bool {
         let Some(usage) = self.cpu_usage_since(node, sent_at) else { return false };
         let latency = self.now().since(sent_at);

@@ -37,7 +37,7 @@ pub(super) enum UnmatchedReply {
 }
 
 impl UnmatchedReply {
-    /// Describes the mistake in a response for the author of the node.
+    /// Returns the protocol violation to report for this response, with advice on how to fix the node.
     pub(super) fn describe(self, client: ClientId, in_reply_to: Option<u64>, body: &str) -> Violation {
         let excerpt = shorten_line(body.as_bytes());
         match (self, in_reply_to) {
@@ -57,12 +57,12 @@ impl UnmatchedReply {
                 );
                 ("no in_reply_to", text)
             }
-            (UnmatchedReply::Disconnected, _) => (
-                "answers nobody",
-                format!(
+            (UnmatchedReply::Disconnected, _) => {
+                let text = format!(
                     "answers {client} again, but {client} disconnected after the first answer: {excerpt}; answer each request once"
-                ),
-            ),
+                );
+                ("answers nobody", text)
+            }
             (UnmatchedReply::NoSuchClient, _) => {
                 let text = format!(
                     "answers {client}, but there is no such client: {excerpt}; dest must be the request's src"
@@ -160,10 +160,8 @@ impl OpenRequests {
             return Ok(());
         }
         let excerpt = shorten_line(line);
-        Err((
-            "wrong src",
-            format!("sends a message with src {client}, but there is no such client: {excerpt}"),
-        ))
+        let text = format!("sends a message with src {client}, but there is no such client: {excerpt}");
+        Err(("wrong src", text))
     }
 
     pub(super) fn is_disconnected(&self, client: ClientId) -> bool {

@@ -77,10 +77,8 @@ impl Protocols {
         name: &'static str,
         compiled: CompiledProtocol,
     ) -> Protocols {
-        assert!(
-            self.find(name).is_none(),
-            "the protocol name {name:?} is already registered; choose another one"
-        );
+        let is_new = self.find(name).is_none();
+        assert!(is_new, "the protocol name {name:?} is already registered; choose another one");
         self.0.push(ProtocolEntry {
             name,
             about: N::ABOUT,
@@ -190,23 +188,18 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
 /// Adds a property for `figure` to the JSON Schema of an `expect` object. Its value is a bound such as "<= 5".
 fn add_bound(bounds: &mut serde_json::Value, figure: &Figure) {
     let number_pattern = r"^(<|<=|=|>=|>)? ?-?[0-9.]+$";
-    let bound = match figure.unit {
-        Unit::Span => {
-            serde_json::json!({ "type": "string", "pattern": r"^(<|<=|=|>=|>)? ?[0-9.]+ ?(ns|us|ms|s|m|min|h)$" })
-        }
-        Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Within => {
-            serde_json::json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": number_pattern }] })
-        }
+    let span_pattern = r"^(<|<=|=|>=|>)? ?[0-9.]+ ?(ns|us|ms|s|m|min|h)$";
+    let mut bound = if matches!(figure.unit, Unit::Span) {
+        serde_json::json!({ "type": "string", "pattern": span_pattern })
+    } else {
+        serde_json::json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": number_pattern }] })
     };
-    let mut bound = bound;
     bound["description"] = figure.about.into();
-    match figure.unit {
-        Unit::Within => {
-            bounds["patternProperties"][format!("^{}[0-9.]+(ns|us|ms|s|m|min|h)$", figure.name)] = bound
-        }
-        Unit::Count | Unit::Gain | Unit::Number | Unit::Share | Unit::Span => {
-            bounds["properties"][figure.name] = bound
-        }
+    if matches!(figure.unit, Unit::Within) {
+        // The key ends with a duration, as in `time_to_all_within_2s`.
+        bounds["patternProperties"][format!("^{}[0-9.]+(ns|us|ms|s|m|min|h)$", figure.name)] = bound;
+    } else {
+        bounds["properties"][figure.name] = bound;
     }
 }
 

@@ -47,7 +47,7 @@ impl Draft {
                 },
             },
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-            // `File::create` follows a dangling symbolic link, and returns the right error for a path that ends with a slash.
+            // Leave two special cases to `File::create`: it follows a dangling symbolic link, and rejects a path that ends with a slash.
             Err(_) if path.is_symlink() || path.as_os_str().as_encoded_bytes().ends_with(b"/") => {
                 write_directly(File::create(path)?)
             }
@@ -113,7 +113,7 @@ impl Drop for Draft {
     }
 }
 
-/// Returns stdout or stderr if it is the same file as `target`, such as /dev/stdout. Replacing that file would lose printed output.
+/// Returns stdout or stderr if `target` is that same file, as with /dev/stdout. Replacing the file would lose printed output.
 #[cfg(unix)]
 fn stdout_or_stderr(target: &Metadata) -> Option<File> {
     use std::os::fd::AsFd as _;

@@ -96,6 +96,7 @@ fn run_in_order(
         };
         let worker_count = (0..jobs.max(1)).map_while(|job| spawn_worker(job).ok()).count();
         drop(sender);
+        // No thread could be spawned, so the seeds run on this thread.
         if worker_count == 0 {
             while let Some(offset) = queue.pop(stop) {
                 run(offset);
@@ -119,7 +120,7 @@ fn run_in_order(
     });
 }
 
-/// Returns the index of a seed in the reorder buffer, which is a ring. [`SeedQueue::pop`] blocks until the slot is free.
+/// Returns a seed's slot in the reorder buffer, a ring. The slot is free, because [`SeedQueue::pop`] limits how far workers run ahead.
 fn slot_index(offset: u64) -> usize {
     (offset % MAX_SEEDS_AHEAD) as usize
 }

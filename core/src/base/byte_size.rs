@@ -22,7 +22,7 @@ impl ByteSize {
     /// The largest size: 1 GB.
     pub const MAX: ByteSize = ByteSize(1_000_000_000);
 
-    /// Returns a size of `bytes` bytes, or [`ByteSize::MAX`] if that is less.
+    /// Returns a size of `bytes` bytes, capped at [`ByteSize::MAX`].
     pub const fn from_bytes(bytes: u64) -> ByteSize {
         if bytes < ByteSize::MAX.0 { ByteSize(bytes) } else { ByteSize::MAX }
     }
@@ -49,7 +49,7 @@ impl FromStr for ByteSize {
     fn from_str(text: &str) -> Result<ByteSize, ParseByteSizeError> {
         let parse = || {
             let (number, unit) = split_number_and_unit(text)?;
-            // "KB" is common, but "kb" and "Mb" may mean bits.
+            // Accept the common spelling "KB". Other variants, such as "kb" and "Mb", are rejected because they may mean bits.
             let unit = if unit == "KB" { "kB" } else { unit };
             let (_, unit_bytes) = UNITS.iter().find(|(name, _)| *name == unit)?;
             let bytes = (number.parse::<f64>().ok()? * *unit_bytes as f64).round();

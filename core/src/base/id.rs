@@ -50,7 +50,7 @@ impl Hash for NodeId {
     }
 }
 
-/// "node" in ASCII, in the high half of the word.
+/// Marks a hashed `u128` as a node id: "node" in ASCII, in the high half.
 const NODE_ID_TAG: u128 = 0x6E6F_6465 << 64;
 
 /// Returns the greatest node id in a payload, such as a message. It finds ids by hashing the payload: each id hashes as a `u128` with a tag.
@@ -106,7 +106,7 @@ pub struct ParseNodeError(String);
 #[error("`{0}` {hint}", hint = error_hint(.0))]
 pub struct ParseNodesError(String);
 
-/// Returns the part of the error message that follows the quoted text: what is wrong with this text, and what to write instead.
+/// Returns the explanation that follows `text` in a [`ParseNodesError`].
 fn error_hint(text: &str) -> &'static str {
     match text {
         "rest" => {
@@ -130,17 +130,12 @@ impl NodeSet {
     pub fn from_nodes(nodes: impl IntoIterator<Item = NodeId>) -> NodeSet {
         let mut set = NodeSet::default();
         for node in nodes {
-            set.push(node);
+            match set.ranges.last_mut() {
+                Some((_, last)) if last.0 + 1 == node.0 => *last = node,
+                Some(_) | None => set.ranges.push((node, node)),
+            }
         }
         set
-    }
-
-    /// Appends a node. Extends the last range if the node follows it directly.
-    fn push(&mut self, node: NodeId) {
-        match self.ranges.last_mut() {
-            Some((_, last)) if last.0 + 1 == node.0 => *last = node,
-            Some(_) | None => self.ranges.push((node, node)),
-        }
     }
 
     /// Returns every node in the order of the scenario file. A node that is listed twice appears twice.
@@ -191,7 +186,7 @@ impl NodeSet {
     }
 }
 
-/// An iterator over the nodes of ranges. Implemented directly, because nested iterator adapters are slow to compile.
+/// An iterator over the nodes of a [`NodeSet`]. It replaces `flat_map`, because nested iterator adapters are slow to compile.
 struct NodeRangeIter<'a> {
     /// The ranges that are not finished yet.
     ranges: &'a [(NodeId, NodeId)],
@@ -316,7 +311,7 @@ pub fn abbreviate_nodes(nodes: &[NodeId]) -> String {
     }
 }
 
-/// Cluster membership: the ids from 0 to `id_count` - 1, except the nodes that were removed.
+/// Cluster membership: the ids in `0..id_count`, except those of removed nodes.
 ///
 /// Removing a node does not renumber the others, so their random keys, ids and positions in the topology stay the same.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Stable sorting for cold code.
+//! Stable sorting for code that is not performance-critical.
 //!
 //! The standard sorts are monomorphized for each closure, at about 20 kB each. These functions share one copy through `dyn FnMut`.
 

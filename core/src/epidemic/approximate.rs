@@ -21,7 +21,7 @@ use super::{Answer, Method, Mode, NoAnswer, Round, Setting};
 /// Minimum number of nodes. In smaller clusters the normal distributions are not accurate.
 const MIN_APPROXIMATE_NODES: u64 = 2_000;
 
-/// Bound on the relative error of `per_node_miss` and `p_not_all`: over ten times the error measured against exact answers.
+/// Bound on the relative error of `per_node_miss` and `p_not_all`. The error measured against exact answers is over ten times smaller.
 const RELATIVE_ERROR: f64 = 1e-3;
 
 /// Computes an approximate answer for [`Mode::Push`], within [`Work::DEFAULT`].
@@ -29,8 +29,8 @@ const RELATIVE_ERROR: f64 = 1e-3;
 /// Takes some milliseconds per round, for any number of nodes. The answer does not contain the distribution of informed nodes.
 ///
 /// # Errors
-/// [`NoAnswer::Endless`] without a number of rounds. [`NoAnswer::TooLarge`] for other modes, for fewer than 2,000 nodes, for a fanout of
-/// thousands with a loss probability near 1, and if the rounds take too much work.
+/// - [`NoAnswer::Endless`] if the setting has no number of rounds.
+/// - [`NoAnswer::TooLarge`] for other modes, under 2,000 nodes, a fanout of thousands with a loss near 1, or an exhausted budget.
 pub fn answer(setting: &Setting) -> Result<Answer, NoAnswer> {
     answer_within(setting, Work::DEFAULT)
 }

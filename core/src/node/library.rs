@@ -1,5 +1,4 @@
-//! What a node needs to run a gossip library: a random number generator that the library can own, numbers for its timers, messages as bytes,
-//! and reliable connections.
+//! Building blocks for wrapping a gossip library as a node: random numbers, timer ids, byte messages and reliable connections.
 //!
 //! A wrapper passes each input to the library, and turns the library's answers into effects. `docs/libraries.md` shows a complete one.
 

@@ -134,7 +134,6 @@ fn deserialize_truthy<'de, D: Deserializer<'de>>(field: D) -> Result<bool, D::Er
 }
 
 impl Ask {
-    /// Returns the key of the request, or `None` for a request for a timestamp.
     fn key(&self) -> Option<&Value> {
         match self {
             Ask::Read { key } | Ask::Write { key, .. } | Ask::Cas { key, .. } => Some(key),

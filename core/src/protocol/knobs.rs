@@ -17,7 +17,7 @@ pub struct Config {
     pub anti_entropy: Option<Span>,
 }
 
-/// Deserializes a duration or null. An error mentions that null means never.
+/// Deserializes a duration or null. Appends ", or null for never" to error messages.
 fn optional_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Span>, D::Error> {
     Option::deserialize(deserializer)
         .map_err(|error| de::Error::custom(format!("{error}, or null for never")))

@@ -1,4 +1,4 @@
-//! The interface of the commands to a node type with its workload. It has no type parameters, so commands are compiled only once.
+//! The interface through which commands run a node type. It has no type parameters, so commands are compiled only once.
 
 use super::{RepeatedRuns, Summary};
 use crate::base::rng::Reseed;
@@ -11,8 +11,7 @@ use crate::sim::{Observer, WhenBusy};
 ///
 /// [`of`](super::of) returns the protocol for any [`Node`](crate::node::Node).
 pub trait Protocol: Sync {
-    /// Checks everything that depends on the types of the protocol and the workload, and returns the scenario with all their settings
-    /// written out. The result can be run.
+    /// Validates the settings of the protocol and the workload. Returns a runnable scenario with all defaults filled in.
     ///
     /// # Errors
     /// The first invalid value, with its position in the document.
@@ -81,7 +80,7 @@ pub struct DrawnSchedule {
     pub faults: Vec<Fault>,
     /// Which client sends a request if the scheduled client still waits for a response.
     pub when_busy: WhenBusy,
-    /// Number of workers: a replacement for client `c` has the id `c` plus a multiple of this number. `None` if clients have state, because their
-    /// ids must then stay distinct.
+    /// Number of clients that run at a time. With 5, client 2 is replaced by client 7, then by client 12.
+    /// `None` if clients have state, because their ids must then stay distinct.
     pub turns: Option<u32>,
 }

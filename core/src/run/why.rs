@@ -27,7 +27,7 @@ pub struct SearchBudget {
     pub jobs: usize,
 }
 
-/// The result of a repeated run.
+/// The result of a rerun with another seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplayOutcome {
     /// The repeated run fails in the same way as the original run.
@@ -63,11 +63,11 @@ impl Point {
 pub enum PointOfNoReturn {
     /// From the start: the run fails with every seed.
     FromTheStart,
-    /// At one instant. Reruns that are reseeded at the first point often pass; those reseeded at the second point, the next instant, rarely pass.
+    /// At one instant. The two points are consecutive instants: reruns reseeded at the first often pass, and at the second rarely.
     At(Point, Point),
     /// Between two instants. Reruns that are reseeded at the first point often pass; those reseeded at the second point rarely pass.
     Between(Point, Point),
-    /// Gradually, between two instants. No short time accounts for half of the increase in failing runs.
+    /// Gradually, between two instants. No short interval accounts for half of the increase in failing runs.
     Gradually(Point, Point),
 }
 
@@ -176,8 +176,8 @@ fn search(
         let time = u128::from(end_nanos) * step / u128::from(grid);
         instants.index_of(Time::from_nanos(time as u64))
     });
-    let mut indices: Vec<usize> =
-        std::iter::once(0).chain(grid_indices).filter(|index| *index < instant_count).collect();
+    let mut indices: Vec<usize> = std::iter::once(0).chain(grid_indices).collect();
+    indices.retain(|index| *index < instant_count);
     indices.dedup();
     let mut points = Vec::new();
     for index in indices {
@@ -198,8 +198,9 @@ fn search(
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
 
-/// Bisects the interval in which failures rise most, as long as it contains half of `total_rise`. Each point comes with the index of its
-/// instant, and new points are appended to `points`. Returns `None` if `measure` was stopped.
+/// Finds the neighbouring points between which failures rise most, and bisects that interval while one half still has 50 % of `total_rise`.
+///
+/// `points` holds (instant index, point) pairs, and gets the newly measured ones. Returns `None` if the search was stopped.
 fn bisect_steepest_step(
     points: &mut Vec<(usize, Point)>,
     total_rise: u32,
@@ -225,14 +226,11 @@ fn bisect_steepest_step(
             (high_index, high) = (middle_index, middle);
         }
     }
-    Some(if high_index - low_index == 1 {
-        PointOfNoReturn::At(low, high)
-    } else {
-        PointOfNoReturn::Between(low, high)
-    })
+    let are_adjacent = high_index - low_index == 1;
+    Some(if are_adjacent { PointOfNoReturn::At(low, high) } else { PointOfNoReturn::Between(low, high) })
 }
 
-/// Returns the interquartile range: the points at which the failure count has made 25% and 75% of its total increase, `rise`.
+/// Returns the range of points over which the failure count grows from 25 % to 75 % of its total increase, `rise`.
 fn gradual_range(points: &[(usize, Point)], rise: u32) -> PointOfNoReturn {
     let points = || points.iter().map(|(_, point)| *point);
     let first = points().next().expect("there is a first point");

@@ -25,19 +25,18 @@ use crate::workload::{Operation, Phase, ReadOrWrite, Workload};
 /// Message of the panic if a scenario is run without having been checked.
 const ALREADY_VALIDATED: &str = "the scenario was checked before the run";
 
-/// The operations of a run, and how clients take turns.
+/// The operations of a run, and the rule for requests whose client is busy.
 pub struct ClientSchedule<Q> {
     /// The requests of all clients.
     pub operations: Vec<Operation<Q>>,
-    /// What happens to a request whose client still waits.
+    /// What happens to a request whose client still waits for an earlier response.
     pub when_busy: WhenBusy,
     /// End of the storm, the phase with load and faults.
     pub storm_end: Time,
 }
 
 impl Scenario {
-    /// Returns all faults with their random choices made: first those of the file, then those of the nemesis. The nemesis is active for
-    /// `time_limit` after the warm-up.
+    /// Returns the faults of the file, then those that the nemesis draws for `time_limit` after the warm-up. No random choice is left open.
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
         let members = self.members();
         // For each start time, the number of faults seen so far that start then.
@@ -78,7 +77,7 @@ impl Scenario {
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
         let mut operations = Vec::new();
-        // If the file or the weights of groups choose the node of a request, no idle client of another node may send it.
+        // Stays `None` if the file or the group weights choose each request's node, because no other node's client may then send it.
         let mut assignment = None;
         if let Some(explicit) = &self.operations {
             for operation in explicit {
@@ -158,19 +157,16 @@ impl Scenario {
         }
     }
 
-    /// Returns the time, client and node of each final read: one for each live node, in random order and 1 ns apart. The order is drawn for
-    /// all nodes, including absent ones, so removing a node does not change the order of the others.
+    /// Returns the time, client and node of each final read: one for each live node, in random order and at least 1 ns apart.
     fn schedule_final_reads(&self, members: &Members, start: Time) -> Vec<(Time, ClientId, NodeId)> {
+        // Absent nodes are shuffled too, so that removing a node does not change the order of the others.
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
         let (down, mut reads) = (self.permanently_down(), Vec::new());
         for (index, &node) in order.iter().enumerate() {
             if members.contains(node) && !down.contains(node) {
-                reads.push((
-                    start + Span::from_nanos(index as u64),
-                    ClientId(node.0 % self.client_count()),
-                    node,
-                ));
+                let client = ClientId(node.0 % self.client_count());
+                reads.push((start + Span::from_nanos(index as u64), client, node));
             }
         }
         reads
@@ -200,18 +196,14 @@ pub fn explicit_operations<Q: Data>(operations: &[Operation<Q>]) -> Vec<Explicit
     let mut explicit = Vec::new();
     for Operation { at, client, node, request, phase, .. } in operations {
         if *phase == Phase::Storm {
-            explicit.push(ExplicitOperation {
-                at: *at,
-                client: client.0,
-                node: *node,
-                request: Raw(request.body()),
-            });
+            let request = Raw(request.body());
+            explicit.push(ExplicitOperation { at: *at, client: client.0, node: *node, request });
         }
     }
     explicit
 }
 
-/// The key that names the type of a request.
+/// The `type` field of a request.
 #[derive(Deserialize)]
 struct RequestTag {
     #[serde(rename = "type")]

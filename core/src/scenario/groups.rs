@@ -1,4 +1,4 @@
-//! Groups: kinds of nodes, such as servers and home computers, with their bandwidth and their part of the clients' requests.
+//! Groups: kinds of nodes, such as servers and home computers, each with a bandwidth and a share of the client requests.
 //!
 //! Groups are independent of regions, which are places. The simulator knows no groups: it gets the bandwidth of each node.
 
@@ -78,8 +78,7 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
         .then(|| (String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()))
 }
 
-/// Returns the index of each node's group, indexed by node. Absent nodes take part in the draw, so removing a node does not
-/// regroup the others.
+/// Returns the group index of each node. Absent nodes take part in the draw, so that removing a node does not regroup the others.
 fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
     let mut assignment = vec![None; node_count as usize];
     for (index, group) in groups.iter().enumerate() {
@@ -108,7 +107,7 @@ fn client_weight(groups: &[NodeGroup], group: Option<usize>) -> u64 {
     group.and_then(|index| groups[index].clients).map_or(1, u64::from)
 }
 
-/// Returns the groups with the names of their nodes in place of shares. Groups without nodes are left out.
+/// Returns the groups with each `share` replaced by the list of nodes drawn for it. Groups that get no node are left out.
 pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
         return scenario.groups.clone();
@@ -125,12 +124,8 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
 /// Returns the bandwidth of each node, indexed by node, or `None` if no group has a limit.
 pub(super) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
     let groups = &scenario.groups;
-    let rates = |group: Option<usize>| {
-        group.map_or_else(NodeRates::default, |index| NodeRates {
-            up: groups[index].up,
-            down: groups[index].down,
-        })
-    };
+    let rates_of = |index: usize| NodeRates { up: groups[index].up, down: groups[index].down };
+    let rates = |group: Option<usize>| group.map_or_else(NodeRates::default, rates_of);
     let has_limit = groups.iter().any(|group| group.up.is_some() || group.down.is_some());
     has_limit.then(|| assign_groups(groups, scenario.seed, scenario.nodes).into_iter().map(rates).collect())
 }
@@ -159,8 +154,7 @@ impl ClientWeights {
         (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.client_count(), key })
     }
 
-    /// Draws the node of the operation with this index, and one of the clients of that node. If the node has no client, the `scheduled`
-    /// client sends the request.
+    /// Draws a node for operation `index`, and one of that node's clients. Keeps the `scheduled` client if the node has none.
     pub(super) fn draw_target(&self, index: usize, scheduled: ClientId) -> (ClientId, NodeId) {
         let mut stream = self.key.with(index as u64).stream();
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));

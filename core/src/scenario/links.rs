@@ -26,11 +26,10 @@ impl Links {
         Adjacency::from_links(&self.0, members)
     }
 
-    /// Returns the pairs without these nodes.
+    /// Returns the links that touch none of the `removed` nodes.
     pub fn without(&self, removed: &NodeSet) -> Links {
-        Links(
-            self.0.iter().filter(|pair| !pair.iter().any(|node| removed.contains(*node))).copied().collect(),
-        )
+        let is_kept = |pair: &&[NodeId; 2]| !pair.iter().any(|node| removed.contains(*node));
+        Links(self.0.iter().filter(is_kept).copied().collect())
     }
 
     /// Finds the first pair with an unknown node or a self-loop. Returns its path, relative to `edges`, and a description.
@@ -49,7 +48,7 @@ impl Links {
     }
 }
 
-/// Parses the name of a node, or its number alone.
+/// Parses a node written as "n3" or "3".
 fn parse_node(word: &str) -> Option<NodeId> {
     let digits = word.strip_prefix('n').unwrap_or(word);
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());

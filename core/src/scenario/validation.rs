@@ -36,9 +36,8 @@ impl Scenario {
         if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.find_problem(&members)) {
             return error(&format!("edges.{key}"), text);
         }
-        if self.regions.is_none()
-            && self.network.bandwidth.as_ref().is_some_and(|limits| limits.between_regions.is_some())
-        {
+        let region_limit = self.network.bandwidth.as_ref().and_then(|limits| limits.between_regions.as_ref());
+        if self.regions.is_none() && region_limit.is_some() {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
             return error("network.bandwidth.between_regions", text);
         }

@@ -16,13 +16,12 @@ use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
 use crate::workload::{EventCollector, Operation};
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns the client and the node of an operation.
     pub(super) fn endpoints_of(&self, operation: usize) -> (ClientId, NodeId) {
         let entry = self.clients.entry(operation);
         (entry.client, entry.node)
     }
 
-    /// Records an event that has only an operation, its client and its node.
+    /// Records the trace event that `event` builds from an operation, its client and its node.
     pub(super) fn record_operation(
         &mut self,
         event: fn(usize, ClientId, NodeId) -> TraceEvent<'static>,
@@ -90,11 +89,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let (client, node) = self.endpoints_of(operation);
         self.record_rare(TraceEvent::Request(operation, client, node), &self.clients.ordinal(operation));
         let request = self.clients.schedule()[operation].request.clone();
-        self.dispatch_input(
-            node,
-            Input::Request(request, Call::new(operation as u64)),
-            Source::Client(client),
-        );
+        let input = Input::Request(request, Call::new(operation as u64));
+        self.dispatch_input(node, input, Source::Client(client));
     }
 
     /// Schedules the arrival of a node's response at the client.
@@ -123,8 +119,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
         let event = TraceEvent::Response(operation, client, node, payload);
-        // A successful response is normally hashed below, in one pass with its history entry. Errors are hashed here. So are the responses to
-        // stateful clients, because one entry may have several responses.
+        // For speed, a successful response is hashed below, in one pass with its history entry. Two cases are hashed here instead:
+        // errors, and responses to stateful clients, whose entries may have several responses.
         let has_sessions = self.clients.has_sessions();
         self.counters.events += 1;
         if answer.is_err() || has_sessions {

@@ -43,17 +43,12 @@ impl Clocks {
         if self.skews.is_empty() { now } else { self.skewed_time(node, now) }
     }
 
-    /// Applies the node's skew, if any. A clock that is behind shows at least 1 ns once the run has begun, because nodes may interpret time 0 as
-    /// cluster startup.
+    /// Applies the node's skew, if any. A clock is never set back to time 0, because a node may take that for the start of the cluster.
     #[cold]
     fn skewed_time(&self, node: NodeId, now: Time) -> Time {
-        match self.skew_of(node) {
-            None => now,
-            Some(ActiveSkew { since, offset, rate, .. }) => {
-                let local = *since + rate.to_local_span(now - *since) + *offset;
-                local.max(now.min(Time::from_nanos(1)))
-            }
-        }
+        let Some(ActiveSkew { since, offset, rate, .. }) = self.skew_of(node) else { return now };
+        let local = *since + rate.to_local_span(now - *since) + *offset;
+        local.max(now.min(Time::from_nanos(1)))
     }
 
     /// Returns the virtual time that passes while the node's clock advances by `span`.

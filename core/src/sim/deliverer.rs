@@ -49,14 +49,11 @@ struct Deliverer {
 impl Deliverers {
     /// Returns the deliverers for this number of nodes, or `None` in the ideal profile.
     pub fn for_profile(profile: Profile, nodes: u32) -> Option<Deliverers> {
+        let count = nodes as usize + Service::ALL.len();
         match profile {
             Profile::Ideal => None,
             Profile::Maelstrom => {
-                let count = nodes as usize + Service::ALL.len();
-                Some(Deliverers {
-                    deliverers: (0..count).map(|_| Deliverer::default()).collect(),
-                    last_seq: 0,
-                })
+                Some(Deliverers { deliverers: vec![Deliverer::default(); count], last_seq: 0 })
             }
         }
     }

@@ -1,7 +1,7 @@
 //! A host: the place where a node runs, with its disk, its timers and, while it is paused, its inbox.
 //!
-//! A host knows no event queue and no network. Each `set_timer` call gets a generation number, which identifies stale timers: those that the node has
-//! since reset or cancelled.
+//! A host knows no event queue and no network. Each `set_timer` call gets a generation number. If the node resets or cancels the timer,
+//! the old generation is stale and does not fire.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -13,7 +13,7 @@ use crate::base::rng::MayRepeat;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
 
-/// An input that waits for a paused host or for a killed node. Inputs are kept in the order in which they were due.
+/// An input that is queued because its node is paused or killed.
 #[derive(Debug)]
 pub(crate) enum QueuedInput<N: Node> {
     /// The node starts when the host resumes.
@@ -61,26 +61,25 @@ impl<N: Node> Clone for QueuedInput<N> {
     }
 }
 
-/// The host of one node. Aligned so that a gossip node's host fits one cache line, because in large clusters most deliveries are cache misses.
+/// The host of one node. It starts at a cache line: in large clusters most deliveries miss the cache, and a gossip node fits in one line.
 #[derive(Debug)]
 #[repr(align(64))]
 pub(crate) struct Host<N: Node> {
     pub(crate) state: NodeState<N>,
     /// Number of times that the node has gone down.
     pub(crate) incarnation: u32,
-    /// Time of the last input.
+    /// Time of the last input, or `Time::MAX` before the first one.
     last_input: Time,
     /// Number of faults that keep the host down.
     pub(crate) down_faults: u32,
     /// Number of faults that pause the host.
     pub(crate) pause_faults: u32,
-    /// Whether the last pause ended at this instant. The host resumes after all faults of this instant have ended.
+    /// Whether the host's last pause has just ended. The host resumes once all other faults that end at this instant have ended, too.
     pub(crate) resume_pending: bool,
     /// State that few inputs need, stored apart to keep the host small.
     cold_state: Option<Box<HostColdState<N>>>,
 }
 
-/// The rarely used state of a host.
 #[derive(Debug)]
 pub(crate) struct HostColdState<N: Node> {
     pub(crate) timers: HostTimers<N::Timer>,
@@ -89,7 +88,7 @@ pub(crate) struct HostColdState<N: Node> {
     pub(crate) disk: Option<Box<Disk<N>>>,
 }
 
-/// The state of a node: running, or only its disk.
+/// A running node, or the durable state of a node that is down.
 #[derive(Debug)]
 pub(crate) enum NodeState<N: Node> {
     Up(N),
@@ -143,13 +142,13 @@ impl<N: Node> Host<N> {
         if std::mem::replace(&mut self.last_input, now) == now { MayRepeat::Possibly } else { MayRepeat::No }
     }
 
-    /// Returns the timestamp for a fault that happens now. It is 1 ns later if the host has received an input at this instant, because judges
-    /// order a fault before inputs with the same timestamp.
+    /// Returns the timestamp for a fault that happens now: `now`, or 1 ns later if the host has already received an input at this instant.
+    /// With equal timestamps, judges would wrongly order the fault before that input.
     pub(crate) fn timestamp_after_inputs(&self, now: Time) -> Time {
         now + Span::from_nanos(u64::from(self.last_input == now))
     }
 
-    /// Reads a field, so that the host is in the cache when it is needed.
+    /// Loads the host into the CPU cache by reading one of its fields. The returned value has no meaning.
     pub(crate) fn prefetch(&self) -> u64 {
         self.last_input.as_nanos()
     }
@@ -185,7 +184,6 @@ impl<N: Node> Host<N> {
         (self.pause_faults > 0 || self.waits_for_sync()) && self.down_faults == 0
     }
 
-    /// Returns the index of the first input in the inbox that matches.
     pub(crate) fn find_queued(&self, matches: fn(&QueuedInput<N>) -> bool) -> Option<usize> {
         let inbox = &self.cold_state()?.inbox;
         let mut index = 0;
@@ -245,13 +243,12 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
 
     /// Removes a timer that fires. Returns `false` if the timer is stale: the node has set it again, with a new generation, or cancelled it.
     pub(crate) fn fire(&mut self, timer: T, generation: u64) -> bool {
-        match self.find(timer) {
-            Ok(i) if self.0[i].generation == generation => {
-                self.0.remove(i);
-                true
-            }
-            Ok(_) | Err(_) => false,
+        let Ok(i) = self.find(timer) else { return false };
+        let is_current = self.0[i].generation == generation;
+        if is_current {
+            self.0.remove(i);
         }
+        is_current
     }
 
     /// Returns whether the timer is pending, and was not set again since it got this generation number.

@@ -102,7 +102,7 @@ impl Workload for Broadcast {
         }
     }
 
-    /// Faster than the default, which compares type names: `explore` calls this for every operation of every run.
+    /// Overridden for speed: the default compares type names, and `explore` calls this for every operation of every run.
     fn answers(request: &Request, response: &Response) -> bool {
         match request {
             Request::Broadcast { .. } => matches!(response, Response::BroadcastOk),
@@ -145,10 +145,7 @@ impl Workload for Broadcast {
 
 impl SetWorkload for Broadcast {
     fn added_value(request: &Request) -> Option<&Value> {
-        match request {
-            Request::Broadcast { message } => Some(message),
-            Request::Read | Request::GossipStats => None,
-        }
+        if let Request::Broadcast { message } = request { Some(message) } else { None }
     }
 
     fn read_values(response: &Response) -> Option<&ValueList> {

@@ -16,7 +16,7 @@ pub struct RunContext<'a> {
     pub crashes: &'a [(NodeId, Time)],
     /// A lost operation is forgiven if its node lost its disk at most this long after the acknowledgement.
     ///
-    /// `None` if nodes emit events, because events show exactly which nodes had the value.
+    /// `None` if nodes emit events. No grace period is needed then, because the events show exactly which nodes had the value.
     pub grace: Option<Span>,
     /// The faults of the run. [`faults`](RunContext::faults) returns them.
     pub fault_log: &'a dyn FaultLog,
@@ -53,7 +53,7 @@ impl<'a> RunContext<'a> {
         self.fault_log.gone()
     }
 
-    /// Returns when nodes lost their disks. Going down permanently counts as losing the disk.
+    /// Returns the times at which nodes lost their disks. Going down permanently counts as losing the disk.
     pub(super) fn disk_losses(&self) -> DowntimeIndex {
         DowntimeIndex::new(&[self.wipes, &self.permanently_down()].concat())
     }

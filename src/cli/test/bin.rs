@@ -1,4 +1,4 @@
-//! The options of `test` for a program that runs as the nodes: how it is started, and what is logged of it.
+//! The options of `test` for an external program (`--bin`): how to start it, and what to log.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -123,13 +123,13 @@ impl Bin {
                 format!("{name}: this works only with real processes; use --bin PROGRAM without --virtual");
             return Err(Failure::usage(text));
         }
-        if self.bin.is_some() {
-            return Ok(());
+        if self.bin.is_none()
+            && let Some(name) = first_given(&program_options).or(self.args.first().map(String::as_str))
+        {
+            let text = format!("{name}: this works only with a program of your own; add --bin PROGRAM");
+            return Err(Failure::usage(text));
         }
-        let Some(name) = first_given(&program_options).or(self.args.first().map(String::as_str)) else {
-            return Ok(());
-        };
-        Err(Failure::usage(format!("{name}: this works only with a program of your own; add --bin PROGRAM")))
+        Ok(())
     }
 
     pub(super) fn grace(&self) -> Span {

@@ -21,6 +21,7 @@ struct Rect {
 }
 
 impl Rect {
+    /// Returns whether the rectangles overlap by more than one pixel.
     fn overlaps(&self, other: &Rect) -> bool {
         self.left < other.right - 1.0
             && other.left < self.right - 1.0
@@ -51,7 +52,7 @@ pub(super) fn to_markup(elements: &[SvgElement], width: Option<u32>, height: u32
     markup
 }
 
-/// Collects the labels and the obstacles, with their positions in the whole drawing.
+/// Collects the boxes of the labels and of the obstacles (dots, crosses, limit lines). `top` is the y offset of `elements` in pixels.
 fn collect_boxes<'a>(
     elements: &'a [SvgElement],
     width: u32,
@@ -65,6 +66,7 @@ fn collect_boxes<'a>(
             SvgElement::Markup(_) => {}
             SvgElement::Obstacle { x, y, .. } => {
                 let y = top + f64::from(*y);
+                // An obstacle without `x` is a horizontal line across the drawing.
                 obstacles.push(match x.map(pixels) {
                     Some(x) => Rect { left: x - 5.0, right: x + 5.0, top: y - 5.0, bottom: y + 5.0 },
                     None => Rect { left: 0.0, right: f64::from(width), top: y - 1.5, bottom: y + 1.5 },
@@ -78,7 +80,7 @@ fn collect_boxes<'a>(
     }
 }
 
-/// Estimates the bounding box of a label.
+/// Estimates a label's bounding box from its number of characters. `x` and `top` are in pixels.
 fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
     let (char_width, height) = match label.class.split(' ').next() {
         Some("large") => (8.8, 14.0),
@@ -97,9 +99,10 @@ fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
 
 /// Returns the placement priority for a label's CSS classes; 0 is the highest.
 fn priority(class: &str) -> usize {
+    const PLAIN_TEXT_PRIORITY: usize = 5;
     let classes_by_priority = ["large", "title", "strong", "bad", "name", "", "quiet"];
     let words: Vec<&str> = class.split(' ').collect();
-    classes_by_priority.iter().position(|class| words.contains(class)).unwrap_or(5)
+    classes_by_priority.iter().position(|class| words.contains(class)).unwrap_or(PLAIN_TEXT_PRIORITY)
 }
 
 /// Places the labels greedily by priority, each at its first shift without an overlap. Returns the offsets in the order of `labels`.

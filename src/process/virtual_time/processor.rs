@@ -21,7 +21,6 @@ const MIGRATION_SLEEP: Duration = Duration::from_nanos(1);
 #[derive(Debug)]
 pub(super) struct PinnedCpu {
     cpu: usize,
-    /// The thread's original affinity mask.
     original_affinity: CpuSet,
     pinned_at: Instant,
 }
@@ -50,7 +49,7 @@ impl Drop for PinnedCpu {
     }
 }
 
-/// Pins this thread to its current processor, and returns the number. If the system does not allow pinning, the run only takes longer.
+/// Pins this thread to its current processor, and returns the processor's number. A failure is ignored: it only slows the run.
 fn pin_to_current_cpu() -> usize {
     let cpu = sched_getcpu();
     _ = sched_setaffinity(None, &single_cpu(cpu));

@@ -10,7 +10,7 @@ use std::sync::mpsc::{Sender, channel};
 
 use crate::process::child::spawn_io_thread;
 
-/// A request or a response. All channels carry this one type, because the code of a channel is large and is compiled for each type.
+/// A request or a response. Its type is erased so that the large code of a channel is compiled only once.
 type Message = Box<dyn Any + Send>;
 
 /// A handle to a thread that turns each request `Q` into a response `A`. The thread ends when the handle is dropped.

@@ -20,7 +20,7 @@ pub(super) struct AchievedLoad {
     /// Requests per second that the clients sent.
     reached: f64,
     clients: u32,
-    /// The causes of a lower rate, each with its share of the time; `None` if the rate was reached.
+    /// Why the clients fell short of `rate`, such as "both clients were waiting for answers for 40 % of the time". `None` if they did not.
     why: Option<String>,
 }
 
@@ -48,7 +48,7 @@ impl AchievedLoad {
         Some(AchievedLoad { rate, reached: pace.rate(), clients, why })
     }
 
-    /// Returns the load in one line of text.
+    /// Returns a phrase for the report, such as "all of 5 requests a second".
     pub(super) fn describe(&self) -> String {
         let AchievedLoad { rate, reached, why, .. } = self;
         match why {

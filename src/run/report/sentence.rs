@@ -25,7 +25,7 @@ impl Report<'_> {
     }
 }
 
-/// Returns the summary sentence of a run. `faults` has each fault with its duration. Without a report, it names only nodes and faults.
+/// Returns the summary sentence of a run. `faults` pairs each fault with its duration. Without a report, only nodes and faults are named.
 pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option<&ReportSummary>) -> String {
     let nodes = format_count(nodes, "node");
     let faults = describe_faults(faults);
@@ -80,9 +80,8 @@ fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, 
 /// Returns the main clause for a passing run. The workload is inferred from the figures in the report.
 fn describe_pass(report: &ReportSummary, nodes: &str) -> String {
     let duration = |key: &str| report.figure(key).map(format_duration);
-    if let (Some(total), Some(median)) =
-        (report.figure("acknowledged").filter(|total| *total > 0.0), duration("time_to_all_p50_ns"))
-    {
+    let acknowledged = report.figure("acknowledged").filter(|total| *total > 0.0);
+    if let (Some(total), Some(median)) = (acknowledged, duration("time_to_all_p50_ns")) {
         let slowest = duration("time_to_all_max_ns");
         if total == 1.0 {
             return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
@@ -105,7 +104,7 @@ fn describe_pass(report: &ReportSummary, nodes: &str) -> String {
     }
 }
 
-/// Describes false alarms and detection time; each sentence has a leading space. Empty unless the workload is membership.
+/// Returns sentences about false alarms and detection time, each with a leading space. Only the workload `membership` has these figures.
 fn describe_detection(report: &ReportSummary) -> String {
     let slowest = report.figure("all_know_max_ns").map(format_duration);
     let alarms = match report.figure("false_alarms") {
@@ -116,7 +115,7 @@ fn describe_detection(report: &ReportSummary) -> String {
     alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
 }
 
-/// Removes the final full stop from a problem's text, and truncates a long text, at a clause boundary if possible.
+/// Prepares a problem's text for use inside a sentence: drops its final full stop, and cuts a long text, between clauses if possible.
 fn shorten_problem(text: &str) -> String {
     let short = truncate_chars(text, MAX_PROBLEM_CHARS);
     if short == text {

@@ -162,8 +162,7 @@ pub enum Merged {
     Stopped(u64),
 }
 
-/// Copies the runs of all folders to the folder `target`, and passes them to `visit`, each with the index of its point. Ends early once `stop`
-/// is set.
+/// Copies the runs of all parts to the folder `target`. `visit` gets each run with its index in `points`. Ends early once `stop` is set.
 ///
 /// # Errors
 /// Fails if a run is missing or damaged, or if a folder cannot be used.

@@ -1,4 +1,4 @@
-//! Random contacts of nodes: distinct peers, chosen uniformly, and which of the contacts are lost.
+//! Draws the distinct, uniformly random peers that each node contacts, and decides which of these contacts are lost.
 //!
 //! Contacts are drawn in blocks, so that the CPU can load the state of many targets in parallel. This module does not know what a contact does.
 
@@ -10,7 +10,7 @@ use crate::base::rng::Stream;
 /// Number of contacts that are drawn at a time.
 pub(super) const CONTACTS_PER_BLOCK: usize = 256;
 
-/// Maximum number of contacts of a node for which duplicates are found by comparing all pairs.
+/// Maximum fanout for rejection sampling, which finds duplicates by comparing all pairs of a node's contacts.
 const MAX_PAIRWISE_CONTACTS: usize = 16;
 
 /// Sentinel for a lost contact. It is never a valid peer index.
@@ -50,7 +50,7 @@ impl SplitChance {
         SplitChance { high: fixed_point >> 21, low: fixed_point & ((1 << 21) - 1) }
     }
 
-    /// Returns `true` with this probability, using the 32 random `bits`. Draws 21 more bits only if `bits` equals the high part.
+    /// Returns `true` with this probability. `bits` are the high 32 bits of a random number; its low 21 bits are drawn only to break a tie.
     fn sample(self, bits: u32, stream: &mut Stream) -> bool {
         let bits = u64::from(bits);
         bits < self.high || (bits == self.high && stream.next_word() >> 43 < self.low)
@@ -62,7 +62,7 @@ impl SplitChance {
 }
 
 impl Contacts {
-    /// Creates the parameters for `fanout` contacts among `candidates` candidates, or for all candidates if there are fewer.
+    /// Creates the parameters of a draw. `fanout` is capped at the number of candidates.
     pub(super) fn new(fanout: u64, candidates: u32, loss: Chance) -> Contacts {
         let fanout = fanout.min(candidates.into()) as usize;
         let threshold = candidates.wrapping_neg().checked_rem(candidates).unwrap_or(0);
@@ -99,7 +99,7 @@ impl Contacts {
 }
 
 impl ContactSampler {
-    /// Allocates the memory for these contacts.
+    /// Allocates the buffers for draws with these parameters.
     ///
     /// # Errors
     /// If there is not enough memory.
@@ -219,9 +219,8 @@ impl ContactSampler {
                 }
             }
             Some(excluded) => {
-                for ((targets, sender), excluded_node) in
-                    self.targets.chunks_exact_mut(fanout).zip(nodes).zip(excluded)
-                {
+                let senders = nodes.iter().zip(excluded);
+                for (targets, (sender, excluded_node)) in self.targets.chunks_exact_mut(fanout).zip(senders) {
                     let (low, high) = (sender.min(excluded_node), sender.max(excluded_node));
                     for target in targets {
                         let node = target.wrapping_add(u32::from(*target >= *low));

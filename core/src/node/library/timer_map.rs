@@ -1,4 +1,4 @@
-//! Numbers for the timers of a library.
+//! Numeric ids for the timers of a wrapped library.
 
 use std::collections::BTreeMap;
 

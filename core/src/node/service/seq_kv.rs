@@ -38,6 +38,7 @@ impl SeqKv {
             self.last_seen.insert(caller, version);
             return answer;
         }
+        // Any other request is applied again, to the newest version.
         let (answer, new_value) = apply_request(request, self.versions.get(key, newest));
         self.versions.push_version(key, new_value);
         self.last_seen.insert(caller, newest + 1);

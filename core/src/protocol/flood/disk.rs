@@ -53,7 +53,7 @@ impl Durable {
 }
 
 impl Disk {
-    /// Returns the nonce, or 0 for a blank disk. Only an unreliable flood keeps a blank disk, and it does not use the nonce.
+    /// Returns the nonce, or 0 for a blank disk. The disk stays blank only if `retry` is null, in which case no nonce is needed.
     pub(super) const fn nonce(self) -> u64 {
         match self {
             Disk::Blank => 0,

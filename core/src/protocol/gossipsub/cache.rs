@@ -1,4 +1,4 @@
-//! The message cache: what a node remembers about the values of its last heartbeats. This module sends nothing.
+//! The message cache: the values that a node has seen during its last few heartbeats. This module sends nothing.
 
 use super::Arrival;
 use crate::base::hash::IndexMap;
@@ -46,12 +46,11 @@ impl Cache {
         self.entries.entry(id).or_default()
     }
 
-    /// Returns whether a value is being validated.
     pub(super) fn is_validating(&self, id: u64) -> bool {
         self.entries.get(&id).is_some_and(|entry| matches!(entry.state, State::Validating(_)))
     }
 
-    /// Marks a missing value as requested. Returns `false` if an earlier request may still be answered.
+    /// Marks a missing value as requested. Returns `false` if the value has arrived, or if an earlier request may still be answered.
     pub(super) fn try_request(&mut self, id: u64) -> bool {
         let entry = self.entry(id);
         let is_missing = matches!(entry.state, State::Missing);
@@ -81,7 +80,7 @@ impl Cache {
         Some((value.clone(), *hops))
     }
 
-    /// Ages all entries by one heartbeat. Drops entries that are `windows` heartbeats old, and times out requests after a whole interval.
+    /// Ages all entries by one heartbeat, and drops those that reach the age `windows`. A request times out at its second heartbeat.
     pub(super) fn age_entries(&mut self, windows: u32) {
         self.entries.retain(|_, entry| {
             entry.age += 1;

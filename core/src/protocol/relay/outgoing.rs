@@ -10,7 +10,7 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Context;
 
-/// Marks a follow-up flush: an additional flush for late values, which does not change the time of the next flush.
+/// The `flush_period` that marks a follow-up flush: an extra flush for late values, which does not delay the next regular flush.
 pub(super) const FOLLOW_UP_FLUSH: Span = Span::ZERO;
 
 /// Minimum time between two follow-up flushes (additional flushes for late values), in flush periods.
@@ -27,11 +27,11 @@ pub(super) enum Include {
     All,
 }
 
-/// The purpose of a message.
+/// What a message will contain, and whether it is a query, an answer or a flush.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SendPlan {
     pub(super) include: Include,
-    /// Whether the message is a query.
+    /// Whether the message asks the peer for the values that this node lacks.
     pub(super) is_query: bool,
     /// The id of the query that the message answers.
     pub(super) answered_query: Option<u64>,
@@ -55,6 +55,7 @@ impl Relay {
         let query_id = plan.is_query.then_some(self.next_query_id);
         self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
+        // The peer is taken out of the map until the message is sent, so that `self` can be borrowed meanwhile.
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
         if plan.is_query || plan.answered_query.is_some() {
             peer.reported.clear();
@@ -115,19 +116,15 @@ impl Relay {
                 bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
                 fits
             };
-            let values: Vec<Value> = self
-                .durable
-                .values_from(start, id)
-                .take_while(|value| take_if_fits(value))
-                .cloned()
-                .collect();
+            let unsent = self.durable.values_from(start, id);
+            let values: Vec<Value> = unsent.take_while(|value| take_if_fits(value)).cloned().collect();
             if values.is_empty() {
                 break;
             }
             // Values in an answer count as repairs, which have no hop count.
             let hops = self.hops.get(id).filter(|_| plan.answered_query.is_none()).map(|hops| hops.get());
             let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages: values };
-            // Sending values also reports that this node has them.
+            // The batch shows the peer that this node has these values, so their stream length counts as reported.
             peer.sent.raise(id, batch.end());
             peer.reported.raise(id, batch.end());
             batches.push(batch);
@@ -171,14 +168,11 @@ impl Relay {
         {
             let needs_timeout = self.expects_acks(node, ctx) && !peer.unacked_lengths().is_empty();
             assert!(!needs_timeout || !peer.awaiting_ack.is_empty(), "values sent to {node} have a timeout");
-            assert!(
-                self.durable.lengths().covers(&peer.reported),
-                "this node has all values that it reported to {node}"
-            );
+            let has_reported_values = self.durable.lengths().covers(&peer.reported);
+            assert!(has_reported_values, "this node has all values that it reported to {node}");
         }
     }
 
-    /// Cancels the timeout for acknowledgements of the peer.
     pub(super) fn cancel_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.awaiting_ack.is_empty()) else {
             return;
@@ -205,7 +199,7 @@ impl Relay {
         };
         let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
         let fallback_len = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
-        // Other nodes already have the values that were in a flush.
+        // Values in `disseminated` were in a flush, so other nodes have a copy of them.
         let own_lengths = self.durable.lengths();
         let is_missing = |(_, id)| {
             own_lengths.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id))
@@ -217,7 +211,6 @@ impl Relay {
         }
     }
 
-    /// Whether this node forwards the stream to its hub.
     fn is_forwarded(&self, id: StreamId) -> bool {
         self.forwarded.get(id).is_some()
     }
@@ -264,7 +257,7 @@ impl Relay {
         }
     }
 
-    /// Sends new values to the hub, or schedules them for the hub's next flush.
+    /// Sends new values to the hub now, or sets a timer to send them shortly before the hub's next flush.
     pub(super) fn schedule_message_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
         if self.hub_send_wait.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
@@ -278,7 +271,7 @@ impl Relay {
         ctx.set_timer(Timer::Up, delay);
     }
 
-    /// Handles a flush of the hub: cancels the planned send time of the next message, if an earlier time is now possible.
+    /// Cancels the planned send time of the next message to the hub, if the flush just received from the hub allows an earlier time.
     ///
     /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {

@@ -11,7 +11,7 @@ use crate::node::Context;
 const PROBE_INTERVAL: Span = Span::from_secs(1);
 
 impl Relay {
-    /// Returns the lowest-numbered node that is not suspected, which may be this node. Hubs precede their followers, so there are no cycles.
+    /// Returns the lowest-numbered unsuspected node, possibly this one. A hub has a lower id than its followers, so no cycle can form.
     fn preferred_hub(&self, ctx: &Context<'_, Relay>) -> NodeId {
         let mut predecessors = ctx.nodes().iter().take_while(|node| *node < ctx.me());
         predecessors.find(|node| !self.suspects(*node)).unwrap_or(ctx.me())
@@ -27,7 +27,6 @@ impl Relay {
         node != self.hub && node != ctx.me() && !self.suspects(node) && (self.is_root(ctx) || is_follower())
     }
 
-    /// Returns all nodes that this node's flushes go to.
     pub(super) fn flush_targets(&self, ctx: &Context<'_, Relay>) -> Vec<NodeId> {
         match self.is_root(ctx) {
             true => ctx.nodes().iter().filter(|node| self.flushes_to(*node, ctx)).collect(),
@@ -50,7 +49,6 @@ impl Relay {
         if node == self.hub { timeout } else { timeout + self.config.ack }
     }
 
-    /// Returns the timeout for the answer to a query.
     pub(super) fn query_timeout(&self) -> Span {
         self.schedule.rtt() + self.config.patience
     }
@@ -71,7 +69,7 @@ impl Relay {
         self.redirect_pull(node, ctx);
     }
 
-    /// Trusts the peer again if it has answered a current query. The answer shows which values the peer has, so `sent` is reset.
+    /// Trusts the peer again if `query_id` is its open query, or a query sent since the peer became suspected.
     pub(super) fn clear_suspicion(&mut self, node: NodeId, query_id: u64, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let is_current = match peer.status {
@@ -83,6 +81,7 @@ impl Relay {
         if is_current {
             peer.status = PeerStatus::Trusted;
             peer.open_query = None;
+            // The answer shows which values the peer really has.
             peer.sent.clear();
             peer.awaiting_ack.clear();
             ctx.cancel_timer(Timer::Patience(node));
@@ -93,7 +92,7 @@ impl Relay {
 
     /// Queries a suspected peer if it could be this node's hub or follower. Schedules the next probe after the backoff, with 20 % jitter.
     pub(super) fn probe(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
-        // The trusted node with the lowest id is the hub.
+        // The hub is the trusted node with the lowest id, so a suspect with a lower id would replace the hub.
         let could_be_hub = node <= self.hub;
         let is_root = self.is_root(ctx);
         let Some(peer) = self.peers.get_mut(&node) else { return };
@@ -141,7 +140,7 @@ impl Relay {
         for node in self.known_peers_where(&|node| !self.expects_acks(node, ctx)) {
             self.cancel_ack_timeout(node, ctx);
         }
-        // Assume that flushed values have reached all nodes, and do not resend them. The answers to the queries reveal any gaps.
+        // Values in `disseminated` have probably reached all nodes, so they are marked as sent. The answers to the queries reveal any gaps.
         let (receivers, include, flush_period) = match self.is_root(ctx) {
             true => (self.flush_targets(ctx), Include::All, Some(self.config.period)),
             false => (vec![hub], Include::Forwarded, None),

@@ -1,4 +1,4 @@
-//! Single messages and timers of a cluster.
+//! Methods of a cluster that inspect, deliver or drop individual messages, and inspect timers.
 
 use super::journal::Command;
 use super::{Cluster, NANOSECOND, single_node};
@@ -18,7 +18,7 @@ pub struct InFlight<'a, M> {
     pub to: u32,
     /// When it was sent.
     pub sent: Time,
-    /// When it arrives, unless its link is cut or its receiver is down then.
+    /// When it is due. It is not delivered if its link is cut or its receiver is down at that time.
     pub due: Time,
     /// The message.
     pub message: &'a M,
@@ -55,8 +55,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.run_through(due);
     }
 
-    /// Loses the next message from one node to another: the link is cut at the instant at which the message would arrive. The cluster runs
-    /// until then.
+    /// Runs the cluster until the next message from `from` to `to` is due, and drops the message by cutting the link for that instant.
     ///
     /// # Panics
     /// If no such message is in flight.
@@ -73,10 +72,9 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     #[track_caller]
     fn next_arrival(&self, from: u32, to: u32) -> Time {
         let messages = self.in_flight();
-        let next = messages.iter().find(|message| (message.from, message.to) == (from, to));
-        let Some(next) = next else {
-            panic!("no message from n{from} to n{to} is in flight at {}", self.now)
-        };
-        next.due
+        match messages.iter().find(|message| (message.from, message.to) == (from, to)) {
+            Some(message) => message.due,
+            None => panic!("no message from n{from} to n{to} is in flight at {}", self.now),
+        }
     }
 }

@@ -16,8 +16,7 @@ use crate::workload::{Verdict, Workload};
 const MAX_SHRINK_CANDIDATES: u64 = 2_000;
 
 impl<N: Node<Workload: Workload>> Cluster<N> {
-    /// Returns a scenario that repeats the run so far, event by event. After the recorded events, the cluster settles, and the judge checks
-    /// the final reads.
+    /// Returns a scenario that repeats the run so far, event by event, then lets the cluster settle and ends with the final reads.
     pub fn scenario(&self) -> Scenario {
         const NANOS_PER_MILLI: u64 = 1_000_000;
         let next_millisecond =
@@ -90,7 +89,7 @@ fn failure_report(
     };
     let mut shrinker = Shrinker::new(original);
     let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
-    // With one thread, `shrink` asks whether to continue before each candidate.
+    // With one thread, `shrink` calls the last closure once before each candidate, so counting the calls limits the candidates.
     let mut budget = 0..max_candidates;
     shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
     let smallest = shrinker.smallest().to_concise_json();

@@ -24,11 +24,11 @@ pub(super) fn to_strict_json(text: &str) -> String {
         match c {
             '"' => json.push_str(token),
             _ if TYPOGRAPHIC_QUOTES.contains(&c) => {
-                let closing_len =
-                    token.chars().next_back().filter(|_| token_len > c.len_utf8()).map_or(0, char::len_utf8);
-                if closing_len == 0 {
+                let is_unclosed = token_len == c.len_utf8();
+                if is_unclosed {
                     json.push(c);
                 } else {
+                    let closing_len = token.chars().next_back().map_or(0, char::len_utf8);
                     // Replace both quotes by `"`, and pad with spaces outside the string to keep the length.
                     json.extend([" ".repeat(c.len_utf8() - 1).as_str(), "\""]);
                     json.push_str(&token[c.len_utf8()..token_len - closing_len]);
@@ -81,16 +81,12 @@ fn string_len(text: &str) -> usize {
     1
 }
 
-/// Returns the length in bytes of the string in typographic quotes at the start of a text. If the string does not end on its line,
-/// returns the length of its first quote.
+/// Returns the byte length of the typographically quoted string that begins `text`. If it is unclosed, only its opening quote counts.
 fn typographic_string_len(text: &str) -> usize {
-    let opening_len = text.chars().next().map_or(0, char::len_utf8);
-    let end = text[opening_len..]
-        .find(|c| "\n\r\"".contains(c) || TYPOGRAPHIC_QUOTES.contains(&c))
-        .map(|index| index + opening_len);
-    match end.and_then(|index| Some((index, text[index..].chars().next()?))) {
+    let is_delimiter = |c: char| "\n\r\"".contains(c) || TYPOGRAPHIC_QUOTES.contains(&c);
+    match text.char_indices().skip(1).find(|(_, c)| is_delimiter(*c)) {
         Some((index, c)) if TYPOGRAPHIC_QUOTES.contains(&c) => index + c.len_utf8(),
-        _ => opening_len,
+        _ => text.chars().next().map_or(0, char::len_utf8),
     }
 }
 

@@ -27,23 +27,18 @@ pub enum Cut {
     Groups(Vec<Option<u32>>),
     /// All links from the first set of nodes to the second set, in one direction.
     OneWay(NodeBits, NodeBits),
-    /// All links between nodes that are more than `reach` places apart on a ring of `len` nodes.
+    /// All links between nodes that are more than `reach` steps apart on a ring of `len` nodes. `place` has each node's position.
     Ring { place: Vec<Option<u32>>, len: u32, reach: u32 },
 }
 
 impl Cut {
     pub(in crate::sim) fn cuts(&self, src: NodeId, dst: NodeId) -> bool {
         match self {
-            Cut::Groups(groups) => match (groups[src.index()], groups[dst.index()]) {
-                (Some(a), Some(b)) => a != b,
-                (Some(_) | None, _) => false,
-            },
+            Cut::Groups(groups) => groups[src.index()].zip(groups[dst.index()]).is_some_and(|(a, b)| a != b),
             Cut::OneWay(from, to) => from.contains(src) && to.contains(dst),
             Cut::Ring { place: positions, len, reach } => {
-                match (positions[src.index()], positions[dst.index()]) {
-                    (Some(a), Some(b)) => a.abs_diff(b).min(len - a.abs_diff(b)) > *reach,
-                    (Some(_) | None, _) => false,
-                }
+                let ends = positions[src.index()].zip(positions[dst.index()]);
+                ends.is_some_and(|(a, b)| a.abs_diff(b).min(len - a.abs_diff(b)) > *reach)
             }
         }
     }

@@ -12,7 +12,7 @@ use crate::base::time::Time;
 /// Number of stored claims above which redundant ones are discarded. A protocol that resends its whole state produces millions.
 pub(super) const MAX_CLAIMS: usize = 1 << 20;
 
-/// An observation that suggests that a node received, missed, has or lacks a value.
+/// Evidence from one message, request or read about whether a node has a value.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claim {
     pub(super) time: Time,
@@ -38,16 +38,12 @@ pub(super) enum ClaimKind {
 
 /// Replays the claims in order of time, and adds the resulting updates to the recording.
 pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
-    let Recording {
-        lives: lifecycle_changes, news: updates, missed: missed_values, shown: first_reads, ..
-    } = recording;
+    let Recording { lives, news: updates, missed, shown: first_reads, .. } = recording;
     values.clear_holders();
     // Values that were delivered to a node but not yet returned by a read, with the indices of their updates.
     let mut unconfirmed: IndexMap<(NodeId, u32), Vec<usize>> = IndexMap::default();
-    let mut crashes = lifecycle_changes
-        .iter()
-        .filter(|(.., change)| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped))
-        .peekable();
+    let is_crash = |change: &Lifecycle| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped);
+    let mut crashes = lives.iter().filter(|(.., change)| is_crash(change)).peekable();
     for &Claim { time: now, node, value, message, kind, .. } in claims {
         while let Some((_, crashed_node, change)) = crashes.next_if(|(time, ..)| *time <= now) {
             unconfirmed.retain(|(node, _), _| node != crashed_node);
@@ -58,7 +54,7 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
         let update = |kind| ValueUpdate { at: now, node, value, how: kind, message };
         match kind {
             ClaimKind::Dropped if values.is_holder(node, value) => {}
-            ClaimKind::Dropped => missed_values.extend(message.map(|message| (message, value))),
+            ClaimKind::Dropped => missed.extend(message.map(|message| (message, value))),
             ClaimKind::Delivered => {
                 let is_new = values.add_holder(node, value);
                 if is_new || unconfirmed.contains_key(&(node, value)) {

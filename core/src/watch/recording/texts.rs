@@ -58,7 +58,7 @@ const MAX_TEXT_BYTES: usize = 240;
 const MAX_STORED_BYTES: usize = 1 << 20;
 
 impl Texts {
-    /// Returns whether the body of message `index` can be stored: the range must stay contiguous, and the memory limit must not be reached.
+    /// Returns whether message `index` directly follows the stored bodies and memory is left. The first body always fits.
     pub(super) fn has_room(&self, index: usize) -> bool {
         self.count == 0 || self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count
     }

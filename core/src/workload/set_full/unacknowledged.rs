@@ -57,7 +57,7 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
     values
 }
 
-/// Reports the unacknowledged values that a read shows, although they were rejected or are missing from a final read.
+/// Reports each unacknowledged value that some read shows, if a node had rejected the value or a final read lacks it.
 pub(crate) fn problems<'a>(
     mut values: UnacknowledgedValues<'a>,
     reads: &'a [Read<'a>],
@@ -84,7 +84,7 @@ pub(crate) fn problems<'a>(
     let wipes = run_context.disk_losses();
     for (&value, state) in &values {
         let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
-        // Use the invocation time: the node may have answered long before the client received the response.
+        // A node counts as a holder from the invocation of its read, because it may have answered long before the response arrived.
         let holders = || state.first_reads.values().map(|read| (read.node, read.invoked.at));
         let is_forgiven = || {
             is_lost_before_replication(holders(), &wipes, log.first_two(value))
@@ -128,23 +128,19 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
 }
 
 fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejection) -> String {
-    let reader = read.node;
+    let (reader, time, value) = (read.node, read.invoked.at, value.to_short_text());
     format!(
-        "a read of {reader} at {} shows value {}, but {node} had rejected it with error {}, which means that the value was not and will \
-         not be added; answer with error 13 if that is unknown",
-        read.invoked.at,
-        value.to_short_text(),
+        "a read of {reader} at {time} shows value {value}, but {node} had rejected it with error {}, which means that the value was \
+         not and will not be added; answer with error 13 if that is unknown",
         error.code.number(),
     )
 }
 
 fn describe_vanished(value: &Value, read: &Read<'_>, lacking: &[NodeId]) -> String {
-    let reader = read.node;
+    let (reader, time, value) = (read.node, read.invoked.at, value.to_short_text());
     format!(
-        "value {} is not in the final read of {}, but a read of {reader} at {} had shown it; a value that was shown must not vanish, even \
-         if it was never acknowledged",
-        value.to_short_text(),
-        abbreviate_nodes(lacking),
-        read.invoked.at
+        "value {value} is not in the final read of {}, but a read of {reader} at {time} had shown it; a value that was shown must \
+         not vanish, even if it was never acknowledged",
+        abbreviate_nodes(lacking)
     )
 }

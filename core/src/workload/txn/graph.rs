@@ -1,8 +1,8 @@
 //! Dependency graph of transactions, and its strongly connected components (Tarjan, 1972). Every cycle is inside one component.
 //!
 //! Real time orders nearly all pairs of transactions, so explicit edges would need quadratic memory. Instead, transactions are sorted by
-//! invocation into a *timeline*. The successors of a transaction are a suffix of its timeline, so one index per transaction is enough. This
-//! module knows no anomaly.
+//! invocation into a *timeline*. The *successors* of a transaction, those invoked after it ended, are a suffix of its timeline, so one
+//! index per transaction is enough. This module knows no anomaly.
 
 use super::evidence::{Dependency, TxnLink};
 use super::history::Transaction;
@@ -61,7 +61,7 @@ impl Timelines {
         Timelines { lines, positions, successors }
     }
 
-    /// Returns whether any transaction comes before another.
+    /// Returns whether any transaction ended before another one on its timeline began.
     pub(super) fn has_edges(&self) -> bool {
         self.successors.iter().any(|successor| successor.index < self.lines[successor.line].len())
     }
@@ -85,7 +85,7 @@ impl Timelines {
 pub(super) struct EdgeFilter {
     /// The greatest dependency type that a path may use, where `Ww < Wr < Rw`.
     pub(super) max_dependency: Dependency,
-    /// Whether a path may use the order in real time or of each client (see [`Timelines`]).
+    /// Whether a path may also follow the [`Timelines`], from a transaction to one that began after it ended.
     pub(super) uses_timelines: bool,
     /// Whether a path is forbidden to use two anti-dependencies in a row. If so, each transaction has two search states: one for arriving
     /// by an anti-dependency, and one for arriving by any other edge.
@@ -100,7 +100,7 @@ impl EdgeFilter {
         1 + usize::from(self.forbids_adjacent_rw)
     }
 
-    /// Encodes a transaction and the `dependency` that led to it as a search state.
+    /// Returns the search state for reaching `txn` by an edge of type `dependency`.
     /// The state is normally just `txn`. With `forbids_adjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
         let follows_rw = self.forbids_adjacent_rw && dependency == Some(Dependency::Rw);
@@ -217,6 +217,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
         if preorder[root] != UNVISITED {
             continue;
         }
+        // Each frame holds a vertex and the index of its next edge to follow.
         call_stack.push((root, 0));
         while let Some((vertex, next_edge)) = call_stack.pop() {
             if next_edge == 0 {
@@ -233,6 +234,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
                 }
                 continue;
             }
+            // All edges are done. A vertex that reaches no earlier vertex on the stack is the root of a component.
             if low_link[vertex] == preorder[vertex] {
                 while let Some(member) = stack.pop() {
                     component[member] = component_count;

@@ -11,10 +11,9 @@ use serde::{Serialize, Serializer};
 /// A kind of anomaly, worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// A response contains other steps than the request. Maelstrom uses the steps of the response.
+    /// The steps in a response differ from those in the request. Maelstrom does not check this, and uses the steps of the response.
     OtherSteps,
-    /// A read shows a value that no client wrote. Maelstrom's checker for lists crashes in this case, and its checker for registers
-    /// ignores it.
+    /// A read shows a value that no client wrote. Maelstrom's list checker crashes on this, and its register checker ignores it.
     Invented,
     /// A read contradicts earlier steps of its own transaction.
     Internal,

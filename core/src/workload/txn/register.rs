@@ -1,5 +1,5 @@
-//! Registers that transactions read and write. If a transaction reads a version before it writes the next one, their order is
-//! known. Little is known about the order of blind writes.
+//! Registers that transactions read and write. If a transaction reads one version of a key and then writes another, the order of the two
+//! versions is known. Little is known about the order of blind writes.
 //!
 //! The rules are Elle's (Kingsbury and Alvaro, 2020). If the consistency model allows it, the strict verdict also orders versions by real
 //! time (see `version_times`) or by session order (see `sessions`). This module knows no graph.
@@ -48,7 +48,7 @@ impl Store for Registers {
     }
 }
 
-/// Finds the dependencies and the anomalies without a cycle, key by key. `order` says what else may be used to order versions.
+/// Finds the dependencies, and the anomalies that need no dependency cycle, key by key. `order` selects the rules that order versions.
 fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: VersionOrder) -> Evidence<'a> {
     let mut evidence = Evidence::default();
     evidence.check_response_steps(&history.txns);
@@ -171,7 +171,7 @@ impl<'a> RegisterVersions<'a, '_> {
         };
         for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
-            // If the proof consists of the two writers, the timeline already orders them, so no write-write edge is needed.
+            // If the two writers prove the order of the versions, the timeline already links them, so no write-write edge is needed.
             let is_proved_by_writers = writer == Some(proof.earlier_txn) && proof.later_txn == to;
             let proof = (!is_proved_by_writers).then_some(proof);
             let edge = |from, dependency| TxnLink { proof, ..link(from, dependency, Some(older), newer, to) };
@@ -236,8 +236,7 @@ impl<'a> RegisterVersions<'a, '_> {
         installed.map(|(value, write)| (*value, write.txn))
     }
 
-    /// Maps each version to the version that its writer read before writing. If the versions form a cycle, reports the cycle
-    /// and returns `None`.
+    /// Maps each version to the version that its writer had read. Reports a cycle among them to `evidence`, and then returns `None`.
     fn acyclic_predecessors(&self, evidence: &mut Evidence<'a>) -> Option<Predecessors<'a>> {
         let mut first_read_by_txn: IndexMap<usize, &Value> = IndexMap::default();
         for read in self.first_reads() {
@@ -262,9 +261,8 @@ impl<'a> RegisterVersions<'a, '_> {
                 let Some((before, _)) = predecessors.get(current) else { break };
                 current = before;
             }
-            if let Some(cycle_start) =
-                path.get_index_of(current).filter(|_| predecessors.contains_key(current))
-            {
+            let has_predecessor = predecessors.contains_key(current);
+            if has_predecessor && let Some(cycle_start) = path.get_index_of(current) {
                 let (mut txns, mut versions) = (Vec::new(), Vec::new());
                 for version in &path[cycle_start..] {
                     txns.push(predecessors[*version].1);

@@ -18,8 +18,7 @@ impl ProgramRunState {
         self.violations.add(node, time, if is_starting { kind_during_startup(kind) } else { kind }, text);
     }
 
-    /// Reports nodes that never answered `init` or `topology`, at the end of a run. Does nothing if other problems have been reported,
-    /// because those problems explain the missing answers.
+    /// At the end of a run, reports nodes that never answered `init` or `topology`, unless an earlier problem may explain their silence.
     pub(super) fn report_unanswered_startup(&mut self) {
         if !self.violations.problems().is_empty() {
             return;
@@ -27,7 +26,7 @@ impl ProgramRunState {
         for round in [StartupRound::Init, StartupRound::Topology] {
             let (request, kind) = round.request_and_violation();
             for ClientId(client) in self.open_requests.clients_waiting_for(RequestKind::Startup(round)) {
-                // This inverts `startup_client`.
+                // Each node has two startup clients, one for each round (see `startup_client`).
                 let node = NodeId((client - FIRST_STARTUP_CLIENT) / 2);
                 let detail = match &self.nodes[node.index()].partial_line[..] {
                     [] => String::new(),

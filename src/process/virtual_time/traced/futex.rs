@@ -21,14 +21,13 @@ pub(super) struct Futex {
 /// What a futex call does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FutexOp {
-    /// Waits if the word at the futex still has this value. `mask` selects the calls that can wake the thread.
+    /// Waits if the futex word still equals `value`. Only a wake whose mask shares a bit with `mask` ends the wait.
     Wait { value: u32, mask: u32 },
     /// Wakes up to `count` threads whose mask has a bit in common with `mask`.
     Wake { count: u32, mask: u32 },
     /// Wakes up to `wake_count` threads, and moves up to `requeue_count` more to `target`. Fails if the word differs from `expected`.
     Requeue { wake_count: u32, requeue_count: u32, target: Futex, expected: Option<u32> },
-    /// FUTEX_WAKE_OP: wakes threads at the first futex, and changes the word at `second_futex`. Depending on the old word, also wakes
-    /// threads at `second_futex`.
+    /// FUTEX_WAKE_OP: wakes threads, and changes the word at `second_futex`. If its old value passes a test, wakes threads there, too.
     WakeAndChange { wake_count: u32, second_wake_count: u32, second_futex: Futex, change: WakeOp },
 }
 
@@ -36,12 +35,11 @@ pub(super) enum FutexOp {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WakeOp(u32);
 
-/// FUTEX_BITSET_MATCH_ANY.
+/// The mask that matches every waiter (FUTEX_BITSET_MATCH_ANY).
 pub(super) const MATCH_ANY: u32 = u32::MAX;
 
 impl FutexOp {
-    /// Decodes a futex call. Returns `None` for calls that are left to the kernel: those with priority inheritance, and those with invalid
-    /// arguments.
+    /// Decodes a futex call. Returns `None` if it is left to the kernel, because it uses priority inheritance or has invalid arguments.
     pub(super) fn decode(pid: i32, call: &Syscall) -> Option<(Futex, FutexOp)> {
         if call.number != libc::SYS_futex {
             return None;
@@ -51,8 +49,8 @@ impl FutexOp {
         let (value, value2, value3) = (value as u32, value2 as u32, value3 as u32);
         let second_futex = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
-        let count = value.cast_signed().max(1).cast_unsigned();
-        let is_valid = value.cast_signed() >= 0 && value2.cast_signed() >= 0;
+        let [wake_count, second_wake_count] = [value, value2].map(|n| n.cast_signed().max(1).cast_unsigned());
+        let has_valid_counts = value.cast_signed() >= 0 && value2.cast_signed() >= 0;
         let requeue = |expected| FutexOp::Requeue {
             wake_count: value,
             requeue_count: value2,
@@ -61,20 +59,14 @@ impl FutexOp {
         };
         let operation = match operation as i32 & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => FutexOp::Wait { value, mask: MATCH_ANY },
-            libc::FUTEX_WAKE => FutexOp::Wake { count, mask: MATCH_ANY },
-            libc::FUTEX_REQUEUE if is_valid => requeue(None),
-            libc::FUTEX_CMP_REQUEUE if is_valid => requeue(Some(value3)),
+            libc::FUTEX_WAKE => FutexOp::Wake { count: wake_count, mask: MATCH_ANY },
+            libc::FUTEX_REQUEUE if has_valid_counts => requeue(None),
+            libc::FUTEX_CMP_REQUEUE if has_valid_counts => requeue(Some(value3)),
             libc::FUTEX_WAKE_OP => {
-                let second_wake_count = value2.cast_signed().max(1).cast_unsigned();
-                FutexOp::WakeAndChange {
-                    wake_count: count,
-                    second_wake_count,
-                    second_futex,
-                    change: WakeOp(value3),
-                }
+                FutexOp::WakeAndChange { wake_count, second_wake_count, second_futex, change: WakeOp(value3) }
             }
             libc::FUTEX_WAIT_BITSET if value3 != 0 => FutexOp::Wait { value, mask: value3 },
-            libc::FUTEX_WAKE_BITSET if value3 != 0 => FutexOp::Wake { count, mask: value3 },
+            libc::FUTEX_WAKE_BITSET if value3 != 0 => FutexOp::Wake { count: wake_count, mask: value3 },
             _ => return None,
         };
         Some((Futex { pid, address, is_shared }, operation))
@@ -87,7 +79,7 @@ impl WakeOp {
         let signed_12_bits_at = |shift: u32| (self.0 << (20 - shift)).cast_signed() >> 20;
         let (operand, comparand) = (signed_12_bits_at(12), signed_12_bits_at(0));
         let (operation, comparison) = (self.0 >> 28, self.0 >> 24 & 15);
-        // The highest bit means that the operand is a shift count.
+        // Bit 3 (FUTEX_OP_OPARG_SHIFT) means that the operand is `1 << operand`.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
         let new_word = match (operation & 7).cast_signed() {
             libc::FUTEX_OP_SET => operand,

@@ -4,11 +4,12 @@
 
 use super::calls::Syscall;
 
-/// After `FREE_POLLS` consecutive polls, a thread is forced to sleep once every `POLLS_PER_SLEEP` polls.
+/// Number of consecutive polls that a thread may make before it is forced to sleep.
 const FREE_POLLS: u32 = 2_000;
+/// Number of polls between two forced sleeps.
 const POLLS_PER_SLEEP: u32 = 4;
 
-/// Duration of the sleep of a thread that polls without pause, in nanoseconds.
+/// Duration of a forced sleep, in nanoseconds.
 pub(super) const THROTTLE_NANOS: u64 = 100_000;
 
 /// A sleep after a poll counts as an iteration of a polling loop if it is at most this long.
@@ -16,7 +17,7 @@ const POLL_SLEEP_NANOS: u64 = 2_500_000;
 /// Any wait with a timeout up to this many nanoseconds counts as an iteration of a polling loop, even without a poll.
 const TINY_WAIT_NANOS: u64 = 200_000;
 
-/// After `EXACT_ITERATIONS` iterations, the sleeps of a polling loop are extended by up to `MAX_OVERSLEEP_NANOS`.
+/// Number of iterations of a polling loop whose sleeps keep their exact length. Later sleeps are extended.
 const EXACT_ITERATIONS: u32 = 100;
 const MAX_OVERSLEEP_NANOS: u64 = 20_000_000;
 
@@ -54,7 +55,7 @@ impl PollHistory {
         self.iteration_count >= EXACT_ITERATIONS
     }
 
-    /// Returns the nanoseconds by which to extend the next wait. `idle_nanos` is the time since the node's last input.
+    /// Returns the nanoseconds to add to the next wait of a polling loop: half the time since the node's last input, up to a limit.
     pub(super) fn oversleep(&self, idle_nanos: u64) -> u64 {
         if self.is_polling() { (idle_nanos / 2).min(MAX_OVERSLEEP_NANOS) } else { 0 }
     }

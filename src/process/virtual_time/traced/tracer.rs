@@ -33,6 +33,7 @@ pub(super) struct Ptracer {
     root_pid: i32,
     /// The processes that have not ended, sorted by process id.
     processes: IndexMap<i32, VirtualEnvironment>,
+    /// Number of child processes started so far.
     pub(super) child_count: u64,
     pub(super) scheduler: Scheduler,
     /// The thread whose turn it is.
@@ -53,7 +54,7 @@ pub(super) struct Ptracer {
     /// Reasons why runs may be nondeterministic or misleading. `take_caveats` has returned the first `reported_caveats` of them.
     caveats: Vec<Caveat>,
     reported_caveats: usize,
-    /// Why a process could not be given a virtual environment.
+    /// The error from setting up the virtual environment of a process. It ends the node.
     pub(super) error: Option<io::Error>,
     /// Exit status of the node's first process, if it has ended.
     pub(super) exit_status: Option<ExitStatus>,
@@ -62,9 +63,9 @@ pub(super) struct Ptracer {
 /// Where to stop a process that becomes a fork template: just before the first system call that makes forking unsafe.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ForkPoint {
-    /// Whether forks serve several seeds, so that the process must not draw random numbers.
+    /// Whether the forks serve runs with different seeds. The process must then stop before it draws random numbers.
     pub(super) is_for_all_seeds: bool,
-    /// Whether to run past the first fork point. Set for a fork that starts at the call where its template is stopped.
+    /// Whether to ignore the first call that would stop the process. A fork begins at the very call at which its template has stopped.
     pub(super) skips_first_stop: bool,
     pub(super) is_reached: bool,
 }
@@ -155,6 +156,7 @@ impl Ptracer {
         match action {
             Action::Continue => self.resume(id, 0),
             Action::Deliver(signal) => self.resume(id, signal),
+            // Complete the pending system call with an emulated result.
             Action::Return(result) => {
                 let thread = self.scheduler.thread(id);
                 (thread.pending, thread.stops_at_next_call) = (None, false);
@@ -184,13 +186,12 @@ impl Ptracer {
         self.handle_stop(id, stop)
     }
 
-    /// Returns the environment of a thread's process.
     fn environment(&mut self, id: ThreadId) -> &mut VirtualEnvironment {
         let pid = self.scheduler.thread(id).pid;
         self.processes.get_mut(&pid).expect("a process outlives its threads")
     }
 
-    /// Injects a system call into a waiting thread. `data` is copied to the thread's stack, and `build_call` gets its address.
+    /// Injects a system call into a waiting thread. `data` is copied to the thread's stack, and `build_call` gets the address of the copy.
     fn inject(&mut self, id: ThreadId, data: &[u8], build_call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
         let address = tracee.scratch_address(data.len());

@@ -7,9 +7,9 @@ use super::{VisibilityMatrix, sorted_read_ids};
 use crate::base::value::Value;
 use crate::workload::set_full::{IndexScope, Read};
 
-/// Records each node's reads in `matrix`, as long as each read extends the previous one.
-/// Returns the sorted indexes of the remaining reads, which need a full scan. Elements must be indexed in the invocation order of their
-/// adds.
+/// Records each node's reads in `matrix`, as long as each read extends the previous one. Returns the sorted indexes of the other reads.
+///
+/// `look_up` maps a value to its element index. Elements must be numbered in the order in which their adds were invoked.
 pub(in super::super) fn scan_incrementally(
     reads: &[Read<'_>],
     matrix: &mut VisibilityMatrix,
@@ -35,13 +35,13 @@ pub(in super::super) fn scan_incrementally(
 #[derive(Debug, Default)]
 struct GrowingReads<'a> {
     reads: Vec<u32>,
-    /// Values that the last read showed.
+    /// The values of the last read, in the blocks in which it stores them.
     blocks: Vec<&'a [Value]>,
     /// History index of the completion of the last read.
     completed: u64,
     /// Whether the last read showed each element.
     present: Vec<bool>,
-    /// For each element in order of appearance: `(element index, position in reads of the first read that shows it)`.
+    /// Pairs of an element and the position in `reads` of the first read that shows it, in order of appearance.
     first_reads: Vec<(u32, u32)>,
     /// Number of elements that clients had tried to add when the last read completed.
     add_count: usize,

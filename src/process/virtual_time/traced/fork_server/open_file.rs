@@ -1,4 +1,4 @@
-//! Open files of a [template](super): each fork gets files of its own in the same state.
+//! Open files of a [template](super). Each fork gets its own copy of each file, in the same state.
 
 use std::io;
 

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::base::hash::IndexMap;
 
-/// The calls that are trapped if sockets are simulated. Reads are always trapped.
+/// The system calls that are trapped only if sockets are simulated. read(2) is not listed, because it is always trapped.
 #[rustfmt::skip]
 pub(in super::super) const SOCKET_CALLS: &[i64] = &[
     libc::SYS_socket, libc::SYS_bind, libc::SYS_listen, libc::SYS_connect, libc::SYS_accept, libc::SYS_accept4,
@@ -56,6 +56,7 @@ impl SocketTable {
             libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
             _ => {}
         }
+        // A descriptor that is not a simulated socket is left to the kernel.
         let Some(&id) = caller.environment.file_name(fd).and_then(|name| self.ids_by_name.get(&name)) else {
             let is_daemon = number == libc::SYS_connect && connects_to_system_daemon(caller)?;
             return if is_daemon { fail(libc::ENOENT) } else { Ok(PassThrough(None)) };
@@ -126,14 +127,15 @@ impl SocketTable {
         state: SocketState,
         type_and_flags: i32,
     ) -> io::Result<(i64, SocketId, UnixStream)> {
-        let ((fd, simulator_end), id) = (caller.open_pair(type_and_flags)?, self.sockets.len());
+        let (fd, simulator_end) = caller.open_pair(type_and_flags)?;
+        let id = self.sockets.len();
         self.ids_by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
         let (queue, options) = (VecDeque::new(), IndexMap::default());
         self.sockets.push(Socket { state, local: UNBOUND, remote: None, queue, error: None, options });
         Ok((fd.cast_signed(), id, simulator_end))
     }
 
-    /// Emulates uname(2): runs the real call, then overwrites the 65-byte `nodename` field with the node's name.
+    /// Emulates uname(2): runs the real call, then overwrites `nodename` with the node's name, padded with NULs to the field's 65 bytes.
     fn uname(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         caller.tracee.inject(&caller.call)?;
         let address = caller.call.arguments[0] + std::mem::offset_of!(libc::utsname, nodename) as u64;
@@ -155,9 +157,8 @@ impl SocketTable {
                 let port = EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32;
                 address.set_port(port as u16);
                 self.next_port = self.next_port.wrapping_add(1);
-                if !self.is_address_in_use(id, address)
-                    && self.connections.keys().all(|(local, _)| local.port() != address.port())
-                {
+                let has_connection = self.connections.keys().any(|(local, _)| local.port() == address.port());
+                if !has_connection && !self.is_address_in_use(id, address) {
                     break;
                 }
             }
@@ -169,7 +170,7 @@ impl SocketTable {
         Ok(())
     }
 
-    /// Returns whether another socket of the same protocol is bound to `address` (EADDRINUSE), unless both have set SO_REUSEPORT.
+    /// Returns whether another socket of the same protocol is bound to `address`. Two sockets with SO_REUSEPORT may share an address.
     fn is_address_in_use(&self, id: SocketId, address: SocketAddrV4) -> bool {
         let is_udp = |socket: &Socket| socket.state == SocketState::Udp;
         let has_reuse_port = |socket: &Socket| {
@@ -221,7 +222,8 @@ impl SocketTable {
             (SocketState::Udp | SocketState::Unconnected, None) => socket.remote = None,
             (state, Some(remote)) => {
                 let endpoints = self.find_route(id, remote)?;
-                (self.sockets[id].local, self.sockets[id].remote) = (endpoints.0, Some(endpoints.1));
+                let (local, remote) = endpoints;
+                (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
                 if state != SocketState::Udp {
                     self.begin_handshake(id, endpoints, caller)?;
                     return block_or_fail(libc::EINPROGRESS);
@@ -241,8 +243,7 @@ impl SocketTable {
         let mut connection =
             Connection::new(endpoints, PacketType::Open, caller.now, &mut self.routing_queue);
         (connection.socket, connection.simulator_end) = (Some(id), Some(simulator_end));
-        // Fill the send buffer with padding until the socket is no longer writable. The connection discards the padding after the
-        // handshake.
+        // A program polls for writability to learn that it is connected. So fill the send buffer with padding until the handshake ends.
         let mut program_end = caller.program_end()?;
         while poll_now(&program_end).contains(PollFlags::OUT) {
             connection.padding_bytes_left += program_end.write(&[0; 1 << 14])?;
@@ -252,11 +253,11 @@ impl SocketTable {
         Ok(())
     }
 
-    /// Gives a socket a new pair of Unix sockets, because a failed connection has closed the old one. Returns the simulator's end.
+    /// Gives a socket a new Unix socket pair, because a failed connection has closed the old pair. Returns the simulator's end.
     fn reopen(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<UnixStream> {
         let simulator_end = caller.replace_socket()?;
-        self.ids_by_name
-            .extend(caller.environment.file_name(caller.call.arguments[0]).map(|name| (name, id)));
+        let fd = caller.call.arguments[0];
+        self.ids_by_name.extend(caller.environment.file_name(fd).map(|name| (name, id)));
         Ok(simulator_end)
     }
 
@@ -284,8 +285,9 @@ impl SocketTable {
 }
 
 impl Socket {
-    /// Pops the oldest queued packet. If it is the last one, drains the marker bytes that make the program's socket readable.
+    /// Pops the oldest queued packet.
     pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
+        // Marker bytes keep the program's socket readable while packets are queued. Drain them with the last packet.
         if self.queue.len() == 1 {
             let mut program_end = caller.program_end()?;
             while ioctl_fionread(&program_end)? > 0 && program_end.read(&mut [0; 64])? > 0 {}

@@ -64,6 +64,7 @@ impl Ptracer {
     fn fire_timer(&mut self, pid: i32, timer: KernelTimer) {
         let Some(process) = self.processes.get_mut(&pid) else { return };
         let expiry = process.timers.expire(timer);
+        // Any thread of the process can run the injected call, except one that waits in vfork(2) or is exiting.
         let threads = self.scheduler.find_threads(&|thread| {
             thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
         });
@@ -79,6 +80,7 @@ impl Ptracer {
                 let ticks = (read_fdinfo(pid, fd, "ticks:", 10) + 1).to_le_bytes();
                 if self.inject(id, &ticks, &|ticks| Syscall::expire_timerfd(fd, ticks)).is_err() {
                     // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
+                    // An `itimerspec`: no interval, and a first expiry after 0 s and 1 ns.
                     let one_nanosecond = [0, 0, 0, 1].map(u64::to_le_bytes).concat();
                     if self.inject(id, &one_nanosecond, &|time| Syscall::set_timerfd(fd, time)).is_ok() {
                         std::thread::sleep(KERNEL_TIMER_DELAY);
