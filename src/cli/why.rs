@@ -48,11 +48,10 @@ pub(super) struct Args {
     json: bool,
 }
 
-/// The version of the JSON that is printed.
+/// The version of the format that `--json` prints.
 const FORMAT: u32 = 1;
 /// Width of the bar for a probability of 1, in characters.
 const BAR_WIDTH: usize = 40;
-/// Maximum number of lines of the transcript.
 const MAX_TRANSCRIPT_LINES: usize = 24;
 /// Number of instants in the transcript before and after the decisive one.
 const CONTEXT_INSTANTS: isize = 3;
@@ -83,6 +82,7 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
 
 /// The result of the search for the instant at which the failure was decided.
 struct WhyAnalysis {
+    /// A short text that identifies the failure. Runs with the same fingerprint fail for the same reason.
     fingerprint: String,
     samples: u32,
     /// The measured points of the curve, in order of time.
@@ -120,21 +120,17 @@ impl WhyAnalysis {
             let (scenario, fingerprint) = (&scenario, &fingerprint);
             move |reseed: Reseed| {
                 let run_directly = |_| protocol.run(scenario, Some(reseed), None).fingerprint(scenario);
+                let unknown_verdict = format!("{}: unknown, ", scenario.workload.name);
                 match runs.fails_with(reseed).unwrap_or_else(run_directly) {
                     None => ReplayOutcome::Passes,
                     Some(failure) if failure == *fingerprint => ReplayOutcome::Same,
-                    // A run whose verdict is unknown has not failed.
-                    Some(failure)
-                        if failure.starts_with(&format!("{}: unknown, ", scenario.workload.name)) =>
-                    {
-                        ReplayOutcome::Passes
-                    }
+                    Some(failure) if failure.starts_with(&unknown_verdict) => ReplayOutcome::Passes,
                     Some(_) => ReplayOutcome::Other,
                 }
             }
         };
         let samples = budget.samples;
-        // The binary search examines about log2 of the number of instants; 32 is an upper estimate.
+        // After the grid, a binary search examines more instants. Assume at most 32 of them.
         let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
         let (mut runs, mut failures, mut bar) = (0, 0, ProgressBar::new("seeds", max_runs, 0));
         let mut points = Vec::new();
@@ -158,11 +154,10 @@ impl WhyAnalysis {
         };
         let excerpt = match decided {
             PointOfNoReturn::FromTheStart | PointOfNoReturn::Gradually(..) => None,
-            PointOfNoReturn::At(Point { from, .. }, _) => make_excerpt(
-                from,
-                instants.step_from(from, -CONTEXT_INSTANTS),
-                instants.step_from(from, CONTEXT_INSTANTS),
-            ),
+            PointOfNoReturn::At(Point { from, .. }, _) => {
+                let step = |count| instants.step_from(from, count);
+                make_excerpt(from, step(-CONTEXT_INSTANTS), step(CONTEXT_INSTANTS))
+            }
             PointOfNoReturn::Between(low, high) => {
                 make_excerpt(low.from, low.from, instants.step_from(high.from, -1))
             }
@@ -192,9 +187,8 @@ fn format_transcript(
     let lines: Vec<&str> = text.lines().collect();
     let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));
     let decisive_index = lines.iter().position(|line| is_decisive(line)).unwrap_or_default();
-    let first = decisive_index
-        .saturating_sub(MAX_TRANSCRIPT_LINES / 2)
-        .min(lines.len().saturating_sub(MAX_TRANSCRIPT_LINES));
+    let latest_first = lines.len().saturating_sub(MAX_TRANSCRIPT_LINES);
+    let first = decisive_index.saturating_sub(MAX_TRANSCRIPT_LINES / 2).min(latest_first);
     let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
     let mut output: Vec<String> = lines.iter().skip(first).take(MAX_TRANSCRIPT_LINES).map(mark).collect();
     if output.len() < lines.len() {
@@ -207,15 +201,12 @@ fn format_transcript(
 impl WhyAnalysis {
     /// Writes the page of the run, with the curve above it.
     fn write_page(&self, loaded: &LoadedScenario<'_>, html: &Html) -> Result<(), Failure> {
+        use PointOfNoReturn::{At, Between, FromTheStart, Gradually};
         let measured = self.points.iter().filter(|point| point.from != Time::MAX);
         let failure_curve: Vec<(Time, f64)> = measured.map(|point| (point.from, point.share())).collect();
         let cursor = match &self.decided {
-            Some(
-                PointOfNoReturn::At(point, _)
-                | PointOfNoReturn::Between(point, _)
-                | PointOfNoReturn::Gradually(point, _),
-            ) => Some(point.from),
-            Some(PointOfNoReturn::FromTheStart) | None => None,
+            Some(At(point, _) | Between(point, _) | Gradually(point, _)) => Some(point.from),
+            Some(FromTheStart) | None => None,
         };
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
@@ -334,7 +325,6 @@ fn format_curve(points: &[Point]) -> String {
     lines.collect()
 }
 
-/// Returns the line for a point of the curve.
 fn format_point(point: &Point) -> String {
     let from = if point.from == Time::MAX { "nothing".to_owned() } else { format_micros(point.from) };
     let bar = "█".repeat((point.share() * BAR_WIDTH as f64).round() as usize);

@@ -31,7 +31,6 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Adds a column of numbers.
     pub(super) fn numbers(&mut self, name: &'static str, numbers: impl Iterator<Item = impl Into<u64>>) {
         self.add_planes(name, &to_vec(numbers.map(Into::into)), &[]);
     }
@@ -41,12 +40,12 @@ impl Columns {
         self.add_planes(name, &to_vec(numbers.map(delta_encoder())), &[Encoding::Delta]);
     }
 
-    /// Adds a column with empty cells.
+    /// Adds a column of numbers in which cells may be empty.
     pub(super) fn optional(&mut self, name: &'static str, cells: impl Iterator<Item = Option<u64>>) {
         self.add_planes(name, &to_vec(cells.map(encode_optional)), &[Encoding::Optional]);
     }
 
-    /// Adds a column with empty cells, whose numbers never decrease.
+    /// Adds a column of numbers that never decrease, in which cells may be empty.
     pub(super) fn optional_ascending(
         &mut self,
         name: &'static str,
@@ -63,7 +62,7 @@ impl Columns {
         self.end_column(name, 0, &[]);
     }
 
-    /// Returns the descriptions of the columns, and their content as text.
+    /// Returns the headers of the columns, and their compressed content in Base64.
     pub(super) fn pack(self) -> (Vec<ColumnHeader>, String) {
         // The highest level takes five times as long and saves only 2 %.
         let mut deflated = DeflateEncoder::new(Vec::new(), Compression::new(6));

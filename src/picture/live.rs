@@ -38,11 +38,11 @@ impl Slider {
     fn html(&self) -> String {
         let [key, label, text] =
             [&self.key, &self.label, &self.text(&self.initial)].map(|text| escaped(text));
-        let (max, index) = (self.steps.len() - 1, self.steps.iter().position(|step| *step == self.initial));
+        let max = self.steps.len() - 1;
+        let index = self.steps.iter().position(|step| *step == self.initial).unwrap_or(0);
         format!(
-            "<label title=\"{key}\">{label} <b>{text}</b><input type=\"range\" name=\"{key}\" max=\"{max}\" value=\"{}\" \
-             aria-valuetext=\"{text}\" autocomplete=\"off\"></label>",
-            index.unwrap_or(0)
+            "<label title=\"{key}\">{label} <b>{text}</b><input type=\"range\" name=\"{key}\" max=\"{max}\" value=\"{index}\" \
+             aria-valuetext=\"{text}\" autocomplete=\"off\"></label>"
         )
     }
 }
@@ -58,7 +58,7 @@ pub(crate) struct Controls<'a> {
 struct ListedSlider<'a> {
     #[serde(flatten)]
     slider: &'a Slider,
-    /// The text of each step.
+    /// The text that the page shows for each of `slider.steps`, such as "5 %" for a loss of 0.05.
     texts: Vec<String>,
 }
 
@@ -80,10 +80,8 @@ impl<'a> Controls<'a> {
             let text = format!("{} {}", truncate_chars(without_index(&description), 60), fault_times(fault));
             ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }
         };
-        Controls {
-            sliders: sliders.iter().map(list_slider).collect(),
-            faults: faults.iter().enumerate().map(list_fault).collect(),
-        }
+        let faults = faults.iter().enumerate().map(list_fault).collect();
+        Controls { sliders: sliders.iter().map(list_slider).collect(), faults }
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) struct Page<'a> {
     pub(super) data: Vec<(&'static str, String)>,
     /// The scripts, in the order in which they run. They share their top-level names.
     pub(super) scripts: &'a [&'static str],
-    /// Style rules that other pages do not need.
+    /// CSS for this page only, in addition to the rules that all pages share.
     pub(super) style: &'static str,
 }
 
@@ -42,12 +42,12 @@ pub(super) const RUN_SCRIPTS: &[&str] = &[
 ];
 
 impl Page<'_> {
-    /// Returns the HTML file. The output is deterministic.
+    /// Returns the page as an HTML document.
     pub(super) fn html(&self) -> String {
         self.html_with_policy("")
     }
 
-    /// Like [`html`](Page::html), with more directives for the content security policy.
+    /// Like [`html`](Page::html), with more directives for the content security policy, such as `"connect-src 'self'; "`.
     pub(super) fn html_with_policy(&self, directives: &str) -> String {
         let Page { title, body, data, scripts, style } = self;
         // The content security policy only allows scripts and styles with this nonce. The nonce is a hash of the content, so that the

@@ -17,8 +17,8 @@ const RIGHT: u32 = 9_700;
 /// Draws the mean share of informed nodes and the probability that all nodes are informed, for each round. Adds the results of the
 /// simulated trials, if any.
 pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing {
-    let round_p99 = rounds.iter().position(|round| round.p_not_all <= 0.01);
-    let sentence = match (round_p99, rounds.last()) {
+    let p99_round = rounds.iter().position(|round| round.p_not_all <= 0.01);
+    let sentence = match (p99_round, rounds.last()) {
         (Some(round), _) => {
             format!("After {round} rounds all nodes know the rumour, with a probability of at least 99 %.")
         }
@@ -35,10 +35,10 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let last_round = rounds.len().saturating_sub(1).max(1) as u32;
     let x = |round: u32| LEFT + (RIGHT - LEFT) * round.min(last_round) / last_round;
     let y = |share: f64| HEIGHT - 6 - (f64::from(HEIGHT - 20) * share.clamp(0.0, 1.0)) as u32;
-    let shares = [0.0, 0.25, 0.5, 0.75, 1.0].map(|share| (y(share), format!("{} %", 100.0 * share)));
+    let y_ticks = [0.0, 0.25, 0.5, 0.75, 1.0].map(|share| (y(share), format!("{} %", 100.0 * share)));
     let step = (last_round / 10 + 1) as usize;
-    let names = (0..=last_round).step_by(step).map(|round| (x(round), round.to_string()));
-    draw_grid(&mut drawing, top, &shares, &names.collect::<Vec<_>>());
+    let x_ticks = (0..=last_round).step_by(step).map(|round| (x(round), round.to_string()));
+    draw_grid(&mut drawing, top, &y_ticks, &x_ticks.collect::<Vec<_>>());
     let path = |share_of: fn(&Round) -> f64| {
         polyline((0..).zip(rounds).map(|(round, state)| (x(round), y(share_of(state)))))
     };
@@ -54,13 +54,12 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     }
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "rounds \u{2192}");
     if let Some(trials) = trials {
+        let Trials { trials: count, trials_reached_all: reached_all, .. } = *trials;
         let delivery_rate = trials.delivery_rate.mean;
-        let title =
-            format!("{} trials: {:.4} % of the nodes were informed", trials.trials, 100.0 * delivery_rate);
-        drawing.dot(x(last_round), top + y(delivery_rate), "", &title, "");
-        let reached = trials.trials_reached_all as f64 / trials.trials.max(1) as f64;
-        let title = format!("{} of {} trials reached all nodes", trials.trials_reached_all, trials.trials);
-        drawing.dot(x(last_round), top + y(reached), "never", &title, "");
+        let tooltip = format!("{count} trials: {:.4} % of the nodes were informed", 100.0 * delivery_rate);
+        drawing.dot(x(last_round), top + y(delivery_rate), "", &tooltip, "");
+        let tooltip = format!("{reached_all} of {count} trials reached all nodes");
+        drawing.dot(x(last_round), top + y(reached_all as f64 / count.max(1) as f64), "never", &tooltip, "");
     }
     drawing
 }
@@ -90,7 +89,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     for curve in curves {
         for &(nodes, fanout) in &curve.fanouts {
             (min_nodes, max_nodes) = (min_nodes.min(nodes as f64), max_nodes.max(nodes as f64));
-            // The formula can need thousands of peers. Its curve is clipped, so that the other curves stay readable.
+            // The formula can ask for thousands of peers. Leave it out of the y range, so that the other curves stay readable.
             if !curve.name.contains("formula") {
                 max_fanout = max_fanout.max(fanout);
             }

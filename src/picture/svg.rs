@@ -23,12 +23,11 @@ pub struct Drawing {
     height: u32,
 }
 
-/// An element of a drawing.
 #[derive(Clone, Debug)]
 enum SvgElement {
     /// Finished markup.
     Markup(String),
-    /// A dot that labels of the class "name" must not cover. Without `x`, it is a line across the drawing.
+    /// A dot, a cross or, if `x` is `None`, a horizontal line. Labels with the CSS class "name" must not cover it.
     Obstacle {
         x: Option<u32>,
         y: u32,
@@ -90,10 +89,9 @@ pub(super) fn polyline(points: impl Iterator<Item = (u32, u32)>) -> String {
 }
 
 fn sign_markup(x: u32, y: u32, class: &str, sign: &str, tooltip: &str) -> String {
-    let left = PercentOfWidth(x);
+    let (x, y) = (PercentOfWidth(x), y + 4);
     format!(
-        "<text x=\"{left}\" y=\"{}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{tooltip}</text>\n",
-        y + 4
+        "<text x=\"{x}\" y=\"{y}\" text-anchor=\"middle\" class=\"mark {class}\">{sign}{tooltip}</text>\n"
     )
 }
 
@@ -123,7 +121,7 @@ impl Drawing {
         self.height
     }
 
-    /// Returns the buffer of the last element. First adds an empty markup element, unless the last element is one.
+    /// Returns a buffer for appending markup to the drawing. Consecutive pieces of markup share one element.
     fn markup(&mut self) -> &mut String {
         if !matches!(self.elements.last(), Some(SvgElement::Markup(_))) {
             self.elements.push(SvgElement::Markup(String::new()));
@@ -194,15 +192,16 @@ impl Drawing {
 
     /// Draws a rectangle with a tooltip.
     pub fn band(&mut self, [from, until]: [u32; 2], top: u32, height: u32, class: &str, tooltip: &str) {
-        let (x, width) =
-            (PercentOfWidth(from), PercentOfWidth(until.saturating_sub(from).max(WIDTH / 2_000)));
+        const MIN_WIDTH: u32 = WIDTH / 2_000;
+        let (x, width) = (PercentOfWidth(from), PercentOfWidth(until.saturating_sub(from).max(MIN_WIDTH)));
+        let svg = self.markup();
         _ = write!(
-            self.markup(),
+            svg,
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"{class}\""
         );
         _ = match tooltip {
-            "" => writeln!(self.markup(), "/>"),
-            tooltip => writeln!(self.markup(), "><title>{}</title></rect>", escaped(tooltip)),
+            "" => writeln!(svg, "/>"),
+            tooltip => writeln!(svg, "><title>{}</title></rect>", escaped(tooltip)),
         };
         self.extend_to(top + height);
     }
@@ -229,13 +228,12 @@ impl Drawing {
         self.extend_to(y + 4);
     }
 
-    /// Draws paths with their CSS classes. The paths lie in a strip of this height that begins at `top`, and their
-    /// coordinates are relative to its top left corner.
+    /// Draws paths, given as `(CSS class, path data)`, in a horizontal strip. Coordinates are relative to the strip's top left corner.
     pub fn paths(&mut self, top: u32, height: u32, paths: &[(&str, &str)]) {
         self.add_paths(top, height, paths, "");
     }
 
-    /// Draws paths with a given line width.
+    /// Like [`paths`](Drawing::paths), with lines that are `thickness` pixels wide.
     pub fn bars(&mut self, top: u32, height: u32, thickness: u32, paths: &[(&str, &str)]) {
         self.add_paths(top, height, paths, &format!(" stroke-width=\"{thickness}\""));
     }
@@ -265,8 +263,8 @@ impl Drawing {
 
     /// Returns the drawing as an element for an HTML page that includes [`STYLE`].
     pub fn inline(&self, title: &str) -> String {
-        let (markup, height, title) =
-            (fit::to_markup(&self.elements, None, self.height), self.height, escaped(title));
+        let (height, title) = (self.height, escaped(title));
+        let markup = fit::to_markup(&self.elements, None, height);
         format!(
             "<svg class=\"drawing\" width=\"100%\" height=\"{height}\" role=\"img\" aria-label=\"{title}\">\n{markup}</svg>\n"
         )
@@ -275,8 +273,8 @@ impl Drawing {
     /// Returns the drawing as an SVG file with this width in pixels.
     pub fn file(&self, width: u32, title: &str) -> String {
         let (inner_width, height) = (width.saturating_sub(2 * MARGIN).max(1), self.height);
-        let (markup, title, outer_height) =
-            (fit::to_markup(&self.elements, Some(inner_width), height), escaped(title), height + 2 * MARGIN);
+        let (title, outer_height) = (escaped(title), height + 2 * MARGIN);
+        let markup = fit::to_markup(&self.elements, Some(inner_width), height);
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" width=\"{width}\" height=\"{outer_height}\" \
              viewBox=\"0 0 {width} {outer_height}\" role=\"img\">\n<title>{title}</title>\n<style>\n{STYLE}</style>\n\

@@ -17,7 +17,7 @@ use crate::watch::recording::{Lifecycle, Message, Outcome, Recording, UpdateKind
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;
 
-/// Returns the tables that the page needs when it opens. `thinned` has the messages that the page shows.
+/// Returns the tables that the page needs when it opens. `thinned` is the run's recording, reduced to the messages that the page shows.
 pub(super) fn event_columns(
     view: &RunView<'_>,
     thinned: &Recording,
@@ -96,13 +96,12 @@ fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         UpdateKind::Ignored | UpdateKind::Gone => 3,
     };
     columns.numbers("updates.kind", updates().map(kind_code));
-    // Most updates are about recent values, so the distance from the newest value is a small number.
-    let newest = || {
-        updates().scan(0, |newest, update| {
-            *newest = update.value.max(*newest);
-            Some(*newest)
-        })
+    // Most updates are about recent values, so store the highest value index so far and the distance from it, which is small.
+    let running_max = |max: &mut u32, update: &ValueUpdate| {
+        *max = update.value.max(*max);
+        Some(*max)
     };
+    let newest = || updates().scan(0, running_max);
     columns.ascending("updates.newest", newest().map(u64::from));
     columns.numbers("updates.age", newest().zip(updates()).map(|(newest, update)| newest - update.value));
     columns.optional_ascending("updates.message", updates().map(|update| update.message.map(u64::from)));
@@ -154,7 +153,7 @@ fn add_operations(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
 fn add_values(columns: &mut Columns, view: &RunView<'_>, unit: TimeUnit) {
     let values = || view.spread.values.iter();
     let time = |time: Option<Time>| time.map(|time| unit.time(time));
-    // A value is forgiven when the only node that had it loses its disk.
+    // The loss of a value is forgiven at the moment when the last node that had the value loses its disk.
     let forgiven_at = |value: &ValueSpread| {
         value.holders.iter().find(|(_, count)| value.is_forgiven && *count == 0).map(|(time, _)| *time)
     };
@@ -190,7 +189,7 @@ fn add_traffic(columns: &mut Columns, view: &RunView<'_>) {
     columns.numbers("traffic.dropped", dropped.into_iter());
 }
 
-/// Writes each text as a line, until `max_bytes` bytes are exceeded.
+/// Returns the texts, one on each line. Stops after the first line that ends beyond `max_bytes`.
 fn join_lines<'a>(texts: impl Iterator<Item = &'a str>, max_bytes: usize) -> String {
     let mut lines = String::new();
     for text in texts {

@@ -18,7 +18,7 @@ use crate::node::{Call, Context, Interface, Node, Rejection, Source};
 pub struct ExternalNode {
     /// The node's process, and the pool to which the process returns after the run. `None` once the process has exited or hangs.
     pub(super) process: Option<(SteppedProcess, &'static ProgramPool)>,
-    /// Pending service requests by id: the body and, for a forwarded client request, the client that gets the response.
+    /// Bodies of the open requests to services, by id. If the node has forwarded a client's request, that client gets the response.
     pub(super) service_requests: IndexMap<u64, (Body, Option<ClientId>)>,
     /// Messages of the node to itself, by id.
     pub(super) self_messages: IndexMap<u64, Body>,
@@ -120,5 +120,5 @@ impl Node for ExternalNode {
 /// Latency of a message from a node to itself.
 pub(super) const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
 
-/// Sender name that marks a message as a packet of a simulated socket. It is not a valid `src`, so programs cannot forge it.
+/// The sender name of messages that are packets of simulated sockets. Programs cannot forge it, because it is not a valid `src`.
 pub(super) const PACKET_SENDER: &str = "socket";

@@ -12,7 +12,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -78,7 +78,7 @@ use violations::ViolationLog;
 
 /// Capacity of the channel from the stdout readers to the runner. When it is full, processes block on writes to stdout.
 ///
-/// The capacity exceeds the rate limit per second, so that a flood is detected even if the runner reads slowly.
+/// The capacity exceeds the limit of lines per second. Otherwise a flooding process could block before it reaches that limit.
 const MAX_UNREAD_OUTPUTS: usize = rate_limit::MAX_LINES_PER_SECOND as usize + 5_000;
 /// Maximum time for which the runner handles process outputs before it checks for due events.
 const MAX_OUTPUT_HANDLING_TIME: Duration = Duration::from_millis(2);
@@ -142,7 +142,7 @@ pub fn run<'a>(
     run_with_errors(setup, judge, program, interrupt, observer).map(|(result, _)| result)
 }
 
-/// Like [`run`], but also returns non-fatal errors from the nodes' stderr, such as the stack trace of a failed handler.
+/// Like [`run`], but also returns the non-fatal errors from the nodes' stderr, such as the stack trace of a failed handler.
 pub(crate) fn run_with_errors<'a>(
     setup: Setup<ExternalNode>,
     judge: &'a dyn ErasedWorkload,
@@ -208,7 +208,7 @@ pub(crate) fn run_with_errors<'a>(
 enum RunnerEvent {
     /// The message or request in this slot of `in_flight` arrives.
     Arrive(u32),
-    /// The node's deliverer, which models Maelstrom's delivery thread, finishes its current delivery.
+    /// A delivery to this node ends, so the next can begin. Maelstrom delivers one message at a time to each node.
     FinishDelivery(NodeId),
     /// The operation with this index begins.
     Invoke(usize),
@@ -241,7 +241,7 @@ struct NodeHost {
 struct Runner<'a> {
     judge: &'a dyn ErasedWorkload,
     members: Members,
-    /// The fields of the message `topology`.
+    /// The JSON fields of the `topology` request that nodes get during startup.
     topology: String,
     program: &'a Program,
     hosts: Vec<NodeHost>,
@@ -351,16 +351,12 @@ impl Runner<'_> {
         if self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
             self.reap_closed_processes();
         }
-        match self.output_receiver.recv_timeout(timeout) {
-            Ok(output) => self.handle_output(output)?,
-            Err(RecvTimeoutError::Timeout) => return Ok(()),
-            Err(RecvTimeoutError::Disconnected) => {
-                unreachable!("the channel stays open, because the runner keeps a sender")
-            }
-        }
+        // The only possible error is a timeout: the runner keeps a sender, so the channel stays open.
+        let Ok(output) = self.output_receiver.recv_timeout(timeout) else { return Ok(()) };
+        self.handle_output(output)?;
         // Handle the other queued outputs, too. Stop after a short time, because a scheduled event may be due.
-        let start = read_clock();
-        while start.elapsed() < MAX_OUTPUT_HANDLING_TIME {
+        let started_at = read_clock();
+        while started_at.elapsed() < MAX_OUTPUT_HANDLING_TIME {
             let Ok(output) = self.output_receiver.try_recv() else { break };
             self.handle_output(output)?;
         }
@@ -376,7 +372,7 @@ impl Runner<'_> {
             std::thread::sleep(Duration::from_millis(1));
         }
         self.wait_for_newlines();
-        let overload_warning = self.overload_warning(now);
+        let too_busy = self.overload_warning(now);
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
         self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
         let mut errors = NodeErrors::default();
@@ -397,7 +393,7 @@ impl Runner<'_> {
             problems: self.violations.problems(),
             warnings: self.violations.warnings(),
             last_words: self.stderr_tails,
-            too_busy: overload_warning,
+            too_busy,
             interrupted: was_interrupted,
         };
         (result, errors.texts())

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// Maximum number of lines that a node may print in one second. A busy node prints about 200.
 pub(super) const MAX_LINES_PER_SECOND: u32 = 20_000;
 
-/// Number of lines that a process has printed in the current window of one second.
+/// A counter of the lines that a process has printed in the current window of one second.
 #[derive(Debug)]
 pub(super) struct OutputRateLimiter {
     lines: u32,

@@ -18,7 +18,7 @@ pub(super) struct ServiceMessage {
     /// The incarnation of the node that sent the request. Later incarnations of the node do not get the response.
     incarnation: u32,
     body: Body,
-    /// Counts the request against the node's byte budget until the response arrives.
+    /// Counts the request against the limit on the node's bytes in flight, until the response arrives.
     _permit: Permit,
 }
 

@@ -1,4 +1,4 @@
-//! Values with a size, for external programs: clients send real texts of that length.
+//! Values with a size, for external programs. The simulator only pretends that a value is large, but a program gets a text of that length.
 //!
 //! A text consists of the value's number, a `~`, and random letters. Such a text hardly compresses, and never occurs in a message by chance.
 //! So redundant copies can be counted without help from the program.
@@ -23,15 +23,15 @@ pub(super) const FIGURES: [&str; 2] = ["redundant", "rmr"];
 /// Separates the number of a value from its letters. No common JSON library escapes it.
 const SEPARATOR: char = '~';
 const LETTERS: &[u8; 52] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-/// Minimum number of letters in a text. They identify the value.
+/// Minimum number of random letters in a text. This many letters are enough to identify the value.
 const MIN_LETTERS: usize = 8;
 /// Maximum length of a text in bytes. It leaves room for quotes and escapes within the limit of a value.
 pub(super) const MAX_TEXT_BYTES: usize = value::MAX_TEXT_BYTES - 1_000;
 /// Maximum length of the label at the start of a text, in characters. The label is the original value.
 const MAX_LABEL_CHARS: usize = 40;
 
-/// Returns the text that stands for a value. The text is as long as the value's size, but has at least [`MIN_LETTERS`] letters and at
-/// most [`MAX_TEXT_BYTES`] bytes.
+/// Returns the text that stands for a value, such as "17~kQzTbwXe..." for 17. Its length is the value's size, but is raised to fit
+/// [`MIN_LETTERS`] letters and capped at [`MAX_TEXT_BYTES`].
 pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
     let label: String = value.text().trim_matches('"').chars().take(MAX_LABEL_CHARS).collect();
     let mut text = format!("{label}{SEPARATOR}");
@@ -49,9 +49,8 @@ pub(crate) fn size_error(sizes: &[ByteSize], max_read_bytes: usize) -> Option<St
     let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
     // If fewer than half of the values are too long, they are truncated without an error.
     if oversized_count > 0 && oversized_count * 2 >= sizes.len() {
-        return Some(
-            "programs get values as real texts, and a text has at most 1MB; write a smaller size".into(),
-        );
+        let error = "programs get values as real texts, and a text has at most 1MB; write a smaller size";
+        return Some(error.into());
     }
     let total: u64 = sizes.iter().map(|size| size.as_bytes().min(MAX_TEXT_BYTES as u64)).sum();
     (total > max_read_bytes as u64).then(|| {
@@ -78,7 +77,7 @@ pub(crate) struct CopyCounter {
     ever_known_values: IndexSet<(NodeId, usize)>,
     first_copies: u64,
     redundant_copies: u64,
-    /// Whether nodes have used sockets, whose packets may hold only a part of a value.
+    /// Whether nodes have used sockets. Copies then cannot be counted, because a value may be split across packets.
     has_packets: bool,
 }
 

@@ -77,8 +77,18 @@ pub(crate) use traced::trap_socket_calls;
 pub enum UnsupportedProgram {
     /// The process cannot be spawned.
     NotStarted(io::Error),
-    /// The program does not behave as required. The text continues a sentence that begins with the program's name.
+    /// The program does not behave as required. The text is printed after the program's name: "cannot have simulated sockets: ...".
     Unready(String),
+}
+
+impl UnsupportedProgram {
+    /// Returns whether the process could not be spawned, or exited at once.
+    fn is_failed_start(&self) -> bool {
+        match self {
+            UnsupportedProgram::NotStarted(_) => true,
+            UnsupportedProgram::Unready(reason) => reason.starts_with("ended"),
+        }
+    }
 }
 
 impl fmt::Display for UnsupportedProgram {
@@ -113,7 +123,7 @@ impl Incarnation {
 #[derive(Debug)]
 pub struct ProgramPool {
     program: Program,
-    /// How the program is run. Determined when the first cluster is known.
+    /// Whether the program is traced or runs in lockstep. May stay unset until the first run, because finding out can take an `init`.
     mode: OnceLock<StepMode>,
     /// The traced probe process, or the error from starting it. Kept only until `mode` is set.
     probe: Mutex<Option<Result<TracedProcess, UnsupportedProgram>>>,
@@ -123,7 +133,7 @@ pub struct ProgramPool {
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
     idle_processes: Mutex<Vec<Lockstep>>,
-    /// The thread that starts lockstep processes.
+    /// The thread that spawns processes for the lockstep protocol.
     spawner: Worker<(), io::Result<Lockstep>>,
     /// Number of open files needed for each node.
     files_per_node: u64,
@@ -167,9 +177,8 @@ impl ProgramPool {
     /// As for `spawn_and_probe`, and also if the system cannot simulate sockets.
     pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
-            return Err(UnsupportedProgram::Unready(
-                "cannot have simulated sockets: they need Linux on x86-64".to_owned(),
-            ));
+            let reason = "cannot have simulated sockets: they need Linux on x86-64";
+            return Err(UnsupportedProgram::Unready(reason.to_owned()));
         }
         ProgramPool::start(program, arguments, Launch::WithSockets)
     }
@@ -184,11 +193,9 @@ impl ProgramPool {
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise_to_hard_limit();
         let probe_process = match start_probe(&program, launch) {
-            Err(UnsupportedProgram::NotStarted(error)) => return Err(UnsupportedProgram::NotStarted(error)),
-            Err(UnsupportedProgram::Unready(reason)) if reason.starts_with("ended") => {
-                return Err(UnsupportedProgram::Unready(reason));
-            }
-            probe_process => probe_process,
+            Err(error) if error.is_failed_start() => return Err(error),
+            // After other errors the program cannot be traced, but it may still speak the lockstep protocol.
+            result => result,
         };
         let pids = probe_process.as_ref().map(TracedProcess::pids).unwrap_or_default();
         let may_speak_lockstep =
@@ -239,9 +246,11 @@ impl ProgramPool {
                 self.return_to_pool(lockstep_probe, can_reset);
                 StepMode::Lockstep { can_reset }
             }
-            None => self.choose_traced_mode(
-                traced_probe.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?,
-            ),
+            None => {
+                let probe =
+                    traced_probe.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?;
+                self.choose_traced_mode(probe)
+            }
         };
         Ok(self.mode.get_or_init(|| mode))
     }
@@ -260,15 +269,11 @@ impl ProgramPool {
 
     /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
     fn choose_traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
-        // Wrapper scripts are slow. If the program has started children and all have exited, assume that a wrapper has done its work,
-        // and skip the wrapper from now on.
+        // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
+        // real program. Later processes then copy the command line of that process, and skip the wrapper.
+        let can_start_like = |pid| start_probe(&self.program, Launch::SameAs(pid)).is_ok();
         let launch = match probe_process.pids()[..] {
-            [pid]
-                if probe_process.has_started_children()
-                    && start_probe(&self.program, Launch::SameAs(pid)).is_ok() =>
-            {
-                Launch::SameAs(pid)
-            }
+            [pid] if probe_process.has_started_children() && can_start_like(pid) => Launch::SameAs(pid),
             _ => Launch::Plain,
         };
         let fork_server =
@@ -313,9 +318,8 @@ impl ProgramPool {
     }
 
     fn spawn_lockstep(&self) -> io::Result<Lockstep> {
-        self.spawner
-            .call(())
-            .unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
+        let result = self.spawner.call(());
+        result.unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
     }
 
     /// Returns the process of a stopped node to the idle pool, if the program can drop its state.
@@ -340,8 +344,8 @@ impl ProgramPool {
 /// Starts a traced process outside of any run, and runs it until it reads its first line.
 fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, UnsupportedProgram> {
     let _pinned = processor::PinnedCpu::pin();
-    let mut process =
-        TracedProcess::spawn(program, launch, Incarnation { seed: 0, node: NodeId(0), restart_count: 0 })?;
+    let incarnation = Incarnation { seed: 0, node: NodeId(0), restart_count: 0 };
+    let mut process = TracedProcess::spawn(program, launch, incarnation)?;
     process.run_until_reading().map(|()| process)
 }
 

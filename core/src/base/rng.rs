@@ -213,7 +213,7 @@ fn count_equal(pairs: &[(u64, u64)], target: (u64, u64)) -> u64 {
     pairs.iter().map(|pair| u64::from(*pair == target)).sum()
 }
 
-/// Whether the next pairs may equal earlier pairs of the same instant.
+/// Whether the pairs that an [`OccurrenceCounter`] records next may equal pairs that it recorded earlier at the same instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MayRepeat {
     No,
@@ -248,11 +248,8 @@ impl OccurrenceCounter {
         let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");
         let candidates = &previous[self.scan_start..];
         // Fast path: a handler usually sends few messages, all to different nodes. Checking that no pair is equal is cheaper than counting.
-        if candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair) {
-            0
-        } else {
-            self.count_earlier_slow_path()
-        }
+        let is_first = candidates.len() <= MAX_LINEAR_SCAN && !candidates.iter().any(|other| other == pair);
+        if is_first { 0 } else { self.count_earlier_slow_path() }
     }
 
     /// Counts the earlier occurrences of the last pair: by a scan, or in the hash table if this instant has had many long scans.
@@ -300,7 +297,7 @@ impl OccurrenceCounter {
 /// An open-addressing hash table of pair counts, filled lazily at instants with many pairs.
 #[derive(Clone, Debug, Default)]
 struct PairCounts {
-    /// Number of occurrences at the current instant that have been inserted into the table.
+    /// Length of the prefix of [`OccurrenceCounter::pairs`] that has been inserted into the table.
     inserted_count: usize,
     /// Generation counter. A slot with a different epoch is empty.
     epoch: u32,

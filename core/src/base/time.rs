@@ -1,8 +1,8 @@
 //! Virtual time: an instant ([`Time`]), a duration ([`Span`]) and a signed difference between clocks ([`Offset`]), all in whole
 //! nanoseconds.
 //!
-//! Nothing here reads a clock. The simulator's instants are virtual; those of the stdio host count from the start of the process. Files
-//! write instants and durations as text with a unit, such as "250ms" or "5.01s".
+//! Nothing here reads a clock. Instants are virtual in the simulator. For a node that runs on stdin and stdout, they count from the
+//! start of its process. Files write instants and durations as text with a unit, such as "250ms" or "5.01s".
 
 use std::borrow::Cow;
 use std::fmt;
@@ -264,7 +264,7 @@ impl FromStr for Offset {
     }
 }
 
-/// Implements `Debug`, serde and `JsonSchema` for a time type. The type is serialized as a string, in the `Display` format of `$format_as`.
+/// Implements `Debug`, serde and `JsonSchema` for a time type. Values are serialized as strings, in the `Display` format of `$format_as`.
 macro_rules! impl_text_format {
     ($type:ident, $format_as:ident, $pattern:literal, $description:literal) => {
         impl fmt::Debug for $type {

@@ -112,23 +112,22 @@ pub fn trials_on_links(
         return Err(TrialsError::NoTrials);
     }
     let messages_per_trial = max_messages(setting, count)?;
-    let threads =
-        if messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES { 1 } else { jobs.max(1) as u64 };
+    let is_small = messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES;
+    let thread_count = if is_small { 1 } else { count.min(jobs.max(1) as u64) };
     let mut runners = Vec::new();
-    for _ in 0..threads.min(count) {
+    for _ in 0..thread_count {
         runners.push(TrialRunner::new(setting)?);
     }
     if topology != Topology::Total {
         let links = Arc::new(topology.all_neighbours(setting.nodes as u32));
         runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
     }
-    let threads = runners.len() as u64;
-    let trials_per_thread = (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
+    let batch_size = thread_count * (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
     let mut total = TrialSums::default();
     let mut finished_count = 0;
     while finished_count < count {
-        let batch = finished_count..count.min(finished_count.saturating_add(trials_per_thread * threads));
+        let batch = finished_count..count.min(finished_count.saturating_add(batch_size));
         finished_count = batch.end;
         run_batch(&mut runners, batch, key, stop);
         if runners.iter().any(TrialRunner::is_interrupted) {
@@ -174,7 +173,7 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
-    // The squares of each trial's numbers of messages, informed nodes and rounds are summed. These sums must fit into 128 bits.
+    // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials. The sums must fit into 128 bits.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
     (largest * largest).checked_mul(count.into()).ok_or(TrialsError::TooMuch)?;
     Ok(messages)

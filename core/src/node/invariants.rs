@@ -99,7 +99,7 @@ impl Violation {
     }
 }
 
-/// A condition on the state of a cluster. The error says why it does not hold, or is empty.
+/// A condition on the state of a cluster. An error says why the condition does not hold, and is empty if no reason is given.
 type Condition<N> = dyn FnMut(View<'_, N>) -> Result<(), String>;
 
 struct Invariant<N> {
@@ -195,13 +195,13 @@ impl<N> Invariants<N> {
                 InvariantKind::Sometimes => !invariant.has_held,
                 InvariantKind::Eventually => false,
             };
-            if needs_check {
-                let result = (invariant.holds)(View(state));
-                invariant.has_held = result.is_ok();
-                if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {
-                    violation =
-                        Some(Violation::new(invariant.name, "after the event", state.time(), &reason));
-                }
+            if !needs_check {
+                continue;
+            }
+            let result = (invariant.holds)(View(state));
+            invariant.has_held = result.is_ok();
+            if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {
+                violation = Some(Violation::new(invariant.name, "after the event", state.time(), &reason));
             }
         }
         violation
@@ -221,10 +221,7 @@ impl<N> Invariants<N> {
 
     /// Returns the [`sometimes`](Invariants::sometimes) conditions, and whether each of them has held.
     pub fn reached(&self) -> Vec<(&'static str, bool)> {
-        let mut reached = Vec::new();
-        for Invariant { name, kind, has_held, .. } in &self.0 {
-            reached.extend((*kind == InvariantKind::Sometimes).then_some((*name, *has_held)));
-        }
-        reached
+        let sometimes = self.0.iter().filter(|invariant| invariant.kind == InvariantKind::Sometimes);
+        sometimes.map(|invariant| (invariant.name, invariant.has_held)).collect()
     }
 }

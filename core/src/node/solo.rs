@@ -27,7 +27,7 @@ pub struct Solo<N: Node> {
     start_effects: Vec<EffectOf<N>>,
     /// Open requests to services: the number that the node gave to each request, and the service.
     open_requests: Vec<(u64, Service)>,
-    /// The state of the last sync.
+    /// The durable state as of the node's last sync.
     synced: N::Durable,
 }
 
@@ -48,15 +48,8 @@ impl SoloHost {
         let SoloHost { me, members, adjacency, keys, incarnation, now } = self;
         let earlier = EarlierInputs::Known(earlier);
         let rng = RngScope { run: keys, incarnation: *incarnation, source, earlier };
-        HandlerEnv {
-            me: *me,
-            host_time: *now,
-            now: *now,
-            members,
-            adjacency,
-            value_sizes: &ValueSizes::NONE,
-            rng,
-        }
+        let (me, now, value_sizes) = (*me, *now, &ValueSizes::NONE);
+        HandlerEnv { me, host_time: now, now, members, adjacency, value_sizes, rng }
     }
 }
 
@@ -128,18 +121,15 @@ impl<N: Node> Solo<N> {
     #[track_caller]
     pub fn answer(&mut self, request_id: u64, answer: Result<Answer, Rejection>) -> Vec<EffectOf<N>> {
         let index = self.open_requests.iter().position(|(id, _)| *id == request_id);
+        let open = &self.open_requests;
         let index = index.unwrap_or_else(|| {
-            panic!(
-                "the node has no open request {request_id} to a service, but these: {:?}",
-                self.open_requests
-            )
+            panic!("the node has no open request {request_id} to a service, but these: {open:?}")
         });
         let (_, service) = self.open_requests.remove(index);
         self.dispatch_input(Input::Answer(request_id, Box::new(answer)), Source::Service(service))
     }
 
-    /// Advances the time and fires the timers that are due, in the order of their times. Returns each timer with the effects of its
-    /// handler.
+    /// Advances the time and fires the timers that are due, the earliest first. Returns each timer with the effects of its handler.
     pub fn elapse(&mut self, span: Span) -> Vec<(N::Timer, Vec<EffectOf<N>>)> {
         let until = self.host.now + span;
         let mut fired = Vec::new();
@@ -195,13 +185,7 @@ impl<N: Node> Solo<N> {
             self.synced = sync.state.clone();
         }
         let effects = outbox.effects();
-        self.track_effects(&effects);
-        effects
-    }
-
-    /// Updates the pending timers and the open requests to services.
-    fn track_effects(&mut self, effects: &[EffectOf<N>]) {
-        for effect in effects {
+        for effect in &effects {
             match effect {
                 Effect::SetTimer(timer, delay) => {
                     self.timers.retain(|(_, other)| other != timer);
@@ -212,5 +196,6 @@ impl<N: Node> Solo<N> {
                 Effect::Send(..) | Effect::Reply(..) | Effect::Reject(..) | Effect::Emit(_) => {}
             }
         }
+        effects
     }
 }

@@ -127,12 +127,8 @@ impl Node for GossipSub {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Ctx<'_>) {
         match message {
-            Message::Publish { message, hops } => {
-                self.receive(from, Arrival { value: message, hops, route: Route::Mesh }, ctx)
-            }
-            Message::Answer { message, hops } => {
-                self.receive(from, Arrival { value: message, hops, route: Route::Request }, ctx)
-            }
+            Message::Publish { message, hops } => self.receive(from, message, hops, Route::Mesh, ctx),
+            Message::Answer { message, hops } => self.receive(from, message, hops, Route::Request, ctx),
             Message::Graft => self.mesh.on_graft(from, ctx),
             Message::Prune => self.mesh.on_prune(from, ctx),
             Message::IHave { ids } => self.request_missing(from, ids, ctx),
@@ -214,17 +210,18 @@ impl GossipSub {
     }
 
     /// Handles a copy of a value. If the value is new, tells the mesh to send no further copies, and starts validating the value.
-    fn receive(&mut self, from: NodeId, arrival: Arrival, ctx: &mut Ctx<'_>) {
-        let (id, config) = (fingerprint(&arrival.value), ctx.config());
+    fn receive(&mut self, from: NodeId, value: Value, hops: u32, route: Route, ctx: &mut Ctx<'_>) {
+        let (id, config) = (fingerprint(&value), ctx.config());
         self.cache.entry(id).add_holder(from);
         if self.has_received(id) {
-            return ctx.emit(Event::Redundant { value: arrival.value });
+            return ctx.emit(Event::Redundant { value });
         }
-        if config.idontwant.is_some_and(|min_size| ctx.size_of(&arrival.value) >= min_size) {
+        if config.idontwant.is_some_and(|min_size| ctx.size_of(&value) >= min_size) {
             for peer in self.mesh.peers().filter(|peer| *peer != from) {
                 ctx.send(peer, Message::IDontWant { id });
             }
         }
+        let arrival = Arrival { value, hops, route };
         if config.validation == Span::ZERO {
             return self.deliver(arrival, ctx);
         }

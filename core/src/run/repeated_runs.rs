@@ -44,11 +44,11 @@ pub struct Judgement {
     pub verdict: Verdict,
     /// The failure's [`Summary::fingerprint`], or `None` if the run passes.
     pub fails: Option<String>,
-    /// The workload values that the judge's problems name, such as lost broadcast values.
+    /// The values that the judge's problems are about, such as lost broadcast values.
     pub values: Vec<Value>,
     /// Number of disks that were lost.
     pub wipes: u64,
-    /// Number of deviations that were not injected, because their message or input did not occur. In `explore`, this indicates nondeterminism.
+    /// Number of deviations whose message or input did not occur. In `explore`, they mean that the nodes are nondeterministic.
     pub missed: usize,
 }
 
@@ -69,8 +69,8 @@ impl Judgement {
     }
 }
 
-/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No protocol can prevent such a loss. In
-/// counter workloads `values` is empty, and the question is whether any increment was lost in this way.
+/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No protocol can prevent this.
+/// Counter workloads pass no values. The result then says whether any increment was lost in this way.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));

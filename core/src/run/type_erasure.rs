@@ -1,4 +1,4 @@
-//! Implements [`Protocol`] for node types. Apart from the simulator, this is all code that is compiled for each node type.
+//! Implements [`Protocol`] for node types. Only this module and the simulator are compiled again for each node type.
 
 use std::ops::Range;
 
@@ -84,7 +84,7 @@ impl<'a> Detail<'a> {
         matches!(self, Detail::Everything)
     }
 
-    /// Returns the only figures that are read, or `None` if all may be read.
+    /// Returns the figures that the caller needs, or `None` if it needs all.
     fn figures(self) -> Option<&'a [&'a str]> {
         if let Detail::Figures(figures) = self { Some(figures) } else { None }
     }
@@ -167,10 +167,8 @@ impl RunPlan {
         let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
         let mut summary =
             summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
-        if summary.verdict == Verdict::Unknown
-            && history.iter().all(|entry| entry.phase == Phase::Final)
-            && N::invariants().can_fail()
-        {
+        let has_no_load = || history.iter().all(|entry| entry.phase == Phase::Final);
+        if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
             summary.pass_by_invariants();
         }
         summary.set_disk_counters(sim.disk_counters());
@@ -182,7 +180,7 @@ impl RunPlan {
             verdict: if ended_normally { summary.verdict } else { Verdict::Fail },
             // If the run did not end normally, its other problems are consequences of that.
             problems: if ended_normally { summary.problems } else { problem.into_iter().collect() },
-            // Faults that deviations added come last. They cut no links.
+            // Leave out the trailing entries, which belong to faults that deviations added. Such faults cut no links.
             cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
             faults,
             missed: sim.missed_deviations(),
@@ -229,9 +227,9 @@ fn context<'a, N: Node<Workload: Workload>>(
 
 /// Adds the results of the `sometimes` invariants to the summary, as (name, whether it ever held).
 fn with_reached(mut summary: Summary, reached: Vec<(&'static str, bool)>) -> Summary {
-    let parts =
-        reached.iter().map(|(name, has_held)| format!("{name}: {}", if *has_held { "yes" } else { "no" }));
-    let parts: Vec<String> = parts.collect();
+    let describe =
+        |(name, has_held): &(&str, bool)| format!("{name}: {}", if *has_held { "yes" } else { "no" });
+    let parts: Vec<String> = reached.iter().map(describe).collect();
     if !parts.is_empty() {
         summary.rows.push(("sometimes", parts.join("; ")));
     }
@@ -278,10 +276,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         }
         let plan = RunPlan::from_setup(&self.setup);
         let summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
-        Judgement {
-            missed,
-            ..Judgement::from_summary(&summary.with_run_warnings(self.scenario), self.scenario)
-        }
+        let summary = summary.with_run_warnings(self.scenario);
+        Judgement { missed, ..Judgement::from_summary(&summary, self.scenario) }
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {
@@ -294,7 +290,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
         const MAX_SNAPSHOT_NODES: u32 = 100_000;
-        // Invariants and traffic are observed from the start of a run.
+        // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a snapshot.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
         if is_observed || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
@@ -312,8 +308,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         {
             return Ok(None);
         }
-        Ok(summarize_run::<N>(scenario, RunPlan::from_setup(setup), run, Detail::NoDigest)
-            .fingerprint(scenario))
+        let summary = summarize_run::<N>(scenario, RunPlan::from_setup(setup), run, Detail::NoDigest);
+        Ok(summary.fingerprint(scenario))
     }
 }
 
@@ -325,10 +321,6 @@ pub struct FinishedRun<'a, N: Node, W> {
     pub problem: Option<Problem>,
     /// Conditions that should hold sometimes, and whether they did.
     pub reached: Vec<(&'static str, bool)>,
-}
-
-fn broken_invariant(violation: Option<Violation>) -> Option<Problem> {
-    violation.map(|Violation { name, text }| Problem::new(format!("invariant: {name}"), text))
 }
 
 /// Runs a cluster to its end, and checks the invariants of its nodes.
@@ -370,7 +362,8 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
     let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };
-    let problem = broken_invariant(broken.or(unmet)).or(aborted).or_else(|| run_end.into_problem());
+    let to_problem = |Violation { name, text }| Problem::new(format!("invariant: {name}"), text);
+    let problem = broken.or(unmet).map(to_problem).or(aborted).or_else(|| run_end.into_problem());
     if problem.is_none() {
         sim.report_in_flight();
     }

@@ -20,7 +20,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(due, ScheduledEvent::Alarm(slot).into());
     }
 
-    /// Runs the handler of a due timer, or queues the timer if the node is blocked. Ignores a timer with a stale `generation`.
+    /// Runs the handler of a due timer, or queues the timer if the node is blocked. Ignores the timer if it has been set again or cancelled
+    /// since the call of `set_timer` that `generation` identifies.
     pub(super) fn fire_timer(&mut self, id: NodeId, timer: N::Timer, generation: u64) {
         if self.fault_injector.is_some()
             && self.hosts[id.index()].cold_state_mut().timers.is_pending(timer, generation)

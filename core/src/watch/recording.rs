@@ -43,7 +43,7 @@ pub use values::value_label as label;
 pub struct Recording {
     /// Messages between nodes, ordered by the time at which they were delivered or dropped.
     pub messages: Vec<Message>,
-    /// Indices of the messages that were dropped by a limit of bandwidth or size.
+    /// Indices of the messages that could not be sent, because they were too long or the send queue was full.
     pub unsent: BTreeSet<u32>,
     /// Indices of the messages in `unsent` that were too long.
     pub too_long: BTreeSet<u32>,
@@ -53,7 +53,7 @@ pub struct Recording {
     pub missed: Vec<(u32, u32)>,
     /// Starts, crashes and pauses of nodes.
     pub lives: Vec<(Time, NodeId, Lifecycle)>,
-    /// The timers that fired; for a page only the first 100,000. The number is an index into `timers`.
+    /// The timers that fired, as (time, node, index into `timers`). A recording for a page keeps only the first 100,000.
     pub firings: Vec<(Time, NodeId, u16)>,
     /// Membership events: changes in a node's view of which peers are alive.
     pub beliefs: Vec<(Time, NodeId, membership::Event)>,
@@ -75,20 +75,20 @@ pub struct Recording {
     pub functions: Names,
     /// Labels of the values that spread.
     pub values: Vec<String>,
-    /// Bodies of the first messages of the time window.
+    /// Bodies of messages, from the start of the recorder's time window until a memory limit is reached.
     pub bodies: Texts,
     /// The time of the last event.
     pub ended: Time,
-    /// The values themselves, in the order of `values`. Empty if nodes emit events about their values.
+    /// The value that each label in `values` stands for. Empty if nodes emit events about their values.
     pub given: Vec<Value>,
-    /// The first read of each value since a node's last start, as (time, node, value index). Empty if nodes emit events about their values.
+    /// When a read first returned a value after a start of the node, as (time, node, value index). Empty if nodes emit events about values.
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
 }
 
 impl Recording {
-    /// Returns the limit of bandwidth or size that dropped the message with this index, if any.
+    /// Returns why the message with this index could not be sent: it was too long, or the send queue was full. `None` if it was sent.
     pub fn send_failure(&self, index: u32) -> Option<SendFailure> {
         let failure =
             if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull };
@@ -133,7 +133,7 @@ pub struct ValueUpdate {
     pub node: NodeId,
     /// Index of the value in [`Recording::values`].
     pub value: u32,
-    /// What happened.
+    /// What happened to the value at the node.
     pub how: UpdateKind,
     /// Index of the message that delivered the value, if any.
     pub message: Option<u32>,

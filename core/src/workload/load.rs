@@ -1,5 +1,4 @@
-//! The load: when clients send requests, and which client sends to which node, distributed as in Maelstrom. This module knows no
-//! request.
+//! The load: when clients send requests, and to which nodes, with Maelstrom's distributions. This module does not know what a request is.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,17 +85,14 @@ impl Load {
     pub fn validation_error(&self) -> Option<(&'static str, String)> {
         let rate = self.rate;
         if !(0.0..=1e6).contains(&rate) {
-            return Some((
-                "rate",
-                format!("{rate} is not a valid rate; write operations per second, from 0 to 1000000"),
-            ));
+            let error = format!("{rate} is not a valid rate; write operations per second, from 0 to 1000000");
+            return Some(("rate", error));
         }
         Some(("size", self.size?.validation_error()?))
     }
 
-    /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Worker i sends its requests
-    /// to node i mod the number of nodes. `draw_request` draws each request, and says whether the request may take effect without a
-    /// response.
+    /// Draws operations at intervals that are uniform in [0, 2 / rate), as Maelstrom's generator does. Client i sends its requests to
+    /// node i mod the number of nodes. `draw_request` returns a random request, and whether that request only reads or may write.
     pub fn draw<Q>(
         &self,
         members: &Members,
@@ -127,7 +123,8 @@ impl Load {
 
 /// Declares the `Config` of a workload: a field `load`, and the given fields. A scenario file has all their keys in one object.
 ///
-/// With `#[serde(flatten)]`, errors would lose their position and the allowed keys, and `load` could have no defaults of its own.
+/// `#[serde(flatten)]` would be simpler, but its errors name neither a position nor the allowed keys, and `load` could not have
+/// defaults for each workload.
 macro_rules! config_with_load {
     (
         schema_name: $name:literal,

@@ -1,7 +1,7 @@
 //! A small HTTP server for one user on the same machine. It knows nothing about scenarios.
 //!
-//! Each connection has one request, whose body needs a `Content-Length`. The exact `Host` protects against DNS rebinding. A random token
-//! keeps out other users of the machine and other pages in the browser.
+//! Each connection has one request, whose body needs a `Content-Length`. The `Host` header must match exactly, to prevent DNS rebinding.
+//! A random token in the URL keeps out other users of the machine and other pages in the browser.
 
 use std::hash::BuildHasher as _;
 use std::io::{self, BufRead, BufReader, Read, Write as _};
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use crate::cli::progress::now;
 
-/// Maximum size of the request line and the headers, in bytes. Browsers also send the cookies of other local servers.
+/// Maximum size of the request line and the headers, in bytes. It is generous, because browsers send the cookies of all local servers.
 const MAX_HEAD_BYTES: u64 = 32 << 10;
 /// Maximum size of a request's body, in bytes.
 const MAX_BODY_BYTES: usize = 1 << 20;
@@ -122,7 +122,7 @@ impl Server {
     /// Returns the path after the token, if the request is allowed.
     fn authorize<'a>(&self, head: &'a Head) -> Option<&'a str> {
         let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
-        // Pages of other origins cannot send `X-Token`, since no response has CORS headers.
+        // Requests other than GET need the header `X-Token`. Pages of other origins cannot send it, since no response has CORS headers.
         let has_token_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
         let has_right_host = head.values("host") == [self.host.as_str()];
         (has_right_host && self.is_token(token) && (head.method == "GET" || has_token_header)).then_some(path)

@@ -40,7 +40,7 @@ pub(super) enum Workers {
     Random,
 }
 
-/// Returns the scenario document for the options of `test`. Errors in it name the option instead of the key.
+/// Returns the scenario document for the options of `test`. Its errors name the option, such as `--loss`, instead of the scenario key.
 pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, Failure> {
     let workloads: Vec<&str> = protocols.one_for_each_workload().map(|protocol| protocol.workload).collect();
     let Some(default_protocol) = protocols.iter().find(|protocol| protocol.workload == args.workload) else {
@@ -50,14 +50,11 @@ pub(super) fn scenario(protocols: &Protocols, args: &Args) -> Result<Document, F
     let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
     let seconds = |seconds: f64| quote(&format!("{}ns", (seconds * 1e9).round()));
     let millis = |millis: f64| quote(&format!("{}ns", (millis * 1e6).round()));
+    let (mean, max) = (millis(args.latency), millis(2.0 * args.latency));
     let latency = match args.latency_dist {
-        Distribution::Constant => format!("{{ \"constant\": {} }}", millis(args.latency)),
-        Distribution::Uniform => {
-            format!("{{ \"uniform\": {{ \"min\": \"0s\", \"max\": {} }} }}", millis(2.0 * args.latency))
-        }
-        Distribution::Exponential => {
-            format!("{{ \"exponential\": {{ \"mean\": {} }} }}", millis(args.latency))
-        }
+        Distribution::Constant => format!("{{ \"constant\": {mean} }}"),
+        Distribution::Uniform => format!("{{ \"uniform\": {{ \"min\": \"0s\", \"max\": {max} }} }}"),
+        Distribution::Exponential => format!("{{ \"exponential\": {{ \"mean\": {mean} }} }}"),
     };
     let (profile, default_workers) = match effective_profile(args) {
         ProfileName::Ideal => ("ideal", Workers::InTurn),
@@ -137,7 +134,7 @@ fn default_timeout(args: &Args) -> String {
     format!("\"{}ns\"", maelstrom_timeout(&args.workload, latency).as_nanos())
 }
 
-/// Returns the optional settings of the workload that were given, as JSON members that each begin with a comma.
+/// Formats the optional workload settings that the user gave, for appending to a JSON object: `, "key_count": 5, "max_txn_length": 4`.
 fn format_optional_settings(args: &Args) -> String {
     let models = (!args.consistency_models.is_empty()).then(|| format!("{:?}", args.consistency_models));
     let number = |number: Option<u32>| number.map(|number| number.to_string());
@@ -173,9 +170,7 @@ pub(super) fn nemesis_kinds(args: &Args) -> Vec<&str> {
 /// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".
 fn parse_concurrency(text: &str, nodes: u32) -> Result<u32, Failure> {
     let (number, factor) = text.strip_suffix('n').map_or((text, 1), |number| (number, nodes));
-    let error = || {
-        Failure::usage(format!("--concurrency {text}: write a number, or a multiple of the nodes such as 4n"))
-    };
+    let error = || format!("--concurrency {text}: write a number, or a multiple of the nodes such as 4n");
     let clients = number.parse::<u32>().ok().and_then(|number| number.checked_mul(factor));
-    clients.filter(|clients| *clients > 0).ok_or_else(error)
+    clients.filter(|clients| *clients > 0).ok_or_else(|| Failure::usage(error()))
 }

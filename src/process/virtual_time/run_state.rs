@@ -52,12 +52,12 @@ struct ProgramRunState {
     members: Members,
     /// The startup state of each node, by index.
     nodes: Vec<NodeStartup>,
-    /// The `kill` faults of the run.
     kills: Vec<Fault>,
     /// Whether processes may be forked from templates.
     may_fork: bool,
     /// Caveats of this run, each with the first node that it affected.
     caveats: Vec<(NodeId, Caveat)>,
+    /// The JSON fields of the `topology` request.
     topology: String,
     open_requests: OpenRequests,
     /// Unanswered client calls with their requests, by operation number.
@@ -108,7 +108,7 @@ impl fmt::Debug for SharedRunState {
     }
 }
 
-/// This type is the node's `Config`, which must implement `Hash`. The type contains no settings, so nothing is hashed.
+/// A node's `Config` must implement `Hash`. This one contains no settings, so nothing is hashed.
 impl Hash for SharedRunState {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
@@ -148,8 +148,8 @@ impl SharedRunState {
             processor: PinnedCpu::pin(),
         };
         // An error of `mode` is ignored here, because each node reports the same error at its start.
-        if spawn_mode != SpawnMode::None && matches!(pool.mode(&setup.members), Ok(StepMode::Lockstep { .. }))
-        {
+        let is_lockstep = || matches!(pool.mode(&setup.members), Ok(StepMode::Lockstep { .. }));
+        if spawn_mode != SpawnMode::None && is_lockstep() {
             pool.fill_idle_pool(setup.members.iter().count());
         }
         SharedRunState { shared: Some(Arc::new(Mutex::new(shared))) }
@@ -222,9 +222,8 @@ impl ProgramRunState {
     /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send
     /// `topology` again after a `kill`.
     fn record_start_and_check_kill(&mut self, node: NodeId, now: Time) -> bool {
-        let Some(previous_start) = self.nodes[node.index()].last_started_at.replace(now) else {
-            return false;
-        };
+        let previous_start = self.nodes[node.index()].last_started_at.replace(now);
+        let Some(previous_start) = previous_start else { return false };
         let affects_node = |fault: &Fault| fault.hosts().is_some_and(|nodes| nodes.contains(node));
         self.kills.iter().any(|fault| (previous_start..now).contains(&fault.at) && affects_node(fault))
     }

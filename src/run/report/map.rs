@@ -29,7 +29,7 @@ pub(super) struct Availability {
     ok_fraction: Quotient,
 }
 
-/// Message counts: for all messages, for messages between clients and nodes, and for messages between nodes and services.
+/// Message counts. `clients` counts messages to and from clients, and `servers` those among nodes and services.
 #[derive(Serialize)]
 pub(super) struct Net {
     all: NetCounts,
@@ -51,12 +51,10 @@ struct NetCounts {
 impl<'a> Results<'a> {
     pub(super) fn new(scenario: &Scenario, summary: &'a Summary) -> Results<'a> {
         let Summary { stats, workload, .. } = summary;
+        let validity = availability_verdict(scenario, summary).into();
         Results {
             stats,
-            availability: Availability {
-                valid: availability_verdict(scenario, summary).into(),
-                ok_fraction: stats.availability(),
-            },
+            availability: Availability { valid: validity, ok_fraction: stats.availability() },
             net: Net::new(summary),
             workload: RawValue::from_string(workload.clone()).expect("the figures are JSON"),
             valid: verdict(scenario, summary).into(),
@@ -80,24 +78,22 @@ fn availability_verdict(scenario: &Scenario, summary: &Summary) -> Verdict {
 impl Net {
     fn new(summary: &Summary) -> Net {
         let Summary { counters, greetings: setup_messages, .. } = summary;
-        let client_sent = setup_messages + counters.invocations + counters.answers;
+        let op_count = counters.invocations;
+        let client_sent = setup_messages + op_count + counters.answers;
         let client_received = client_sent - counters.requests_dropped;
-        let with_per_op = |sent, received| NetCounts {
-            msgs_per_op: (counters.invocations > 0)
-                .then(|| Quotient::from_fraction(sent, counters.invocations)),
-            ..NetCounts::new(sent, received)
+        let per_op = |sent| (op_count > 0).then(|| Quotient::from_fraction(sent, op_count));
+        let counts = |sent, recv_count, msgs_per_op| NetCounts {
+            send_count: sent,
+            recv_count,
+            msg_count: sent,
+            msgs_per_op,
         };
+        let all_sent = counters.sent + client_sent;
         Net {
-            all: with_per_op(counters.sent + client_sent, counters.delivered + client_received),
-            clients: NetCounts::new(client_sent, client_received),
-            servers: with_per_op(counters.sent, counters.delivered),
+            all: counts(all_sent, counters.delivered + client_received, per_op(all_sent)),
+            clients: counts(client_sent, client_received, None),
+            servers: counts(counters.sent, counters.delivered, per_op(counters.sent)),
             valid: Verdict::Pass.into(),
         }
-    }
-}
-
-impl NetCounts {
-    fn new(sent: u64, received: u64) -> NetCounts {
-        NetCounts { send_count: sent, recv_count: received, msg_count: sent, msgs_per_op: None }
     }
 }

@@ -10,7 +10,7 @@ use crate::base::text::format_bytes;
 use crate::run::report::sentence::format_duration;
 use crate::scenario::{Scenario, TopologySeed};
 
-/// The caveat of a confidence interval over runs that all have the same random graph.
+/// The warning that is added to a confidence interval if all runs have the same random graph.
 pub(crate) const SHARED_GRAPH: &str = "all seeds share one random graph, so intervals hold only for this graph; \
      --set topology_seed=run draws one for each seed";
 
@@ -72,8 +72,7 @@ impl Findings<'_> {
 
     /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::meets_requirements`].
     ///
-    /// Points with too few runs are skipped: the upper confidence bound on a point's failure rate must be at most twice the lowest such bound
-    /// in this environment.
+    /// Skips points with too few runs: those whose upper confidence bound on the failure rate is over twice the lowest in this environment.
     pub fn best(&self, environment: &Point) -> Option<(usize, f64)> {
         let in_environment = |index: &usize| self.points[*index].environment() == *environment;
         self.best_by(COST, &(0..self.points.len()).filter(in_environment).collect::<Vec<_>>())
@@ -83,8 +82,8 @@ impl Findings<'_> {
     pub(super) fn best_by(&self, figure: &str, indices: &[usize]) -> Option<(usize, f64)> {
         let rows = || indices.iter().map(|index| (*index, &self.survey.points[*index]));
         let min_upper_bound = rows().map(|(_, row)| row.rate().high).fold(1.0, f64::min);
-        let candidates = rows()
-            .filter(|(_, row)| self.meets_requirements(row) && row.rate().high <= 2.0 * min_upper_bound);
+        let has_enough_runs = |row: &Row| row.rate().high <= 2.0 * min_upper_bound;
+        let candidates = rows().filter(|(_, row)| self.meets_requirements(row) && has_enough_runs(row));
         let costs = candidates.filter_map(|(index, row)| Some((index, self.quantiles(row, figure)?.p50)));
         costs.min_by(|(_, a), (_, b)| a.total_cmp(b))
     }
@@ -159,7 +158,7 @@ impl Findings<'_> {
         answer
     }
 
-    /// Returns a sentence, with a leading space, on the median latency at the first and the last grid point where it is finite.
+    /// Compares the median latency of the first and the last grid point that have a finite one. The sentence begins with a space.
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
@@ -293,12 +292,11 @@ impl Findings<'_> {
                 && row.rate().low <= best_row.rate().high
                 && self.quantiles(row, COST).is_some_and(|stats| stats.p50 < cost)
         };
-        if let Some((point, Row { failures, runs, .. })) =
-            points.iter().zip(&survey.points).find(is_contender)
-        {
+        let contender = points.iter().zip(&survey.points).find(is_contender);
+        if let Some((point, Row { failures, runs, .. })) = contender {
+            let name = point.short_label();
             answer += &format!(
-                " But {} is cheaper and failed in only {failures} of {runs} runs: more seeds would tell them apart.",
-                point.short_label()
+                " But {name} is cheaper and failed in only {failures} of {runs} runs: more seeds would tell them apart."
             );
         }
         answer

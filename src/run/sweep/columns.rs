@@ -70,7 +70,7 @@ pub fn columns(
     }
     let mut columns = Vec::new();
     for name in requested {
-        // Accept JSON keys as well as names.
+        // Also accept the JSON key of a duration, which is its name followed by `_ns`.
         let column = find_column(workload, name).or_else(|| find_column(workload, name.strip_suffix("_ns")?));
         columns.push(column.ok_or_else(|| describe_unknown_figure(workload, name))?);
     }
@@ -90,10 +90,10 @@ fn describe_unknown_figure(workload: &[Figure], name: &str) -> String {
     format!("there is no figure `{name}`{hint}\n  figures: {}", names.join(", "))
 }
 
-/// Headline figures of earlier versions. Tables show these figures if stored runs lack a current default column.
+/// The default columns of earlier versions. They are shown for stored runs that lack one of today's default columns.
 const FORMER_HEADLINES: [&str; 3] = ["spread_to_95", "spread_to_100", "msgs_per_op"];
 
-/// Returns the default columns that stored runs can fill. `keys` are the JSON keys of their figures.
+/// Returns the default columns for which stored runs have values. `keys` are the JSON keys of the figures in these runs.
 ///
 /// Runs of an earlier version may lack a default column. The table then also gets the default columns of that version.
 pub fn default_columns_among(
@@ -205,9 +205,8 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> St
     let mut rows = Vec::new();
     for (column, values) in columns.iter().zip(values) {
         let Some(quantiles) = Quantiles::of(column, values) else { continue };
-        let mut row = vec![Cell::left_aligned(column.heading())];
-        row.extend(quantiles.with_names().iter().map(|(_, value)| Cell::number(column.format_value(*value))));
-        rows.push(row);
+        let cells = quantiles.with_names().map(|(_, value)| Cell::number(column.format_value(value)));
+        rows.push([Cell::left_aligned(column.heading())].into_iter().chain(cells).collect());
     }
     if rows.is_empty() {
         return String::new();

@@ -1,7 +1,5 @@
-//! Decodes text files as editors and shells save them: UTF-8 with a byte-order mark, or UTF-16, which PowerShell writes when output is
-//! redirected.
-//!
-//! All other files are read as UTF-8. No other encoding is detected.
+//! Decodes text files in UTF-8, with or without a byte-order mark, and in UTF-16, which PowerShell writes when output is redirected.
+//! No other encoding is detected.
 
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 
@@ -42,9 +40,7 @@ pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let source = Cursor::new(prefix.split_off(bom_len)).chain(reader);
     Ok(match encoding {
         Encoding::Utf8 => Box::new(source),
-        Encoding::Utf16(order) => {
-            Box::new(BufReader::new(Utf16Reader { source, order, decoded: Vec::new() }))
-        }
+        Encoding::Utf16(order) => Box::new(BufReader::new(Utf16Reader { source, order, unread: Vec::new() })),
     })
 }
 
@@ -75,8 +71,8 @@ impl ByteOrder {
 struct Utf16Reader<R> {
     source: R,
     order: ByteOrder,
-    /// Decoded bytes of the last character that did not fit into the caller's buffer, in reverse order.
-    decoded: Vec<u8>,
+    /// The UTF-8 bytes of the current character that the caller has not read yet, in reverse order.
+    unread: Vec<u8>,
 }
 
 impl<R: Read> Utf16Reader<R> {
@@ -95,7 +91,7 @@ impl<R: Read> Utf16Reader<R> {
         let is_high_surrogate = (0xD800..0xDC00).contains(&first);
         let second = if is_high_surrogate { self.read_unit()? } else { None };
         let decoded = char::decode_utf16([first].into_iter().chain(second)).next();
-        Ok(decoded.map(|decoded| decoded.unwrap_or(char::REPLACEMENT_CHARACTER)))
+        Ok(decoded.map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER)))
     }
 }
 
@@ -103,11 +99,11 @@ impl<R: Read> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut count = 0;
         while count < buffer.len() {
-            if self.decoded.is_empty() {
+            if self.unread.is_empty() {
                 let Some(character) = self.read_char()? else { break };
-                self.decoded.extend(character.encode_utf8(&mut [0; 4]).bytes().rev());
+                self.unread.extend(character.encode_utf8(&mut [0; 4]).bytes().rev());
             }
-            buffer[count] = self.decoded.pop().expect("a character has a byte");
+            buffer[count] = self.unread.pop().expect("a character has a byte");
             count += 1;
         }
         Ok(count)

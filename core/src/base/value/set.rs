@@ -170,7 +170,7 @@ impl ValueSet {
         }
     }
 
-    /// Returns the sum of the fingerprints, modulo [`FINGERPRINTS`], in each of `modulus` buckets. A value is in the bucket `fingerprint % modulus`.
+    /// Groups the values into buckets by `fingerprint % modulus`. Returns each bucket's sum of fingerprints, modulo [`FINGERPRINTS`].
     ///
     /// # Panics
     /// If `modulus` is 0.
@@ -178,7 +178,7 @@ impl ValueSet {
         self.with_sums(modulus, <[u64]>::to_vec)
     }
 
-    /// Calls `f` with the [`sums`](ValueSet::sums), and returns its result.
+    /// Calls `f` with the [`bucket_sums`](ValueSet::bucket_sums), and returns its result. This saves copying the sums.
     pub fn with_sums<T>(&mut self, modulus: u64, f: impl FnOnce(&[u64]) -> T) -> T {
         match &mut self.0 {
             SetRepr::Empty => f(&vec![0; modulus as usize]),
@@ -201,10 +201,8 @@ impl ValueSet {
             SetRepr::Many(set) => {
                 let (index, values) = set.update_index();
                 let positions = index.positions_in(modulus, buckets);
-                positions
-                    .into_iter()
-                    .map(|pos| (index.fingerprint_at(pos), values.get(pos as usize)))
-                    .collect()
+                let entry = |pos| (index.fingerprint_at(pos), values.get(pos as usize));
+                positions.into_iter().map(entry).collect()
             }
         }
     }
@@ -217,19 +215,18 @@ impl ValueSet {
         }
     }
 
-    /// Compares some of `modulus` buckets with a peer's fingerprints in them, `remote`. Returns the values that the peer lacks, in order of
-    /// arrival, and the fingerprints that only the peer has.
+    /// Compares the values whose `fingerprint % modulus` is in `buckets` with `remote`, a peer's fingerprints in the same buckets. Returns
+    /// the values that the peer lacks, in order of arrival, and the fingerprints that only the peer has.
     ///
     /// # Panics
     /// If `modulus` is 0.
     pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
         let SetRepr::Many(set) = &mut self.0 else {
             let local = self.values_in_buckets(modulus, buckets);
-            let missing =
-                remote.iter().copied().filter(|hash| local.iter().all(|(local_hash, _)| local_hash != hash));
-            let missing = missing.collect();
+            let is_remote_only = |hash: &u64| local.iter().all(|(local_hash, _)| local_hash != hash);
+            let remote_only = remote.iter().copied().filter(is_remote_only).collect();
             let local_only = local.into_iter().filter(|(hash, _)| !remote.contains(hash));
-            return (local_only.map(|(_, value)| value.clone()).collect(), missing);
+            return (local_only.map(|(_, value)| value.clone()).collect(), remote_only);
         };
         let (index, values) = set.update_index();
         index.diff_buckets(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
@@ -239,8 +236,9 @@ impl ValueSet {
     pub fn values_with_fingerprints(&mut self, hashes: &[u64]) -> Vec<Value> {
         match &mut self.0 {
             SetRepr::Empty => Vec::new(),
-            SetRepr::One(only) if hashes.contains(&fingerprint(only)) => vec![only.clone()],
-            SetRepr::One(_) => Vec::new(),
+            SetRepr::One(only) => {
+                hashes.contains(&fingerprint(only)).then(|| only.clone()).into_iter().collect()
+            }
             SetRepr::Many(set) => {
                 let (index, values) = set.update_index();
                 index.find_by_fingerprints(hashes, |pos| values.get(pos as usize).clone())

@@ -31,7 +31,7 @@ impl ValueSizes {
         self.draw_size(value.identity())
     }
 
-    /// Returns the sum of the sizes, in bytes, of all values that `hash_payload` passes to a hasher.
+    /// Returns the total size of the values in a payload, in bytes. `hash_payload` must hash the payload, which visits each value in it.
     pub fn total(&self, hash_payload: &dyn Fn(&mut dyn Hasher)) -> u64 {
         let mut sum = SizeSum { sizes: self, bytes: 0 };
         if *self != ValueSizes::NONE {
@@ -54,7 +54,7 @@ impl ValueSizes {
     }
 }
 
-/// A `Hasher` that computes no hash, but adds up the sizes of values. Only values hash through `write_i128`.
+/// A `Hasher` that computes no hash, but adds up the sizes of values. Of all types in a payload, only [`Value`] calls `write_i128`.
 struct SizeSum<'a> {
     sizes: &'a ValueSizes,
     bytes: u64,

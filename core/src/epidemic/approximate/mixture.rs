@@ -31,7 +31,7 @@ struct Normal {
     variance: f64,
 }
 
-/// A mixture of normal distributions, in bins.
+/// A mixture of normal distributions of the number of informed nodes. Each bin holds one distribution, for a narrow range of means.
 #[derive(Clone, Debug)]
 pub(super) struct Mixture {
     nodes: f64,

@@ -8,10 +8,10 @@ use crate::epidemic::exact::mass::Mass;
 use crate::epidemic::exact::trajectory::{SpreadState, rounds_to_all};
 use crate::epidemic::{NoAnswer, RoundsToAll, Setting};
 
-/// Mean number of uninformed nodes at which the late phase begins, which tracks their exact number.
+/// The late phase begins when the mean number of uninformed nodes falls to this value. In that phase their exact number is tracked.
 const MAX_LATE_UNINFORMED: f64 = 1_000.0;
 
-/// Minimum mean deliveries per sender for skipping the exact early phase. With fewer, the relative variance is too large.
+/// The exact early phase may be skipped if a sender delivers this many messages on average. With fewer, the count varies too much.
 const MIN_DELIVERIES_PER_SENDER: f64 = 400.0;
 
 /// Fixed cost of a round, and of each quadrature point, in multiply-adds.
@@ -48,7 +48,7 @@ impl EpidemicState {
             }
             middle.add(1.0, 0.0, 1.0);
         }
-        // The table is large enough: `add_binomial` cuts off a distribution with this mean before 4 times the mean.
+        // `add_binomial` drops the tail of a distribution before 4 times `MAX_LATE_UNINFORMED`, so a table of 5 times that size is enough.
         let late = Mass::empty(5 * MAX_LATE_UNINFORMED as usize, 0);
         let next_late = late.clone();
         let model = PushModel::new(setting);
@@ -88,11 +88,12 @@ impl EpidemicState {
 
     /// Returns the expected node counts and the probability that all nodes are informed, summed over the three phases.
     pub(super) fn summarize(&self) -> SpreadState {
-        let (mut mass, mut informed, mut uninformed) =
-            (self.middle.mass(), self.middle.mean_informed(), self.middle.mean_uninformed());
+        let mut mass = self.middle.mass();
+        let (mut informed, mut uninformed) = (self.middle.mean_informed(), self.middle.mean_uninformed());
         for (count, p) in self.early.iter().flat_map(EarlyPhase::distribution) {
-            (mass, informed, uninformed) =
-                (mass + p, informed + p * count, uninformed + p * (self.nodes - count));
+            mass += p;
+            informed += p * count;
+            uninformed += p * (self.nodes - count);
         }
         let (late_p_not_all, late_uninformed) = (self.late.p_not_all(), self.late.mean());
         let informed = informed + (late_p_not_all + self.late.probability(0)) * self.nodes - late_uninformed;

@@ -1,7 +1,7 @@
 //! Push, pull and push-pull, in which a round depends only on the number of informed nodes.
 //!
-//! The *kernel* is the transition matrix for one sender. With u uninformed nodes, a round of pushes applies it N - u times. All states
-//! share one loop over the senders: a state with m senders joins the loop when m steps are left.
+//! The *kernel* is the transition matrix for one sender. With u uninformed nodes, a round of pushes applies it N - u times. To save
+//! work, all states share one loop that applies the kernel: a state with m senders joins the loop when m iterations are left.
 //!
 //! Pushes do not depend on pulls. So in push-pull mode the pulls are computed first, and the pushes apply to the nodes that remain
 //! uninformed.
@@ -16,7 +16,7 @@ use crate::epidemic::{Mode, NoAnswer, RoundsToAll, Setting};
 /// Cost of one entry of a binomial or hypergeometric distribution, in multiply-adds.
 const ENTRY_COST: u64 = 8;
 
-/// Fixed cost of a round in multiply-adds, so that the budget also limits the number of cheap rounds.
+/// Fixed cost of a round, in multiply-adds. Without it, the work budget would allow a huge number of cheap rounds.
 const ROUND_COST: u64 = 10_000;
 
 /// Maximum error of the mean number of rounds until all nodes are informed.
@@ -65,8 +65,8 @@ pub(super) fn run(
     let computed_rounds = traffic_by_round.len().min(rounds as usize);
     let (final_traffic, steady_rounds) = (chain.traffic(), f64::from(rounds - computed_rounds as u32));
     let total = |count: fn(&RoundTraffic) -> f64| {
-        traffic_by_round[..computed_rounds].iter().map(count).sum::<f64>()
-            + steady_rounds * count(&final_traffic)
+        let computed: f64 = traffic_by_round[..computed_rounds].iter().map(count).sum();
+        computed + steady_rounds * count(&final_traffic)
     };
     let (messages, responses) = (total(|traffic| traffic.messages), total(|traffic| traffic.responses));
     let rounds_to_all = match detail {
@@ -125,9 +125,8 @@ impl MarkovChain<'_> {
         kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
             let mass = if uninformed < window.end { self.current.probability(uninformed) } else { 0.0 };
             if mass > 0.0 && self.has_pulls {
-                let entries_written =
-                    next.add_binomial(0, uninformed as u64, self.p_pulls_fail(uninformed), mass);
-                budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
+                let entries = next.add_binomial(0, uninformed as u64, self.p_pulls_fail(uninformed), mass);
+                budget.spend(ENTRY_COST * (entries + self.hits_pmf.len()) as u64)?;
             } else {
                 next.add(uninformed, mass);
             }
@@ -142,8 +141,8 @@ impl MarkovChain<'_> {
     fn pull(&mut self, budget: &mut Work) -> Result<(), NoAnswer> {
         for uninformed in self.current.window() {
             let (p_fail, mass) = (self.p_pulls_fail(uninformed), self.current.probability(uninformed));
-            let entries_written = self.next.add_binomial(0, uninformed as u64, p_fail, mass);
-            budget.spend(ENTRY_COST * (entries_written + self.hits_pmf.len()) as u64)?;
+            let entries = self.next.add_binomial(0, uninformed as u64, p_fail, mass);
+            budget.spend(ENTRY_COST * (entries + self.hits_pmf.len()) as u64)?;
         }
         self.next.trim();
         Ok(())
@@ -196,8 +195,8 @@ impl MarkovChain<'_> {
             // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to the mean.
             let max_uninformed = self.current.window().end.saturating_sub(1);
             let p_miss = self.p_miss(max_uninformed);
-            if max_uninformed == 0 || (p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss))
-            {
+            let is_tail_negligible = p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss);
+            if max_uninformed == 0 || is_tail_negligible {
                 return rounds_to_all(&states);
             }
             self.step(budget).ok()?;

@@ -44,7 +44,7 @@ pub(super) struct Trajectory {
     pub(super) messages: f64,
     /// The mean number of responses to pull requests.
     pub(super) responses: f64,
-    /// A bound on the relative error of every probability, apart from dropped mass.
+    /// A bound on the relative rounding error of every probability. The error from dropping tiny probabilities is in `final_mass.dropped`.
     pub(super) relative_error: f64,
     /// The number of rounds until all nodes are informed, if rounds go on without a limit.
     pub(super) rounds_to_all: Option<RoundsToAll>,
@@ -71,10 +71,10 @@ impl Trajectory {
     }
 }
 
-/// Returns statistics of the number of rounds until all nodes are informed, conditional on this happening within `states`.
+/// Returns statistics of the number of rounds until all nodes are informed, given that they are all informed in the last of `states`.
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // The probability that the last node is informed between two states. It equals both the rise of `p_all` and the fall of `p_not_all`.
-    // The difference of the smaller two numbers is more precise.
+    // Use whichever of the two is closer to 0, where floats are more precise.
     let p_completes = |pair: &[SpreadState]| match pair[1].p_all < 0.5 {
         true => pair[1].p_all - pair[0].p_all,
         false => pair[0].p_not_all - pair[1].p_not_all,

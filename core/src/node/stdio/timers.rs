@@ -1,4 +1,4 @@
-//! Timers of a node on stdin and stdout, in real time. This module does not know the node.
+//! Real-time timers of a node that runs as a process and talks over stdin and stdout. This module does not know the node.
 
 use crate::base::time::{Span, Time};
 

@@ -20,7 +20,7 @@ pub enum Overlay {
     Tree(NonZeroU32),
 }
 
-/// Returns the first node: the centre of a star, and the node that `hub_batch` applies to.
+/// Returns the first node: the centre of a star, and the node to which the setting `hub_batch` applies.
 pub(super) fn hub(members: &Members) -> Option<NodeId> {
     members.iter().next()
 }

@@ -4,7 +4,7 @@ use super::{Config, Ctx, Message};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// The mesh neighbours of a node, and the neighbours that are in back-off. The lists are short, so they are searched linearly.
+/// The mesh neighbours of a node, and the removed neighbours that it may not add again yet. Both lists are short, so searches are linear.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Mesh {
     members: Vec<Member>,
@@ -79,12 +79,10 @@ impl Mesh {
     pub(super) fn maintain(&mut self, ctx: &mut Ctx<'_>) {
         let (now, &Config { d, d_low, d_high, alive, .. }) = (ctx.now(), ctx.config());
         self.backoffs.retain(|backoff| backoff.until > now);
-        if let Some(timeout) = alive {
-            while let Some(silent_member) =
-                self.members.iter().find(|member| now.since(member.confirmed_at) > timeout)
-            {
-                self.remove(silent_member.id, Removal::Silent, ctx);
-            }
+        let is_silent =
+            |member: &&Member| alive.is_some_and(|timeout| now.since(member.confirmed_at) > timeout);
+        while let Some(member) = self.members.iter().find(is_silent) {
+            self.remove(member.id, Removal::Silent, ctx);
         }
         let mesh_size = self.members.len();
         if mesh_size < d_low.min(d) as usize {

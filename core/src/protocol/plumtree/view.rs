@@ -1,8 +1,8 @@
 //! HyParView: each node keeps a few neighbours, and a longer list of other nodes that can replace them (Leitão, Pereira and Rodrigues,
 //! "HyParView: a membership protocol for reliable gossip-based broadcast", 2007).
 //!
-//! The paper relies on TCP to notice failures. Here neighbours send each other a heartbeat in each period, and a node that does not answer a request
-//! within a period counts as failed.
+//! The paper relies on TCP to notice failures. Here neighbours exchange a heartbeat in each period. A node counts as failed if it is a
+//! neighbour and stays silent for three periods, or if it does not answer an invitation to become a neighbour within the period.
 
 use std::collections::BTreeSet;
 
@@ -99,13 +99,12 @@ pub(super) struct PartialView {
     sent_in_shuffle: Vec<NodeId>,
     /// The nodes that were asked to become neighbours, and have not answered.
     invited: BTreeSet<NodeId>,
-    /// Number of neighbour requests left in this period. The limit prevents endless requests if all candidates refuse.
+    /// Number of nodes that may still be invited in this period. The limit prevents endless invitations if all candidates refuse.
     invitations_left: u32,
     /// Changes of `active` that Plumtree has not yet applied to its tree.
     pub(super) changes: Vec<NeighbourChange>,
 }
 
-/// A neighbour that was added or removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum NeighbourChange {
     Up(NodeId),
@@ -114,7 +113,7 @@ pub(super) enum NeighbourChange {
 
 /// Number of periods without a message after which a neighbour counts as failed.
 const SILENCE_TIMEOUT_IN_PERIODS: u64 = 3;
-/// Maximum number of neighbour requests in one period, for each slot of the active view.
+/// Maximum number of invitations (`Neighbour` messages) in one period, for each slot of the active view.
 const INVITATIONS_PER_SLOT: u32 = 4;
 
 type Ctx<'a, 'b> = &'a mut Context<'b, Plumtree>;
@@ -125,7 +124,6 @@ fn send(ctx: Ctx<'_, '_>, to: NodeId, message: ViewMessage) {
     }
 }
 
-/// Returns a random node, or `None` if there is none.
 fn pick_node(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
     (!nodes.is_empty()).then(|| rng.pick_one(nodes))
 }
@@ -195,7 +193,7 @@ impl PartialView {
         self.passive.insert(node);
     }
 
-    /// Adds the nodes of a shuffle to the passive view. If the view is full, first evicts the nodes that were `sent` to the peer.
+    /// Adds the nodes of a shuffle to the passive view. To make room, prefers to evict the nodes in `sent`, which the peer now knows.
     fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
             while !self.is_known(node, ctx.me())
@@ -261,16 +259,13 @@ impl PartialView {
                 self.invite_neighbours(config, ctx);
             }
             ViewMessage::Shuffle { origin, steps, nodes } => {
-                match pick_node(&self.neighbours_except(&[from]), ctx.rng()).filter(|_| steps > 1) {
-                    Some(next_hop) => {
-                        send(ctx, next_hop, ViewMessage::Shuffle { origin, steps: steps - 1, nodes })
-                    }
-                    None => {
-                        let sample = ctx.rng().pick_many(self.passive_nodes(), nodes.len());
-                        send(ctx, origin, ViewMessage::ShuffleReply { nodes: sample.clone() });
-                        self.merge_shuffle(config, nodes, sample, ctx);
-                    }
+                let next_hop = pick_node(&self.neighbours_except(&[from]), ctx.rng());
+                if let Some(next_hop) = next_hop.filter(|_| steps > 1) {
+                    return send(ctx, next_hop, ViewMessage::Shuffle { origin, steps: steps - 1, nodes });
                 }
+                let sample = ctx.rng().pick_many(self.passive_nodes(), nodes.len());
+                send(ctx, origin, ViewMessage::ShuffleReply { nodes: sample.clone() });
+                self.merge_shuffle(config, nodes, sample, ctx);
             }
             ViewMessage::ShuffleReply { nodes } => {
                 let sent = std::mem::take(&mut self.sent_in_shuffle);
@@ -310,7 +305,7 @@ impl PartialView {
         }
     }
 
-    /// Invites one node of the passive view for each missing neighbour.
+    /// Invites one node of the passive view for each missing neighbour. Joins again if both views are empty and no invitation is open.
     fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut candidates: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
         if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {

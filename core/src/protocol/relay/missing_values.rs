@@ -6,7 +6,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::Context;
 
-/// A request for missing values, and the peer that has them.
+/// A planned or open query to `peer` for values that this node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Pull {
     peer: NodeId,
@@ -31,7 +31,7 @@ const FIRST_SILENCE_TIMEOUT: Span = Span::from_secs(3);
 /// How long a node waits for the first message from its hub when it starts later, with a blank disk.
 const BLANK_DISK_TIMEOUT: Span = Span::from_secs(1);
 
-/// How long a node waits for the next message from its hub. It doubles after each timeout, up to [`MAX_SILENCE_TIMEOUT`].
+/// How long a node waits for the next message from its hub. The time doubles after each timeout, up to [`MAX_SILENCE_TIMEOUT`].
 const SILENCE_TIMEOUT: Span = Span::from_secs(10);
 const MAX_SILENCE_TIMEOUT: Span = Span::from_secs(30);
 
@@ -44,6 +44,7 @@ impl Relay {
         }
     }
 
+    /// Returns whether `node` is known to have values that this node lacks.
     fn is_ahead(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.is_ahead(self.durable.lengths()))
     }
@@ -58,10 +59,9 @@ impl Relay {
         if candidates.is_empty() {
             return;
         }
-        let is_same_peer =
-            candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
+        let keeps_peer = candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
         candidates.retain(|node| *node != peer);
-        let target = if is_same_peer { peer } else { ctx.rng().pick_one(&candidates) };
+        let target = if keeps_peer { peer } else { ctx.rng().pick_one(&candidates) };
         self.pull = Some(Pull { peer: target, stage: PullStage::Queried });
         ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
         self.send_message(target, SendPlan::QUERY, ctx);
@@ -112,7 +112,7 @@ impl Relay {
         self.silence_timeout = SILENCE_TIMEOUT;
         let timeout = match (self.durable.lengths().sum(), ctx.now()) {
             (0, Time::ZERO) => FIRST_SILENCE_TIMEOUT,
-            // The blank disk may replace a lost one.
+            // A node that starts later without values may have lost its disk, so it queries sooner.
             (0, _) => BLANK_DISK_TIMEOUT,
             // A restarted node may have missed many values. It queries from a timer, because a host may not allow sending in `start`.
             _ => Span::ZERO,

@@ -22,7 +22,7 @@ pub enum Message {
     PingFor {
         /// Sequence number of the probe.
         number: u64,
-        /// The member.
+        /// The member to probe.
         #[serde(with = "crate::base::id::by_name")]
         member: NodeId,
         /// Piggybacked membership updates.
@@ -37,14 +37,14 @@ pub enum Message {
         /// Piggybacked membership updates.
         news: Vec<News>,
     },
-    /// Lifeguard: the sender probes the member, but has no answer yet.
+    /// A reply to `PingFor`: the sender has probed the member, but has no answer yet. Part of the Lifeguard extensions.
     Nack {
         /// Sequence number of the probe.
         number: u64,
     },
-    /// The whole table of the sender.
+    /// The sender's whole membership table.
     State {
-        /// Whether members that `entries` leaves out are alive in their first incarnation.
+        /// If `true`, each member that is not listed in `entries` is alive and in its first incarnation.
         everybody: bool,
         /// The state of members, including the sender.
         entries: Vec<News>,

@@ -25,7 +25,7 @@ pub(super) struct Journal<Q> {
     pub(super) steps: u64,
     /// Each command with the number of steps before it.
     commands: Vec<(u64, Command<Q>)>,
-    /// The value of `steps` at the last check.
+    /// The value of `steps` at the last determinism check.
     checked_steps: Cell<Option<u64>>,
     pub(super) checks_determinism: bool,
 }
@@ -56,13 +56,17 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         }
     }
 
-    /// Repeats the run so far, and panics if its digest differs.
+    /// Replays the run so far, and panics if the replay has a different digest.
     #[track_caller]
     pub(super) fn assert_deterministic(&self) {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
-        let is_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
+        let is_already_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
         let node_has_panicked = self.sim.running_handler().is_some();
-        if *checks_determinism && !is_checked && !node_has_panicked && self.replay(None) != self.digest() {
+        if *checks_determinism
+            && !is_already_checked
+            && !node_has_panicked
+            && self.replay(None) != self.digest()
+        {
             panic!("{}", describe_difference(&|observer| _ = self.replay(Some(observer))));
         }
     }
@@ -74,7 +78,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             sim = sim.with_observer(observer);
         }
         let mut commands = self.journal.commands.iter().peekable();
-        // A run that has diverged may panic. Its digest then differs.
+        // A replay that diverges may panic. Ignore the panic, because the digest already shows the divergence.
         let _quiet = QuietPanics::begin();
         _ = catch_node_panic(|| {
             sim.start_nodes();

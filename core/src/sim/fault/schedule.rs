@@ -11,27 +11,26 @@ pub struct FaultTransition {
     pub fault: usize,
 }
 
-/// What a fault does at a transition. `Begin` sorts before `End`, so that two back-to-back crashes act as one.
+/// What a fault does at a transition. `Begin` sorts before `End`, so a node stays down if one crash begins just as another ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TransitionKind {
     Begin,
-    /// The nodes of a [`Busy`](FaultKind::Busy) fault get to handle an input.
+    /// The nodes of a [`Busy`](FaultKind::Busy) fault, which are otherwise stopped, run for a moment.
     Run,
     /// The busy nodes stop again. Only for real processes.
     Stop,
     End,
 }
 
-/// Returns the next transition of a [`Busy`](FaultKind::Busy) fault, whose nodes run in short pulses. `run_time` is the length of a pulse, which is
-/// zero in the simulator.
+/// Returns the `Run` or `Stop` that follows `transition` in a [`Busy`](FaultKind::Busy) fault. `run_time` is the time from a `Run` to its
+/// `Stop`. In the simulator it is zero, and there is no `Stop`.
 pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) -> Option<FaultTransition> {
+    use TransitionKind::{Begin, End, Run, Stop};
     let FaultKind::Busy(busy) = &fault.fault else { return None };
     let (delay, kind) = match transition.kind {
-        TransitionKind::End => return None,
-        TransitionKind::Run if !run_time.is_zero() => (run_time, TransitionKind::Stop),
-        TransitionKind::Begin | TransitionKind::Run | TransitionKind::Stop => {
-            (busy.every, TransitionKind::Run)
-        }
+        End => return None,
+        Run if !run_time.is_zero() => (run_time, Stop),
+        Begin | Run | Stop => (busy.every, Run),
     };
     Some(FaultTransition { at: transition.at + delay, kind, fault: transition.fault })
 }
@@ -46,7 +45,7 @@ pub fn cancel_next_pulse(transitions: &mut Vec<FaultTransition>, fault: usize) -
     transitions.remove(index).kind == TransitionKind::Run
 }
 
-/// Inserts a transition into a sorted list, which starts with the latest transition.
+/// Inserts a transition into a list that is sorted by time, the latest first.
 pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: FaultTransition) {
     let key = |transition: &FaultTransition| (transition.at, transition.kind, transition.fault);
     let index = transitions.partition_point(|other| key(other) > key(&transition));

@@ -62,6 +62,7 @@ impl Diagram {
                 self.add_note_over_all(now, "begins", &fault(*index, spec))
             }
             TraceEvent::FaultEnds(index, spec) => self.add_note_over_all(now, "ends", &fault(*index, spec)),
+            // The first start of each node, at the beginning of the run, needs no note.
             TraceEvent::Start(_, 0) if now == Time::ZERO => {}
             TraceEvent::Start(node, _) => self.add_note(now, *node, "starts"),
             TraceEvent::Crash(node) => self.add_note(now, *node, "crashes"),
@@ -100,12 +101,9 @@ impl Diagram {
                 self.add_message(envelope, "->>", &describe_payload(*message, MAX_LABEL_CHARS))
             }
             TraceEvent::Drop(envelope, cause, message) => {
-                let label = format!(
-                    "{} ({})",
-                    describe_payload(*message, MAX_LABEL_CHARS),
-                    describe_message_drop(*message, *cause)
-                );
-                self.add_message(envelope, "-x", &label);
+                let reason = describe_message_drop(*message, *cause);
+                let text = format!("{} ({reason})", describe_payload(*message, MAX_LABEL_CHARS));
+                self.add_message(envelope, "-x", &text);
             }
             TraceEvent::Asks(node, service, request) => {
                 self.add_note(now, *node, &format!("asks {service}: {}", label(*request)));

@@ -1,4 +1,4 @@
-//! Judge for logs: collects the problems of a run, and creates the figures and the report.
+//! The judge of the kafka workload: collects the problems of a run, and creates the figures and the report.
 //!
 //! The strict verdict adds two rules to Maelstrom's: no node may invent a message or a committed offset, and every node must show all
 //! acknowledged messages in the end. It relaxes one rule: after a failed poll, the client's next poll may skip messages, because the failed
@@ -55,19 +55,15 @@ pub(super) const METRICS: &[Figure] = &[
     ),
 ];
 
-/// Findings that count as problems in the strict verdict, and the number of lost messages that are forgiven.
+/// The findings that count as problems in the strict verdict. `forgiven_count` counts the lost messages that do not.
 struct StrictFindings<'a> {
     findings: Vec<&'a Finding<'a>>,
     forgiven_count: u64,
 }
 
 impl<'a> StrictFindings<'a> {
-    /// Keeps the findings that count in the strict verdict. Forgives a lost message if a node was killed just after acknowledging the message.
-    fn new(
-        findings: &'a [Finding<'a>],
-        logs: &KeyLogs<'_>,
-        run_context: &RunContext<'_>,
-    ) -> StrictFindings<'a> {
+    /// Keeps the findings that count in the strict verdict. Forgives a lost message if its node lost its disk just after acknowledging it.
+    fn new(findings: &'a [Finding<'a>], logs: &KeyLogs<'_>, run_context: &RunContext<'_>) -> Self {
         let wipes = run_context.disk_losses();
         let mut strict = StrictFindings { findings: Vec::new(), forgiven_count: 0 };
         for finding in findings.iter().filter(|finding| finding.counts_in.includes_strict()) {
@@ -94,7 +90,7 @@ impl<'a> StrictFindings<'a> {
         let (mut problems, mut lost_writes) = (Vec::new(), IndexSet::default());
         for finding in findings {
             let message = (finding.key, finding.indexes[0]);
-            // `LostWrite` sorts before `Unseen`, so all lost writes are known by the first unseen message.
+            // `LostWrite` sorts before `Unseen`, so `lost_writes` is complete when the loop reaches the first `Unseen`.
             if finding.kind == LogAnomaly::LostWrite {
                 lost_writes.insert(message);
             } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
@@ -106,7 +102,7 @@ impl<'a> StrictFindings<'a> {
     }
 }
 
-/// What the final polls show about the nodes.
+/// The nodes that fail the check of the final polls, which clients send after the cluster has settled.
 struct FinalPolls<'a> {
     /// The nodes whose final polls lack messages, in ascending order, each with the missing messages as `(key, message index)`.
     behind: Vec<(NodeId, Vec<(&'a str, usize)>)>,
@@ -115,7 +111,6 @@ struct FinalPolls<'a> {
 }
 
 impl<'a> FinalPolls<'a> {
-    /// Finds the nodes whose final polls lack messages, and the surviving nodes that did not answer.
     fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
         let is_final_poll = |op: &&Entry| op.phase == Phase::Final && polled_messages(op).is_some();
         let mut polls: Vec<&Entry> = history.iter().filter(is_final_poll).collect();
@@ -154,18 +149,18 @@ impl<'a> FinalPolls<'a> {
 pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<Figures> {
     let (logs, lags) = (KeyLogs::from_history(history), lags(history));
     let all_findings = find_violations(history, &logs);
-    let violations = StrictFindings::new(&all_findings, &logs, run_context);
+    let findings = StrictFindings::new(&all_findings, &logs, run_context);
     let final_polls = FinalPolls::new(history, &logs, run_context);
     let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
-    let mut problems = violations.problems(&logs);
+    let mut problems = findings.problems(&logs);
     problems.append(&mut committed::problems(history, &logs));
     final_polls.add_problems(&logs, &mut problems);
     let sends = || history.iter().filter(|op| matches!(op.request, Request::Send { .. }));
     let counts = StrictKafkaFigures {
         attempt_count: sends().count() as u64,
         acknowledged_count: sends().filter(|send| matches!(send.outcome, Outcome::Ok(_))).count() as u64,
-        invented_count: violations.count(&[LogAnomaly::Invented]),
-        forgiven_count: violations.forgiven_count,
+        invented_count: findings.count(&[LogAnomaly::Invented]),
+        forgiven_count: findings.forgiven_count,
         behind: final_polls.behind.iter().map(|(node, missing)| (*node, missing.len())).collect(),
         silent: final_polls.silent,
     };
@@ -173,8 +168,8 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
         strict: strict_verdict(problems.len(), counts.acknowledged_count),
         maelstrom: maelstrom_verdict(&all_findings, &logs),
         problems,
-        metrics: metrics(&counts, &violations, &lag_times),
-        rows: rows(&counts, &violations, &lag_times, run_context),
+        metrics: metrics(&counts, &findings, &lag_times),
+        rows: rows(&counts, &findings, &lag_times, run_context),
         times: vec![lag_times],
         figures: Figures::new(&all_findings, &logs, &lags, history, counts),
     }
@@ -182,10 +177,10 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
 
 fn metrics(
     counts: &StrictKafkaFigures,
-    violations: &StrictFindings<'_>,
+    findings: &StrictFindings<'_>,
     lag_times: &Times,
 ) -> Vec<(&'static str, Metric)> {
-    let count = |kinds: &[LogAnomaly]| Metric::Count(violations.count(kinds));
+    let count = |kinds: &[LogAnomaly]| Metric::Count(findings.count(kinds));
     let nonmonotonic =
         [LogAnomaly::NonmonotonicSend, LogAnomaly::IntNonmonotonicPoll, LogAnomaly::NonmonotonicPoll];
     vec![
@@ -209,12 +204,12 @@ fn metrics(
 /// Returns the report lines about messages and consumer lag, each as `(label, text)`.
 fn rows(
     counts: &StrictKafkaFigures,
-    violations: &StrictFindings<'_>,
+    findings: &StrictFindings<'_>,
     lag_times: &Times,
     run_context: &RunContext<'_>,
 ) -> Vec<(&'static str, String)> {
     let StrictKafkaFigures { attempt_count, acknowledged_count, forgiven_count, .. } = counts;
-    let lost = violations.count(&[LogAnomaly::Unseen]);
+    let lost = findings.count(&[LogAnomaly::Unseen]);
     let mut summary = format!("{attempt_count} sent, {acknowledged_count} acknowledged, {lost} lost");
     if *forgiven_count > 0 {
         summary += &format!(", {forgiven_count} forgiven ({})", run_context.forgiveness_reason("had them"));

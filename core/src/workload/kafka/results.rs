@@ -20,11 +20,11 @@ const MAX_ERROR_EXAMPLES: usize = 8;
 /// Maximum number of unseen messages that are listed for each key.
 const MAX_LISTED_UNSEEN: usize = 32;
 
-/// Figures of a kafka run: Maelstrom's under its names, then our own.
+/// The JSON results of a kafka run. All fields but `strict` follow the results of Maelstrom's checker.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figures {
     valid: Validity,
-    /// Why Maelstrom's checker crashes.
+    /// Why Maelstrom's checker would crash on this history, if it would.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
     worst_realtime_lag: Option<WorstLag>,
@@ -59,7 +59,6 @@ struct WorstLag {
     lag_ns: u64,
 }
 
-/// Findings of one kind.
 #[derive(Clone, Debug, Serialize)]
 struct ErrorsOfKind {
     count: usize,
@@ -89,7 +88,7 @@ pub(super) fn maelstrom_verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>) ->
     if has_finding { Verdict::Fail } else { Verdict::Pass }
 }
 
-/// Returns why Maelstrom's checker would crash, if it would: an invented message, or a key whose polls were all empty.
+/// Returns why Maelstrom's checker would crash, if it would: a poll showed a message that nobody sent, or all polls of a key were empty.
 fn checker_crash_reason(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<String> {
     if let Some(invented) = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented) {
         return Some(describe(invented, logs.log(invented.key)));

@@ -19,7 +19,7 @@ pub(super) enum RegisterAction {
     Read(u32),
     /// Writes this value.
     Write(u32),
-    /// Reads the first value and replaces it with the second.
+    /// Compare-and-set: reads the first value and replaces it with the second.
     Cas(u32, u32),
 }
 
@@ -85,7 +85,7 @@ pub(super) enum Linearization {
     Valid(u32),
     /// The history is not linearizable up to the end of the operation with this index.
     Invalid(usize),
-    /// The search hit its step limit. The index is that of the furthest operation reached.
+    /// The search hit its step limit. The field is the index of the last operation whose end the search reached.
     GaveUp(usize),
 }
 
@@ -127,7 +127,6 @@ struct RegisterState {
     placed_updates: SlotSet,
 }
 
-/// A search state, and the path that led to it.
 #[derive(Clone, Debug)]
 struct SearchNode {
     /// Index of the next [`OpEnd`] to process.
@@ -162,7 +161,7 @@ struct PendingUpdate {
     certainty: Certainty,
     ended: u64,
     action: RegisterAction,
-    /// Index in the bit sets of pending operations. Reused after the operation ends.
+    /// The index of this operation in each [`SlotSet`].
     slot: usize,
 }
 
@@ -212,10 +211,9 @@ impl OpEnd {
     /// Creates the end of the operation in `slot`. `pending` maps each slot to an index into `ops`, or to `None` if it is free.
     fn new(ops: &[Op], time: u64, slot: usize, pending: &[Option<usize>]) -> OpEnd {
         let (mut pending_reads, mut updates) = (Vec::new(), Vec::new());
-        for (slot, op) in pending.iter().enumerate() {
-            let Some(Op { action, certainty, ended: Some(ended), .. }) = op.map(|op| ops[op]) else {
-                continue;
-            };
+        for (slot, index) in pending.iter().enumerate() {
+            let op = index.map(|index| ops[index]);
+            let Some(Op { action, certainty, ended: Some(ended), .. }) = op else { continue };
             match action.required_value() {
                 Some(value) if action.is_read_only() => pending_reads.push((slot, value)),
                 Some(_) | None => updates.push(PendingUpdate { certainty, ended, action, slot }),
@@ -233,8 +231,8 @@ impl OpEnd {
         if !is_placed {
             let first_new = stack.len();
             self.push_placements(unended, &node, stack);
-            // The top of the stack is tried first. Prefer states that hold this operation's required value. Next, prefer definite updates
-            // to indeterminate ones.
+            // The top of the stack is tried first. Reversing puts definite updates above indeterminate ones. The stable sort then moves
+            // the states that hold this operation's required value to the very top.
             stack[first_new..].reverse();
             stack[first_new..].sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
@@ -248,8 +246,8 @@ impl OpEnd {
         }
     }
 
-    /// Pushes one successor of `node` for each update that can be linearized next.
-    /// An optional update is tried only if some operation needs its value.
+    /// Pushes one successor of `node` for each update that can be linearized next. An update that need never take effect is tried only if
+    /// some operation must read the value that it writes.
     fn push_placements(&self, unended: &[UnendedOps], node: &SearchNode, stack: &mut Vec<SearchNode>) {
         let current = node.state.value;
         let unplaced: Vec<_> =
@@ -260,7 +258,7 @@ impl OpEnd {
         for (index, update) in unplaced.iter().enumerate() {
             let PendingUpdate { action, certainty, slot, .. } = **update;
             let Some(value) = action.apply(current) else { continue };
-            // Of equal operations, only the one that ends first is tried.
+            // Of equal updates, try only the one that ends first: the others can still be placed later.
             let is_equal =
                 |earlier: &&PendingUpdate| (earlier.action, earlier.certainty) == (action, certainty);
             if unplaced[..index].iter().any(is_equal) {
@@ -291,8 +289,7 @@ impl OpEnd {
         update.certainty == Certainty::Definite || update.slot == self.slot
     }
 
-    /// Returns `(group index, action)` for each group of never-completed operations that `path` can still use: the group's next unused
-    /// operation was invoked before this end.
+    /// Returns `(index, action)` for each group with an operation that was invoked before this end and that `path` has not used.
     fn available_unended(&self, groups: &[UnendedOps], path: &SearchPath) -> Vec<(usize, RegisterAction)> {
         let mut available = Vec::new();
         for (index, group) in groups.iter().enumerate() {
@@ -342,7 +339,7 @@ fn unended_ops(ops: &[Op]) -> Vec<UnendedOps> {
     groups
 }
 
-/// Adds every value from which a chain of these actions leads to a value in `needed`.
+/// Adds each value that `actions` can turn into a value in `needed`. For example, if 3 is needed, `Cas(1, 2)` and `Cas(2, 3)` add 2 and 1.
 fn add_predecessors(needed: &mut Vec<u32>, actions: &[RegisterAction]) {
     loop {
         let writers = actions.iter().filter(|action| action.writes_one_of(needed));

@@ -105,7 +105,7 @@ impl Model {
             "PL-2.99" => RepeatableRead,
             "PL-SI" => SnapshotIsolation,
             "PL-3" | "conflict-serializable" => Serializable,
-            // Elle forbids nothing in these models.
+            // Elle forbids no anomaly in these two models, so they map to another model that forbids none.
             "1SR" | "view-serializable" => SessionSerializable,
             "strong-session-PL-1" => StrongSessionReadUncommitted,
             "strong-session-PL-2" => StrongSessionReadCommitted,
@@ -214,16 +214,12 @@ impl Model {
     }
 }
 
-/// Returns which order these models require in addition to the data dependencies.
+/// Returns the strongest ordering of transactions that any of these models requires: real time, session, or only data dependencies.
 ///
 /// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
-    let respects = |ordering| models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0)));
-    match (respects(TxnOrdering::Realtime), respects(TxnOrdering::Process)) {
-        (true, _) => TxnOrdering::Realtime,
-        (false, true) => TxnOrdering::Process,
-        (false, false) => TxnOrdering::Data,
-    }
+    let requires = |ordering: &_| models.iter().any(|model| model.forbids(Kind::Cycle(*ordering, Shape::G0)));
+    [TxnOrdering::Realtime, TxnOrdering::Process].into_iter().find(requires).unwrap_or(TxnOrdering::Data)
 }
 
 /// Returns the names of the models that forbid any of these anomalies, as `(weakest models, all other models)`.

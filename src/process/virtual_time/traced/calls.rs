@@ -136,14 +136,13 @@ impl Syscall {
         *registers = user_regs_struct { rdi, rsi, rdx, r10, r8, r9, ..*registers };
     }
 
-    /// Returns the call with another value for one argument.
     pub(super) fn with_argument(&self, index: usize, value: u64) -> Syscall {
         let mut call = *self;
         call.arguments[index] = value;
         call
     }
 
-    /// Returns whether the call creates a thread, a child, or a resource that forks would share. A template must stop before such a call.
+    /// Returns whether the call creates a thread, a child, or a resource that forks would share. Forking must happen before such a call.
     pub(super) fn prevents_fork(&self) -> bool {
         self.opens_shared_fd() || NO_FORK_CALLS.contains(&self.number)
     }
@@ -191,10 +190,10 @@ impl Syscall {
         let [pid, signal] = [pid, signal].map(|number| u64::from(number.cast_unsigned()));
         match recipient {
             Recipient::Process => Syscall::new(libc::SYS_rt_sigqueueinfo, &[pid, signal, info_address]),
-            Recipient::Thread(thread) => Syscall::new(
-                libc::SYS_rt_tgsigqueueinfo,
-                &[pid, thread.cast_unsigned().into(), signal, info_address],
-            ),
+            Recipient::Thread(thread) => {
+                let thread = u64::from(thread.cast_unsigned());
+                Syscall::new(libc::SYS_rt_tgsigqueueinfo, &[pid, thread, signal, info_address])
+            }
         }
     }
 
@@ -228,9 +227,8 @@ impl Syscall {
     }
 
     pub(super) fn may_block(&self) -> bool {
-        let number = self.number;
-        number == libc::SYS_write
-            || [READ_CALLS, POLL_CALLS, WAIT_CALLS].iter().any(|calls| calls.contains(&number))
+        let is_in = |calls: &[i64]| calls.contains(&self.number);
+        self.number == libc::SYS_write || is_in(READ_CALLS) || is_in(POLL_CALLS) || is_in(WAIT_CALLS)
     }
 
     pub(super) fn is_sleep(&self) -> bool {
@@ -252,7 +250,7 @@ impl Syscall {
             || (POLL_CALLS.contains(&self.number) && !self.is_pure_sleep())
     }
 
-    /// After a short write or a short MSG_WAITALL read with this `result`, returns the call that transfers the rest of the buffer.
+    /// If a write or a MSG_WAITALL read has transferred only the first `result` bytes of its buffer, returns a call for the rest.
     pub(super) fn remaining_transfer(&self, result: i64) -> Option<Syscall> {
         let [_, buffer, length, flags, ..] = self.arguments;
         let transfers_all = matches!(self.number, libc::SYS_write | libc::SYS_sendto)
@@ -327,13 +325,10 @@ impl Syscall {
 
     /// Returns the address to which the call writes its remaining time, and the nanoseconds per sub-second unit.
     pub(super) fn remaining_time_address(&self) -> Option<(u64, u64)> {
+        let is_relative = self.arguments[1] as i32 & libc::TIMER_ABSTIME == 0;
         let address = match (self.number, self.arguments) {
             (libc::SYS_nanosleep, [_, remainder, ..]) => remainder,
-            (libc::SYS_clock_nanosleep, [_, flags, _, remainder, ..])
-                if flags as i32 & libc::TIMER_ABSTIME == 0 =>
-            {
-                remainder
-            }
+            (libc::SYS_clock_nanosleep, [_, _, _, remainder, ..]) if is_relative => remainder,
             (libc::SYS_select | libc::SYS_pselect6 | libc::SYS_ppoll, _) => return self.timeout_address(),
             _ => 0,
         };

@@ -38,10 +38,10 @@ mod open_file;
 
 use open_file::{FileKind, OpenFile};
 
-/// Maximum number of templates. Each of them uses memory.
+/// Maximum number of cached templates. Each is a stopped process, which uses memory.
 const MAX_TEMPLATES: usize = 100;
 
-/// Number of requests after which an unused template may be removed.
+/// A template may be evicted once this many fork requests have passed without using it.
 const MAX_IDLE_REQUESTS: u64 = 1_000;
 
 /// Maximum number of requested incarnations that are remembered, to detect repeated requests.
@@ -101,7 +101,7 @@ struct ForkServerState {
     program: Program,
     launch: Launch,
     templates: IndexMap<TemplateKey, CachedTemplate>,
-    /// Incarnations that have been requested, of programs whose startup depends on the seed.
+    /// The incarnations requested so far. Only recorded if the program's startup depends on the seed.
     requested_incarnations: IndexSet<Incarnation>,
     /// Replaced templates whose forks are still running.
     retired_templates: Vec<ForkTemplate>,
@@ -122,7 +122,7 @@ impl ForkServerState {
                 process.tracer.root_environment().generators = generators;
                 ForkTemplate::start(process, ForkPoint::FOR_ALL_SEEDS)
             };
-            // Try to run past the seeding of Python's generators. If the program also uses one during startup, stop before the seeding.
+            // Try to run past the seeding of Python's generators. If the startup draws from a generator, stop before the seeding.
             let template = start(Some(Generators::default())).or_else(|| start(None));
             self.add_template(shared_key, template);
         }
@@ -150,9 +150,8 @@ impl ForkServerState {
     /// Advances a template as far through the program's startup as possible, and caches it under `key`.
     fn add_template(&mut self, key: TemplateKey, mut template: Option<ForkTemplate>) {
         for _ in 0..MAX_TEMPLATE_ADVANCES {
-            let Some(successor) = template.as_mut().and_then(ForkTemplate::advance_past_open) else {
-                break;
-            };
+            let successor = template.as_mut().and_then(ForkTemplate::advance_past_open);
+            let Some(successor) = successor else { break };
             self.retired_templates.extend(template.replace(successor));
         }
         self.templates.insert(key, CachedTemplate { template, last_request: self.request_count });
@@ -172,11 +171,8 @@ impl ForkServerState {
             return true;
         }
         let oldest = self.templates.iter().map(|(key, cached)| (cached.last_request, *key)).min();
-        let Some((_, key)) =
-            oldest.filter(|(last_request, _)| last_request + MAX_IDLE_REQUESTS < self.request_count)
-        else {
-            return false;
-        };
+        let idle = oldest.filter(|(last_request, _)| last_request + MAX_IDLE_REQUESTS < self.request_count);
+        let Some((_, key)) = idle else { return false };
         self.retired_templates.extend(self.templates.swap_remove(&key).and_then(|cached| cached.template));
         true
     }
@@ -286,12 +282,10 @@ impl ForkTemplate {
         // Without its own process group, a signal to the group would reach the template and all other forks.
         child.inject_call(&Syscall::new(libc::SYS_setpgid, &[]))?;
         child.detach()?;
-        let pipes = (
-            ChildStdin::from(OwnedFd::from(stdin_writer)),
-            ChildStdout::from(OwnedFd::from(stdout_reader)),
-            ChildStderr::from(OwnedFd::from(stderr_reader)),
-        );
-        let mut process = Process::new(handle, pipes)?;
+        let stdin = ChildStdin::from(OwnedFd::from(stdin_writer));
+        let (stdout, stderr) = (OwnedFd::from(stdout_reader), OwnedFd::from(stderr_reader));
+        let mut process =
+            Process::new(handle, (stdin, ChildStdout::from(stdout), ChildStderr::from(stderr)))?;
         process.output.clone_from(&self.traced.process.output);
         Ok(ForkedProcess { process, environment, keep_alive: KeepAlive::clone(&self.keep_alive) })
     }

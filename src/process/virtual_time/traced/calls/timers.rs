@@ -9,7 +9,7 @@ use crate::process::virtual_time::traced::time::ClockKind;
 impl Syscall {
     /// Decodes a timer system call. Returns `None` for any other call.
     pub(in super::super) fn to_timer_call(self) -> Option<TimerCall> {
-        /// Maximum `which` of setitimer(2).
+        /// The highest timer id that setitimer(2) accepts.
         const ITIMER_PROF: u64 = 2;
         const TIMER_ABSTIME: u64 = 1;
         let [arg0, arg1, arg2, arg3, ..] = self.arguments;
@@ -41,12 +41,12 @@ impl Syscall {
     /// Builds an ioctl(2) that makes a timerfd expire. `ticks_address` points to the expiration count that the program will read.
     pub(in super::super) fn expire_timerfd(fd: i32, ticks_address: u64) -> Syscall {
         const TFD_IOC_SET_TICKS: u64 = 0x4008_5400;
-        Syscall { number: libc::SYS_ioctl, arguments: [fd as u64, TFD_IOC_SET_TICKS, ticks_address, 0, 0, 0] }
+        Syscall::new(libc::SYS_ioctl, &[fd as u64, TFD_IOC_SET_TICKS, ticks_address])
     }
 
     /// Builds a call that sets a timerfd. `spec_address` is the address of a `struct itimerspec`.
     pub(in super::super) fn set_timerfd(fd: i32, spec_address: u64) -> Syscall {
-        Syscall { number: libc::SYS_timerfd_settime, arguments: [fd as u64, 0, spec_address, 0, 0, 0] }
+        Syscall::new(libc::SYS_timerfd_settime, &[fd as u64, 0, spec_address])
     }
 
     /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros_address` is an address of 32 zero bytes.

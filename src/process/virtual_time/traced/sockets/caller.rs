@@ -52,21 +52,17 @@ impl Caller<'_> {
         length_address: u64,
         address: SocketAddrV4,
     ) -> io::Result<()> {
-        let bytes =
-            [&[libc::AF_INET as u8, 0][..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]]
-                .concat();
-        self.write_sized(buffer, length_address, &bytes)
+        let (family, port, ip) =
+            ([libc::AF_INET as u8, 0], address.port().to_be_bytes(), address.ip().octets());
+        self.write_sized(buffer, length_address, &[&family[..], &port, &ip, &[0; 8]].concat())
     }
 
-    /// Writes `value` to `buffer`, unless `buffer` is null. `length_address` points to the buffer's capacity, and receives the value's
-    /// size.
+    /// Writes `value` to `buffer`, unless that is null. `length_address` points to the buffer's capacity, and receives the value's size.
     pub(super) fn write_sized(&self, buffer: u64, length_address: u64, value: &[u8]) -> io::Result<()> {
         if buffer == 0 {
             return Ok(());
         }
-        let Some(capacity) = self.environment.memory.read_u32(length_address) else {
-            return fail(libc::EFAULT);
-        };
+        let capacity = self.environment.memory.read_u32(length_address).map_or(fail(libc::EFAULT), Ok)?;
         self.write(buffer, &value[..value.len().min(capacity as usize)])?;
         self.write(length_address, &(value.len() as u32).to_le_bytes())
     }

@@ -27,11 +27,8 @@ impl Ptracer {
             return action;
         }
         self.calls_in_turn += 1;
-        if self.calls_in_turn > MAX_CALLS_IN_TURN {
-            self.scheduler.yield_to_others(id, action)
-        } else {
-            action
-        }
+        let is_turn_over = self.calls_in_turn > MAX_CALLS_IN_TURN;
+        if is_turn_over { self.scheduler.yield_to_others(id, action) } else { action }
     }
 
     /// Emulates a trapped system call, suspends the thread, or passes the call to the kernel. Returns the thread's next action.
@@ -42,8 +39,9 @@ impl Ptracer {
             return self.handle_futex(id, call, futex, operation);
         }
         if call.is_sleep() {
-            let is_valid = self.begin_call(id, call).deadline.is_some();
-            if !is_valid {
+            // A sleep has no deadline only if its duration cannot be read from the program's memory.
+            let has_deadline = self.begin_call(id, call).deadline.is_some();
+            if !has_deadline {
                 return return_errno(EFAULT);
             }
             return self.scheduler.wait_in_call(id, WaitKind::Parked);
@@ -68,15 +66,14 @@ impl Ptracer {
             call = real_call;
             tracee.replace_call(&call);
         }
+        let thread_count = || self.scheduler.find_threads(&|thread| thread.pid == pid).len();
         match call.number {
             libc::SYS_sched_yield => {
                 tracee.set_result(0);
                 self.count_poll(id)
             }
             // Defer the main thread's exit: waitpid(2) would not report it until all other threads have exited.
-            libc::SYS_exit
-                if tracee.0 == pid && self.scheduler.find_threads(&|thread| thread.pid == pid).len() > 1 =>
-            {
+            libc::SYS_exit if tracee.0 == pid && thread_count() > 1 => {
                 self.scheduler.wait(id, WaitKind::Process(pid), None)
             }
             libc::SYS_exit => {
@@ -213,7 +210,7 @@ impl Ptracer {
         }
     }
 
-    /// Returns whether the process stops before this call, to become a template.
+    /// Returns whether the process must stop before this call to become a template for forks, and records the answer in `fork_point`.
     fn is_fork_point(&mut self, call: &Syscall) -> bool {
         let Some(fork_point) = &mut self.fork_point else { return false };
         let environment = &self.processes[&self.root_pid];
@@ -226,7 +223,6 @@ impl Ptracer {
     }
 }
 
-/// Returns the action that fails a system call with `errno`.
 fn return_errno(errno: i32) -> Action {
     Action::Return((-errno).into())
 }
