@@ -61,7 +61,7 @@ pub(super) fn load_original_scenario<'a>(
     Ok((has_same_name && has_same_overrides && has_changed).then_some(original))
 }
 
-/// Returns the manifest for resuming the sweep in `folder`: `current`, with the engine versions of the stored runs, if there are any.
+/// Returns the manifest with which the sweep in `folder` continues. It is `current`, but names the engine versions of runs that are already stored.
 ///
 /// If an earlier release serialized the same scenario differently, the result keeps the stored scenario text and id.
 pub(super) fn resume_manifest(

@@ -252,7 +252,7 @@ impl OccurrenceCounter {
         if is_first { 0 } else { self.count_earlier_slow_path() }
     }
 
-    /// Counts the earlier occurrences of the last pair: by a scan, or in the hash table if this instant has had many long scans.
+    /// Counts how often the pair that was just recorded occurred earlier at this instant. Scans the list, or uses a hash table once scans cost too much.
     #[inline(never)]
     fn count_earlier_slow_path(&mut self) -> u64 {
         let (pair, previous) = self.pairs.split_last().expect("`record` is called before this function");

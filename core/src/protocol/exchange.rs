@@ -138,7 +138,7 @@ pub(super) fn requested_values(seen: &mut ValueSet, fingerprints: &[u64]) -> Opt
     bounded_repair(seen.values_with_fingerprints(fingerprints), Vec::new())
 }
 
-/// Returns a repair that requests the `requested` fingerprints and carries `values`, up to `MAX_REPAIR_BYTES`. `None` if both are empty.
+/// Returns a repair that carries at most `MAX_REPAIR_BYTES` of `values` and asks for the fingerprints in `requested`, or `None` if both are empty.
 fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
     values.retain(|value| {

@@ -205,6 +205,7 @@ impl Node for Heartbeat {
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         let (me, now, config) = (ctx.me(), ctx.now(), ctx.config());
         self.counter += 1;
+        // Reserve more counters on disk before they run out, so that no counter is used again after a restart.
         if self.counter + 1 >= self.disk.reserved {
             self.disk.reserved = self.counter + COUNTERS_PER_WRITE;
         }

@@ -70,7 +70,7 @@ impl Judgement {
 }
 
 /// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No protocol can prevent this.
-/// Counter workloads pass no values. The result then says whether any increment was lost in this way.
+/// For a counter, `values` is empty, and the result says whether wipes destroyed every copy of at least one increment.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut disks = DurableCopies::new(values);
     protocol.run(scenario, None, Some(&mut disks));

@@ -230,7 +230,8 @@ fn bisect_steepest_step(
     Some(if are_adjacent { PointOfNoReturn::At(low, high) } else { PointOfNoReturn::Between(low, high) })
 }
 
-/// Returns the range of points over which the failure count grows from 25 % to 75 % of its total increase, `rise`.
+/// Returns the period in which failure becomes likely. Over all `points` the number of failing samples grows by `rise`; the period covers
+/// the middle half of that growth.
 fn gradual_range(points: &[(usize, Point)], rise: u32) -> PointOfNoReturn {
     let points = || points.iter().map(|(_, point)| *point);
     let first = points().next().expect("there is a first point");

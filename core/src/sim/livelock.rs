@@ -29,7 +29,7 @@ const EXTRA_MESSAGES_FACTOR: u64 = 4;
 pub(super) struct LivelockCheck {
     /// Number of events so far at the current instant.
     pub(super) instant_events: u64,
-    /// Waves are counted once an instant has more events than this.
+    /// The check for a livelock begins when `instant_events` exceeds this number.
     pub(super) threshold: u64,
     waves: Waves,
 }

@@ -66,7 +66,7 @@ impl WriteChains {
         let writes = std::iter::successors(last, move |write| to_option(self.previous[*write as usize]));
         writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
             Ok(index) => self.duplicates[index].1,
-            // Each write adds one value to the list, unless it is a duplicate. So positions lag by the number of earlier duplicates.
+            // Not a duplicate. Only such writes append a value, so its position is the number of earlier writes minus the duplicates among them.
             Err(earlier_duplicates) => write - earlier_duplicates as u32,
         })
     }

@@ -91,7 +91,7 @@ fn find_anomalies<S: Store>(
     ordering: TxnOrdering,
     mut evidence: Evidence<'_>,
 ) -> TxnFindings {
-    // For some stores, Elle ignores a transaction's dependency on itself when it decides whether its graph is empty.
+    // Elle does not pass a history without dependencies. A transaction's dependency on itself counts only for registers, not for lists.
     evidence.has_self_link &= S::KEEPS_SELF_LINKS;
     TxnFindings::new(txns, ordering, evidence, S::WROTE)
 }

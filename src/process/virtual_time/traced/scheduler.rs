@@ -152,7 +152,7 @@ impl Scheduler {
         self.ready.push_back((id, action));
     }
 
-    /// Suspends a thread in its pending system call. Only the call's first wait counts towards the detection of polling loops.
+    /// Suspends a thread in its pending system call. A call that is retried waits several times, but counts as one poll at most.
     pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);
