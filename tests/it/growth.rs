@@ -12,24 +12,31 @@ use serde::{Deserialize, Serialize};
 
 use crate::support::{few_or_many, run_text};
 
-/// Returns the minimum CPU time of this thread in three attempts, in nanoseconds.
-fn cpu_time(work: impl Fn()) -> f64 {
+/// Returns the CPU time that this thread spends on `work`, in milliseconds.
+fn cpu_millis(work: impl Fn()) -> f64 {
     let now = || {
-        let at = clock_gettime(ClockId::ThreadCPUTime);
-        at.tv_sec as f64 * 1e9 + at.tv_nsec as f64
+        let time = clock_gettime(ClockId::ThreadCPUTime);
+        time.tv_sec as f64 * 1e3 + time.tv_nsec as f64 / 1e6
     };
-    let one = || {
-        let began = now();
-        work();
-        now() - began
-    };
-    one().min(one()).min(one())
+    let began = now();
+    work();
+    now() - began
 }
 
 /// Checks that eight times as much takes less than 16 times as long. With quadratic growth it would take 64 times as long.
+///
+/// The speed of a busy machine changes between two measurements, so one of five attempts is enough.
 fn assert_linear(count: usize, work: impl Fn(usize)) {
-    let (few, many) = (cpu_time(|| work(count)), cpu_time(|| work(8 * count)));
-    assert!(many < 16.0 * few, "{:.1} ms for {count}, {:.1} ms for {}", few / 1e6, many / 1e6, 8 * count);
+    let millis = |count| cpu_millis(|| work(count));
+    let mut attempts = Vec::new();
+    while attempts.len() < 5 {
+        let (few, many) = (millis(count).min(millis(count)), millis(8 * count));
+        if many < 16.0 * few {
+            return;
+        }
+        attempts.push((few, many));
+    }
+    panic!("milliseconds for {count} and for {}: {attempts:.1?}", 8 * count);
 }
 
 #[test]
