@@ -25,7 +25,7 @@ fn cpu_millis(work: impl Fn()) -> f64 {
 
 /// Checks that eight times as much takes less than 16 times as long. With quadratic growth it would take 64 times as long.
 ///
-/// The speed of a busy machine changes between two measurements, so one of five attempts is enough.
+/// The speed of a busy machine changes between two measurements, so the check passes if any of five attempts does.
 fn assert_linear(count: usize, work: impl Fn(usize)) {
     let millis = |count| cpu_millis(|| work(count));
     let mut attempts = Vec::new();
@@ -47,6 +47,20 @@ fn time_is_linear_in_the_number_of_adds_to_a_counter() {
                   "workload": {{ "g-counter": {{ "rate": 1000, "time_limit": "{seconds}s" }} }} }}"#
         ));
         assert_eq!(summary.verdict, Verdict::Pass);
+    });
+}
+
+#[test]
+fn time_is_linear_in_the_number_of_overlapping_cuts() {
+    assert_linear(4_000, |count| {
+        let cut = r#""for": "1s", "fault": { "cut": { "from": ["n0"], "to": ["n1"] } }"#;
+        let faults: Vec<_> = (1..=count).map(|at| format!(r#"{{ "at": "{at}us", {cut} }}"#)).collect();
+        let summary = run_text::<Gossip>(&format!(
+            r#"{{ "name": "cuts", "nodes": 3, "protocol": {{ "gossip": {{}} }}, "faults": [{}],
+                  "workload": {{ "broadcast": {{ "rate": 1, "time_limit": "2s" }} }} }}"#,
+            faults.join(", ")
+        ));
+        assert_eq!(summary.faults.len(), count);
     });
 }
 

@@ -3,9 +3,10 @@
 //! A skewed clock shows `since + offset + rate x (now - since)`, where `since` is the start of the fault. So a rate without an offset
 //! causes no jump when the fault begins. When the fault ends, the clock shows the virtual time again, which may be a jump back.
 
+use std::collections::BTreeMap;
+
 use super::fault::Skew;
 use super::network::{FaultIndex, NodeBits};
-use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span, Time};
@@ -14,7 +15,7 @@ use crate::base::time::{Offset, Span, Time};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clocks {
     /// Sorted by the index of the fault. If several faults skew the clock of a node, the last one applies.
-    skews: IndexMap<FaultIndex, ActiveSkew>,
+    skews: BTreeMap<FaultIndex, ActiveSkew>,
 }
 
 #[derive(Clone, Debug)]
@@ -29,12 +30,12 @@ impl Clocks {
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
         let nodes = NodeBits::from_nodes(skew.nodes.iter(), node_count);
-        self.skews.insert_sorted(fault, ActiveSkew { nodes, since, offset, rate });
+        self.skews.insert(fault, ActiveSkew { nodes, since, offset, rate });
     }
 
     /// Ends the skew that this fault caused, if any.
     pub(crate) fn end(&mut self, fault: FaultIndex) {
-        self.skews.shift_remove(&fault);
+        self.skews.remove(&fault);
     }
 
     /// Returns the time that the node's clock shows.

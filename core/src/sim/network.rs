@@ -4,6 +4,7 @@
 //! The delivery of a message is drawn when it is sent, from a random key that identifies the message. Cuts are checked when it is due.
 //! The network stores its active faults instead of a table of links, so the cost of a message depends only on the number of these faults.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::base::hash::IndexMap;
@@ -68,9 +69,9 @@ pub struct Network {
     /// Whether all links have the same properties at present.
     is_uniform: bool,
     /// Link settings from active faults. Sorted by the index of the fault, because the last one that matches a link applies.
-    overrides: IndexMap<FaultIndex, Override>,
+    overrides: BTreeMap<FaultIndex, Override>,
     /// Links that active faults cut. Sorted by the index of the fault.
-    cuts: IndexMap<FaultIndex, Cut>,
+    cuts: BTreeMap<FaultIndex, Cut>,
     is_direct: bool,
     sends: OccurrenceCounter,
     requests: OccurrenceCounter,
@@ -139,8 +140,8 @@ impl Network {
             static_overrides: config.links.iter().map(|change| Override::new(change, members)).collect(),
             regions: config.regions.clone(),
             is_uniform: config.links.is_empty() && config.regions.is_none() && config.pair_latency.is_zero(),
-            overrides: IndexMap::default(),
-            cuts: IndexMap::default(),
+            overrides: BTreeMap::new(),
+            cuts: BTreeMap::new(),
             is_direct: profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
             requests: OccurrenceCounter::default(),
@@ -151,19 +152,19 @@ impl Network {
     }
 
     pub fn begin_cut(&mut self, fault: FaultIndex, cut: Cut) {
-        self.cuts.insert_sorted(fault, cut);
+        self.cuts.insert(fault, cut);
         self.is_direct = false;
     }
 
     pub fn begin_override(&mut self, fault: FaultIndex, change: Override) {
-        self.overrides.insert_sorted(fault, change);
+        self.overrides.insert(fault, change);
         self.is_uniform = false;
     }
 
     pub fn end_fault(&mut self, fault: FaultIndex) {
-        self.cuts.shift_remove(&fault);
+        self.cuts.remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
-        self.overrides.shift_remove(&fault);
+        self.overrides.remove(&fault);
         self.is_uniform = self.static_overrides.is_empty()
             && self.overrides.is_empty()
             && self.regions.is_none()

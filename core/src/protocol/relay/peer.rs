@@ -2,14 +2,15 @@
 
 use super::stream::StreamId;
 use super::vector::VersionVector;
+use crate::base::hash::IndexMap;
 use crate::base::time::{Span, Time};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RelayPeer {
     /// The nonce (random id) of the peer's disk, from its last message.
     disk: Option<u64>,
-    /// Disks that the peer seems to have lost.
-    lost_disks: Vec<LostDisk>,
+    /// The nonces of disks that the peer seems to have lost, each with the id of this node's first query after the loss.
+    lost_disks: IndexMap<u64, u64>,
     /// The values that the peer has reported having.
     pub(super) known: VersionVector,
     /// The values that should be on their way to the peer, from this node or another one. They may have been lost.
@@ -29,13 +30,6 @@ pub(super) struct RelayPeer {
     pub(super) has_ack_timer: bool,
     /// The last clock reading that the peer sent, as (the peer's time, this node's time at its arrival).
     pub(super) last_clock: Option<(Time, Time)>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct LostDisk {
-    nonce: u64,
-    /// The id of this node's first query after the loss. An answer from this disk to that query or a later one proves that it exists.
-    first_query_id: u64,
 }
 
 /// Whether a peer is assumed to be up and reachable.
@@ -80,17 +74,17 @@ impl RelayPeer {
         answered_query: Option<u64>,
         next_query_id: u64,
     ) -> DiskChange {
-        let is_revived = |lost: &LostDisk| {
-            answered_query.is_some_and(|id| (lost.first_query_id..next_query_id).contains(&id))
+        let is_revived = |first_query_id: &u64| {
+            answered_query.is_some_and(|id| (*first_query_id..next_query_id).contains(&id))
         };
-        if self.lost_disks.iter().any(|lost| lost.nonce == disk && !is_revived(lost)) {
+        if self.lost_disks.get(&disk).is_some_and(|first_query_id| !is_revived(first_query_id)) {
             return DiskChange::Lost;
         }
         match self.disk.replace(disk) {
             Some(old_disk) if old_disk != disk => {
                 let RelayPeer { mut lost_disks, status, .. } = std::mem::take(self);
-                lost_disks.retain(|lost| lost.nonce != disk);
-                lost_disks.push(LostDisk { nonce: old_disk, first_query_id: next_query_id });
+                lost_disks.swap_remove(&disk);
+                lost_disks.insert(old_disk, next_query_id);
                 *self = RelayPeer { disk: Some(disk), lost_disks, status, ..RelayPeer::default() };
                 DiskChange::Replaced
             }
