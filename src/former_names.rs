@@ -32,7 +32,7 @@ pub(crate) mod process {
     pub use crate::process::{
         ErasedWorkload as Judge, ExternalNode as Foreign, ProgramPool as Company, RealTimeResult as Ended,
         UnsupportedProgram as Unfit, command_of_process as same_as, erase_workload as judge_of,
-        size_and_absent as absent, stop_then_exec as hold_still_and_become,
+        set_open_file_limit as lower, size_and_absent as absent, stop_then_exec as hold_still_and_become,
     };
 }
 pub(crate) mod report {
@@ -55,7 +55,9 @@ pub(crate) mod compare {
 }
 pub(crate) mod folder {
     #[doc(hidden)]
-    pub use crate::run::sweep::folder::{FolderState as Found, read_available as look};
+    pub use crate::run::sweep::folder::{
+        FolderState as Found, read_available as look, stored_figure_keys as kept_figures,
+    };
 }
 pub(crate) mod manifest {
     #[doc(hidden)]

@@ -143,3 +143,10 @@ fn write_once(path: &Path, entries: impl Iterator<Item = String>) {
     let mut file = file.unwrap_or_else(|error| panic!("{}: a list is written once: {error}", path.display()));
     entries.for_each(|entry| writeln!(file, "{entry}").unwrap());
 }
+
+/// f3a9ab5 exported these functions from hidden modules, and its `api.rs` does not list them.
+#[test]
+fn hidden_functions_of_a_release_keep_their_names() {
+    let _: fn(u64) = rumormill::process::lower;
+    assert_eq!(rumormill::sweep::folder::kept_figures("no such folder".as_ref()), None);
+}
