@@ -1,4 +1,4 @@
-//! Finds the first difference between two traces. Also provides a temporary folder for traces.
+//! Opens and recognizes trace files, and finds the first difference between two of them. Also provides a temporary folder for traces.
 
 use std::collections::VecDeque;
 use std::fmt;

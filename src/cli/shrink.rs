@@ -210,7 +210,7 @@ impl ShrinkResult {
         let [before, after] =
             [&self.before.scenario, &self.after.scenario].map(|scenario| scenario.deviations.len());
         if before > 0 {
-            // `explore` reported `before` as the minimum, so explain why the shrunk scenario can have fewer.
+            // If the scenario comes from `explore`, `before` was reported as the minimum. Explain why the shrunk one can have fewer.
             let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
             row("deviations", &format!("{before} -> {after}{note}"));
         }

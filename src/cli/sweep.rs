@@ -168,7 +168,7 @@ fn run_remaining(
     let total = seeds_per_point.saturating_mul(points.len() as u64);
     let mut folder = None;
     if let Some(path) = &args.out {
-        // Before resuming, rerun a sample of the stored runs (numbers 1, 2, 4, 8, ... and the last) to detect a changed program.
+        // Collect the stored runs 1, 2, 4, 8, ... and the last. To detect a changed program, the last is rerun, or all if the engine differs.
         let (mut stored_count, mut samples) = (0_u64, Vec::new());
         let state = Folder::open(path, manifest, points, |point, record| {
             summary.add(point, record);

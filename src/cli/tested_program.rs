@@ -93,7 +93,7 @@ pub(super) fn unavailable_program<'a>(protocol: &dyn Protocol, scenario: &'a Sce
 }
 
 /// Returns an error if the scenario's requests cannot be listed without running its program, and this command has no `--bin`.
-/// That is so if an idle client takes over from a busy one, because response times then decide who sends what.
+/// The program is needed if idle clients replace busy ones, because response times then decide which client sends each request.
 pub(super) fn check_requests_drawable(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), Failure> {
     let Some(name) = unavailable_program(protocol, scenario) else { return Ok(()) };
     match protocol.drawn(scenario).when_busy {

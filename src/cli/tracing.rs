@@ -53,7 +53,7 @@ pub(super) fn run(
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
             tracer.result(summary.ended, &serialize_report(&report));
         }
-        // The tracer only sends lines to the writing thread, which cannot fail. File errors come back in `write_result` below.
+        // Passing lines to the writing thread cannot fail. File errors come back in `write_result` below.
         _ = tracer.map(Tracer::finish);
         (summary, recorder.map(Recorder::finish))
     };

@@ -373,7 +373,7 @@ const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>reque
 const BELIEFS_LEGEND: &str = r#"<p class="key"><span><i class="lost"></i>suspected by some nodes</span><span><i class="cut"></i>removed: the darker, the more nodes</span><span><i class="down"></i>really down</span></p>
 "#;
 
-/// Adds a table of the ten values that spread most slowly. `slowest` has all values, slowest first, with their indices in the recording.
+/// Adds a table of the ten values that spread most slowly. `slowest` lists values with their indices in the recording, slowest first.
 fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &ValueSpread)]) {
     let count = slowest.len();
     if count < 2 {

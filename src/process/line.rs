@@ -1,4 +1,4 @@
-//! Parsing and validation of the lines that a node prints. Error messages tell the author of the node what is wrong and how to fix it.
+//! The lines of the node protocol: formats a node's input, and parses and validates its output. Error messages say how to fix the node.
 //!
 //! A line is valid if Maelstrom accepts it (src/maelstrom/net.clj and process.clj).
 

@@ -1,4 +1,4 @@
-//! Process trees and their CPU use, read from /proc. On systems other than Linux all results are empty.
+//! Reads /proc: its files, fields and numbered folders, process trees, and their CPU use. Systems other than Linux yield no data.
 
 use std::io;
 use std::time::{Duration, Instant};

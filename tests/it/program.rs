@@ -43,8 +43,7 @@ pub(crate) fn program() -> &'static Path {
     &PATH
 }
 
-/// Returns PATH with a Python in front that is no script. A launcher such as pyenv's takes ten times as long to start, and tests start hundreds
-/// of nodes.
+/// Returns PATH with the Python interpreter in front. A launcher script such as pyenv's starts slowly, and tests start hundreds of nodes.
 pub(crate) fn search_path() -> &'static OsString {
     static PATH: LazyLock<OsString> = LazyLock::new(|| {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
@@ -63,7 +62,7 @@ pub(crate) fn search_path() -> &'static OsString {
     &PATH
 }
 
-/// Returns the first `python3` in `path` that is no script, or else the interpreter that the script starts.
+/// Returns the first `python3` in `path` that is not a script, or else the interpreter that the script starts.
 fn python_interpreter(path: &OsString) -> Option<PathBuf> {
     let is_binary = |file: &PathBuf| std::fs::read(file).is_ok_and(|bytes| !bytes.starts_with(b"#!"));
     std::env::split_paths(path).map(|folder| folder.join("python3")).find(is_binary).or_else(|| {

@@ -1,4 +1,4 @@
-//! Formatting of text for people: escapes control characters, and truncates or wraps long text.
+//! Text for people: escapes control characters, truncates or wraps long text, and splits a quantity into number and unit.
 
 pub use crate::former_names::text::*;
 use std::borrow::Cow;

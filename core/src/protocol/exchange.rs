@@ -1,8 +1,9 @@
 //! Anti-entropy: two nodes compare their sets of values, and send each other the missing ones (Demers et al., "Epidemic algorithms for
 //! replicated database maintenance", 1987).
 //!
-//! A value's fingerprint is its 64-bit hash. The nodes sort fingerprints into buckets, compare the sum of each bucket, and then compare the
-//! fingerprints in the buckets that differ. This module knows only the sets; protocols choose with whom and when to exchange.
+//! A value's fingerprint is a 53-bit hash of it. The nodes sort fingerprints into buckets, compare the sum of each bucket, and then compare the
+//! fingerprints in the buckets that differ. This module knows only the sets, and the event that reports a repaired value.
+//! Protocols choose the peer and the time of an exchange.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Settings and timers of the protocols that gossip new values and repair differences periodically.
+//! Settings that several protocols share, and functions that start periodic timers and anti-entropy exchanges.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};

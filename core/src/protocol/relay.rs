@@ -172,7 +172,7 @@ pub struct Relay {
     is_flush_throttled: bool,
     /// Time of this node's last flush.
     flushed_at: Time,
-    /// Time of the last extra flush for late values, which are rate limited. Starts as the node's start time, so that no extra flush
+    /// Time of the last extra flush for late values; such flushes are rate limited. Starts as the node's start time, so that no extra flush
     /// happens while followers are still learning the hub's schedule.
     followed_up_at: Time,
     /// The ongoing attempt to fetch missing values from a peer, if any.

@@ -161,7 +161,7 @@ impl Summary {
     }
 }
 
-/// Judges a history. Leaves the faults, times and digest of the run empty, for the caller to fill in.
+/// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended` and `digest`.
 /// If `requested` names some figures, the judge may omit all others, and [`Summary::workload`] is empty.
 pub fn summarize<W: Workload>(
     config: &W::Config,

@@ -1,4 +1,4 @@
-//! Implements [`Protocol`] for node types. Only this module and the simulator are compiled again for each node type.
+//! Implements [`Protocol`] for node types. This module is compiled again for each node type, so it holds little other code.
 
 use std::ops::Range;
 

@@ -55,7 +55,7 @@ impl RunningDigest {
         }
     }
 
-    /// Like [`add`](RunningDigest::add), but not inlined: for rare events, where code size matters more than speed.
+    /// Like [`add`](RunningDigest::add), but not inlined: outside the fast path, code size matters more than speed.
     #[inline(never)]
     pub(super) fn add_rare(&mut self, event: &TraceEvent<'_>, payload: &impl Serialize) {
         if !self.is_skipped {

@@ -184,6 +184,7 @@ impl<N: Node> Host<N> {
         (self.pause_faults > 0 || self.waits_for_sync()) && self.down_faults == 0
     }
 
+    /// Returns the index of the first input in the inbox that `matches`.
     pub(crate) fn find_queued(&self, matches: fn(&QueuedInput<N>) -> bool) -> Option<usize> {
         let inbox = &self.cold_state()?.inbox;
         let mut index = 0;

@@ -383,7 +383,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.notify_observer(event);
     }
 
-    /// Like [`record`](Sim::record), for infrequent events. It is slower, but its hashing code is not compiled again for each node type.
+    /// Like [`record`](Sim::record), for events outside the fast path of messages. It is slower, but its hashing code is not compiled again for each node type.
     fn record_rare(&mut self, event: TraceEvent<'_>, payload: &impl Serialize) {
         self.counters.events += 1;
         self.digest.add_rare(&event, payload);

@@ -205,7 +205,7 @@ impl PropagationLog {
         index
     }
 
-    /// Records that a node has a value. Returns whether the value is new to the node. Nodes that never return count in no figure.
+    /// Records that a node has a value. Returns whether the value is new to the node. A node that never returns counts in no share or time.
     #[inline(always)]
     fn record_arrival(&mut self, time: Time, node: NodeId, value: &Value) -> bool {
         let index = self.cached_index(value).unwrap_or_else(|| self.find_or_insert(time, node, value));

@@ -135,7 +135,7 @@ pub trait Workload: Interface {
         None
     }
 
-    /// Returns whether the request only reads, so that it counts as failed if unanswered. By default, if it has the final request's type.
+    /// Returns whether the request only reads. An unanswered read counts as failed. By default, requests of the final request's type are reads.
     fn is_read(request: &Self::Request) -> bool {
         Self::final_request().is_some_and(|read| type_of(&read) == type_of(request))
     }
@@ -161,7 +161,7 @@ pub trait Workload: Interface {
         timed_out == ReadOrWrite::Reads
     }
 
-    /// Returns whether a request must go to its own node, as a request to leave must. Others may be redirected by node groups' weights.
+    /// Returns whether a request concerns the node that receives it, such as a request to leave. Group weights never redirect such a request.
     #[doc(hidden)]
     fn is_about_its_node(_request: &Self::Request) -> bool {
         false
@@ -278,7 +278,7 @@ pub trait EventCollector<E> {
         None
     }
 
-    /// Excludes from all figures the nodes that will go down permanently. Called before the run begins.
+    /// Names the nodes that will go down permanently, which values need not reach. Called before the run begins.
     fn leave_out(&mut self, _dead: &NodeSet) {}
 
     /// Divides the cluster into regions, each with its name and its nodes, before the run begins.

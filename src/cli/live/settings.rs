@@ -131,7 +131,7 @@ impl Settings {
                     steps.extend(is_valid("0").then_some(0));
                     number_steps(count, steps)
                 }
-                // A fraction that may not be 2 is taken for a probability.
+                // A setting of at most 1 that rejects the value 2 is treated as a probability.
                 (None, value) if value <= 1.0 && !is_valid("2") => {
                     number_steps(value, PROBABILITIES.to_vec())
                 }

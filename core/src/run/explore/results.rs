@@ -44,7 +44,7 @@ pub struct FailureKind {
     pub count: u64,
     /// The deviations of the first such run.
     pub first: Vec<Deviation>,
-    /// Position of the first such run among the runs with the same number of deviations, counted from 1.
+    /// Position of the first such run among the runs of its [`Part`], counted from 1.
     pub place: u64,
     /// The text of a scenario file that replays the first such run. Only [`explore`](super::explore) sets it.
     #[serde(skip)]

@@ -18,7 +18,7 @@ use crate::workload::{Operation, ReadOrWrite, Workload as _};
 
 /// Id of the random stream for client crashes.
 const CRASH_STREAM: u64 = 2;
-/// Maximum time between two client crashes, before it is divided by the number of clients.
+/// Maximum time between two crashes of a single client. With n clients, it is divided by n.
 const MAX_CRASH_INTERVAL: Span = Span::from_secs(60);
 /// Maximum number of keys in use. Each key is drawn half as often as the next, so further keys would practically never be drawn.
 const MAX_ACTIVE_KEYS: u32 = 32;

@@ -169,7 +169,7 @@ struct ClientCursors<'a> {
     last_sent: IndexMap<&'a str, usize>,
     /// Keys whose cursor may be out of date. A failed poll may have returned messages and failed only in its commit.
     uncertain_keys: Vec<&'a str>,
-    /// Keys for which the last poll returned no messages. After such a poll, Maelstrom's checker does not report skipped or repeated offsets.
+    /// Keys for which the last poll returned no messages. Maelstrom's checker then misses a skip or rewind at the start of the next poll.
     empty_keys: Vec<&'a str>,
 }
 

@@ -47,7 +47,7 @@ impl Default for Config {
     }
 }
 
-/// Upper bound of `max_writes_per_key`. Each read gets a dependency on every later write of its key, so long lists slow the judge down.
+/// Upper bound of `max_writes_per_key`. In the worst case each read has an edge to every write of its key, so long lists slow the judge down.
 const MAX_WRITES_PER_KEY: u32 = 1_000;
 
 impl Config {

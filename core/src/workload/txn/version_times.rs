@@ -65,7 +65,7 @@ impl<'a> VersionTimes<'a> {
     }
 }
 
-/// Finds two versions of which each must be older than the other by real time, and returns both claims. Every longer cycle contains two such versions.
+/// Returns a cycle of two versions, each older than the other in real time, if there is one. Every longer cycle contains such a pair.
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     sort::by_key(versions, |version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());

@@ -152,7 +152,7 @@ impl Scheduler {
         self.ready.push_back((id, action));
     }
 
-    /// Suspends a thread in its pending system call. A call that is retried waits several times, but counts as one poll at most.
+    /// Suspends a thread in its pending system call. If the call is retried, only its first wait counts for the detection of polling.
     pub(super) fn wait_in_call(&mut self, id: ThreadId, kind: WaitKind) -> Action {
         let now = self.now;
         let thread = self.thread(id);

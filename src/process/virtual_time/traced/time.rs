@@ -66,7 +66,7 @@ enum VdsoFunction {
     Gettimeofday,
     /// `time_t time(time_t *at)`
     Time,
-    /// `ssize_t vgetrandom(void *buffer, size_t length, ...)`. The patch fails, so that the C library makes a system call instead.
+    /// `ssize_t vgetrandom(void *buffer, size_t length, ...)`. Patched to return an error, so that the C library makes a system call instead.
     Getrandom,
 }
 
