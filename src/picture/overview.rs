@@ -97,8 +97,11 @@ fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
 
 /// Returns whether a fault affects links, and not nodes.
 fn is_link_fault(fault: &Fault) -> bool {
-    use FaultKind::{Cut, Hold, Link, Partition};
-    matches!(fault.fault, Partition(_) | Cut { .. } | Hold { .. } | Link(_))
+    use FaultKind::{Busy, Crash, Cut, Disk, Hold, Join, Kill, Link, Partition, Pause, Skew, Suspend, Wipe};
+    match fault.fault {
+        Partition(_) | Cut { .. } | Hold { .. } | Link(_) => true,
+        Crash(_) | Wipe(_) | Pause(_) | Skew(_) | Kill(_) | Join(_) | Busy(_) | Disk(_) | Suspend(_) => false,
+    }
 }
 
 /// Draws marks for operations without the outcome `ok`, and for reads that lacked a value.

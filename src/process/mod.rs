@@ -13,7 +13,6 @@ use std::collections::BinaryHeap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
@@ -24,6 +23,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 pub use crate::former_names::process::*;
 use crate::node::service::Services;
+use crate::run::sweep::lock;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
 use crate::sim::deliverer::Deliverers;
@@ -285,11 +285,6 @@ struct Runner<'a> {
 #[expect(clippy::disallowed_methods, reason = "real processes need the real clock")]
 fn read_clock() -> Instant {
     Instant::now()
-}
-
-/// Locks a mutex, even if a thread has panicked while it held the lock.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Runner<'_> {

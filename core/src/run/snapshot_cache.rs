@@ -37,11 +37,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
         if time >= self.failed_at {
             return Err(SnapshotUnsupported);
         }
-        match (&self.latest, &self.earlier) {
-            (Some((taken_at, sim)), _) | (_, Some((taken_at, sim))) if *taken_at == time => {
+        for snapshot in [&self.latest, &self.earlier] {
+            if let Some((taken_at, sim)) = snapshot
+                && *taken_at == time
+            {
                 return sim.snapshot().ok_or(SnapshotUnsupported);
             }
-            _ => {}
         }
         // Make `earlier` the newest snapshot before `time`, and evict all others.
         if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {

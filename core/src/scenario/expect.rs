@@ -102,7 +102,9 @@ impl Bound {
             (Metric::Count(count), Operand::Number(limit)) => self.relation.holds(count as f64, limit),
             (Metric::Number(number), Operand::Number(limit)) => self.relation.holds(number, limit),
             (Metric::Span(span), Operand::Span(limit)) => self.relation.holds(span, limit),
-            _ => false,
+            (Metric::None | Metric::Never | Metric::Count(_) | Metric::Number(_) | Metric::Span(_), _) => {
+                false
+            }
         }
     }
 

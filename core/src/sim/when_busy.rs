@@ -35,7 +35,7 @@ impl WhenBusy {
             }
             WhenBusy::AnyFree => {
                 let idle: Vec<u32> = (0..client_count).filter(|client| is_idle(*client)).collect();
-                (!idle.is_empty()).then(|| idle[key.stream().below(idle.len() as u64) as usize])
+                (!idle.is_empty()).then(|| key.stream().pick_one(&idle))
             }
         }
     }

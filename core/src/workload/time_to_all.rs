@@ -94,8 +94,7 @@ pub struct Uptimes(Vec<Time>);
 impl Uptimes {
     /// Records that `node` restarted or resumed at `time`.
     pub fn record_up(&mut self, time: Time, node: NodeId) {
-        self.0.resize(self.0.len().max(node.index() + 1), Time::ZERO);
-        self.0[node.index()] = time;
+        *super::node_slot(&mut self.0, node) = time;
     }
 
     /// Returns when `node` last restarted or resumed, or time 0 if it never stopped.

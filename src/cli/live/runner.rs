@@ -3,9 +3,9 @@
 //! All runs use the same thread, because a traced process belongs to the thread that traces it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use super::settings::{Changes, Settings};
@@ -48,7 +48,7 @@ struct Job {
     scenario: Scenario,
     render: Render,
     timeout: Duration,
-    reply: Arc<OnceLock<Result<String, String>>>,
+    reply: Sender<Result<String, String>>,
 }
 
 impl Runner {
@@ -61,7 +61,7 @@ impl Runner {
         let run_jobs = move || {
             for job in queue {
                 // `Job::run` catches panics, so every job gets a reply.
-                _ = job.reply.set(job.run(&settings, &latest_id));
+                _ = job.reply.send(job.run(&settings, &latest_id));
             }
         };
         spawn_detached(STACK_BYTES, Box::new(run_jobs))
@@ -78,10 +78,10 @@ impl Runner {
     }
 
     fn submit(&self, scenario: Scenario, render: Render) -> Result<String, String> {
-        let reply = Arc::new(OnceLock::new());
+        let (reply, result) = channel();
         let id = self.latest_id.fetch_add(1, Ordering::Relaxed) + 1;
-        _ = self.jobs.send(Job { id, scenario, render, timeout: self.timeout, reply: Arc::clone(&reply) });
-        reply.wait().clone()
+        _ = self.jobs.send(Job { id, scenario, render, timeout: self.timeout, reply });
+        result.recv().expect("the thread catches panics, so it answers every job")
     }
 }
 

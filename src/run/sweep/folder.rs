@@ -388,7 +388,7 @@ fn visit_valid_runs<L: Line>(
 ) -> Result<(), FolderError> {
     for (index, (point, seed)) in order(manifest, points).enumerate() {
         let Some(run) = reader.next_run(seed, &points[point])? else { break };
-        assert_eq!(reader.line_count, index as u64 + 1);
+        assert_eq!(reader.line_count, index as u64 + 1, "each run is one line");
         visit(point, &run);
     }
     Ok(())

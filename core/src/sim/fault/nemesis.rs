@@ -221,7 +221,7 @@ pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     let mut sizes = vec![random_size, 1, (count - 1) / 3, majority - 1, majority, count];
     // In small clusters, a third or a minority may be 0 nodes.
     sizes.retain(|size| *size > 0);
-    let size = sizes[stream.below(sizes.len() as u64) as usize];
+    let size = stream.pick_one(&sizes);
     draw_nodes(members, stream, |_| size)
 }
 
@@ -248,7 +248,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
                 ..=2 => &[Halves, IsolateOne, Bridge],
                 _ => &[Halves, Ring, IsolateOne, MinorityThird, Bridge],
             };
-            let kind = kinds[stream.below(kinds.len() as u64) as usize];
+            let kind = stream.pick_one(kinds);
             FaultKind::Partition(draw_partition(kind, members, stream))
         }
         NemesisKind::Crash => FaultKind::Crash(pick_up_to(stream, third)),
