@@ -24,6 +24,8 @@ mod map;
 pub(crate) mod sentence;
 mod storm;
 mod summary;
+#[expect(dead_code, reason = "the short reports that use it follow")]
+pub(crate) mod terminal;
 mod warnings;
 
 use map::Results;

@@ -13,6 +13,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::registry::Protocols;
 use crate::report::ColourMode;
+use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
 use crate::sweep::folder::FolderError;
 
 mod builtin;
@@ -158,6 +159,9 @@ struct Args {
     #[arg(long, global = true, value_name = "WHEN", value_enum, default_value_t = Colour::Auto)]
     #[arg(hide_possible_values = true, hide_default_value = true, help_heading = "All commands")]
     color: Colour,
+    /// Print every figure, not only the verdict and its cause.
+    #[arg(short, long, global = true, help_heading = "All commands")]
+    verbose: bool,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -266,13 +270,13 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         _ = io::stderr().write_all(format_welcome(&load::program_path()).as_bytes());
         return Exit::Usage as u8;
     };
-    let colours = choose_colour_mode(args.color);
+    let terminal = detect_terminal(args.color, if args.verbose { Detail::Verbose } else { Detail::Short });
     let result = match command {
-        Command::Run(args) => run::run(protocols, &args, colours, out),
-        Command::Replay(args) => replay::replay(protocols, &args, colours, out),
+        Command::Run(args) => run::run(protocols, &args, terminal, out),
+        Command::Replay(args) => replay::replay(protocols, &args, terminal, out),
         Command::View(args) => view::view(protocols, &args, out),
         Command::Why(args) => why::why(protocols, &args, out),
-        Command::Test(args) => test::test(protocols, &args, colours, out),
+        Command::Test(args) => test::test(protocols, &args, terminal, out),
         Command::Sweep(args) => sweep::sweep(protocols, &args, out),
         Command::Explore(args) => explore::explore(protocols, &args, out),
         Command::Merge(args) => merge::merge(protocols, &args, out),
@@ -333,6 +337,20 @@ fn print_clap_error(error: &clap::Error) -> u8 {
             _ = writeln!(io::stderr(), "error: stdout: {error}");
             Exit::Io as u8
         }
+    }
+}
+
+/// Returns how to print to stdout. The width is that of `COLUMNS`, or else of the terminal, or else [`DEFAULT_WIDTH`].
+fn detect_terminal(colour: Colour, detail: Detail) -> Terminal {
+    #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
+    let columns = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse::<u16>().ok());
+    let measure = || terminal_size::terminal_size_of(io::stdout()).map(|(width, _)| width.0);
+    let width = columns.filter(|columns| *columns > 0).or_else(measure).map_or(DEFAULT_WIDTH, usize::from);
+    Terminal {
+        colours: choose_colour_mode(colour),
+        width,
+        detail,
+        is_interactive: io::stdout().is_terminal(),
     }
 }
 

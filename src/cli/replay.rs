@@ -15,7 +15,8 @@ use crate::base::id::NodeId;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Time;
 use crate::registry::Protocols;
-use crate::report::{ColourMode, Report, ReportSummary};
+use crate::report::terminal::Terminal;
+use crate::report::{Report, ReportSummary};
 use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
 use crate::watch::trace_reader::{Header, TraceReader, header, replay_trace};
@@ -51,9 +52,10 @@ pub(super) struct Args {
 pub(super) fn replay(
     protocols: &Protocols,
     args: &Args,
-    colours: ColourMode,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
+    let colours = terminal.colours;
     let file = &*to_path(&args.run.scenario);
     if is_trace_file(file)? {
         note_unused_program(&args.run.external, "a trace is printed as it is");

@@ -15,7 +15,8 @@ use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, determinism, print};
 use crate::base::text::file_names::to_os;
 use crate::registry::Protocols;
-use crate::report::{ColourMode, Report};
+use crate::report::Report;
+use crate::report::terminal::Terminal;
 use crate::run::{QuietPanics, Summary};
 use crate::watch::transcript::Window;
 
@@ -48,7 +49,8 @@ pub(super) struct Args {
 /// Exit code if a repeated run differs.
 const NOT_DETERMINISTIC: u8 = 3;
 
-pub(super) fn run(protocols: &Protocols, args: &Args, colours: ColourMode, out: &mut dyn Write) -> CliResult {
+pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    let colours = terminal.colours;
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();

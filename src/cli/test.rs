@@ -15,6 +15,7 @@ use super::{CliResult, Failure, fault_tolerance, print, print_note, save};
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::report::{ColourMode, Report};
 use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
@@ -201,7 +202,8 @@ impl Args {
     }
 }
 
-pub(super) fn test(built_in: &Protocols, args: &Args, colours: ColourMode, out: &mut dyn Write) -> CliResult {
+pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    let colours = terminal.colours;
     #[cfg(unix)]
     let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
     #[cfg(not(unix))]

@@ -1,0 +1,282 @@
+//! Text for a terminal: its width, its colours, and the lines that short reports are made of.
+//!
+//! This module knows no run and no command. It escapes the text that it is given, so that text of users stays text.
+
+use unicode_width::UnicodeWidthStr as _;
+
+use super::ColourMode;
+use super::sentence::trim_decimal_zeros;
+use crate::base::text::printable;
+use crate::workload::Verdict;
+
+/// Width of output that does not go to a terminal, in columns.
+pub(crate) const DEFAULT_WIDTH: usize = 100;
+/// Minimum width of the text after a label, in columns. In a narrower terminal, the terminal itself breaks the lines.
+const MIN_TEXT_WIDTH: usize = 20;
+
+/// How much a command prints.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// The verdict, its cause and the next command.
+    Short,
+    /// Every figure: `--verbose`.
+    Verbose,
+}
+
+/// How a command prints for people.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Terminal {
+    pub(crate) colours: ColourMode,
+    /// The width, in columns.
+    pub(crate) width: usize,
+    pub(crate) detail: Detail,
+    /// Whether stdout is a terminal. Only then may the text depend on real time, because piped output must be repeatable.
+    pub(crate) is_interactive: bool,
+}
+
+/// What the colour of a text means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Style {
+    /// Green: a pass.
+    Good,
+    /// Red: a failure, a dropped message, a wrong answer.
+    Bad,
+    /// Yellow: a warning, an unknown verdict.
+    Warning,
+    /// Dim: labels, times, hints.
+    Dim,
+}
+
+impl Terminal {
+    /// A pipe or a file.
+    pub(crate) const PIPE: Terminal = Terminal {
+        colours: ColourMode::Plain,
+        width: DEFAULT_WIDTH,
+        detail: Detail::Short,
+        is_interactive: false,
+    };
+
+    pub(crate) fn is_verbose(self) -> bool {
+        self.detail == Detail::Verbose
+    }
+
+    /// Returns `text` in the colour of `style`, if colours are on.
+    pub(crate) fn paint(self, style: Style, text: &str) -> String {
+        let code = match style {
+            Style::Good => "1;32",
+            Style::Bad => "1;31",
+            Style::Warning => "1;33",
+            Style::Dim => "2",
+        };
+        match self.colours {
+            ColourMode::Colour if !text.is_empty() => format!("\x1b[{code}m{text}\x1b[0m"),
+            ColourMode::Colour | ColourMode::Plain => text.to_owned(),
+        }
+    }
+}
+
+/// A short report under construction. Consecutive rows share the column of their labels.
+#[derive(Clone, Debug)]
+pub(crate) struct Screen {
+    terminal: Terminal,
+    /// The finished lines, with their colours.
+    lines: Vec<String>,
+    /// The rows after `lines`. They are laid out when the longest label is known.
+    rows: Vec<Row>,
+}
+
+#[derive(Clone, Debug)]
+struct Row {
+    label: String,
+    style: Style,
+    text: String,
+    layout: RowLayout,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum RowLayout {
+    Wrapped,
+    OneLine,
+}
+
+impl Screen {
+    pub(crate) fn new(terminal: Terminal) -> Screen {
+        Screen { terminal, lines: Vec::new(), rows: Vec::new() }
+    }
+
+    /// Adds `PASS`, `FAIL` or `UNKNOWN`, and a text that is wrapped beside it.
+    pub(crate) fn verdict(&mut self, verdict: Verdict, text: &str) {
+        let style = match verdict {
+            Verdict::Pass => Style::Good,
+            Verdict::Unknown => Style::Warning,
+            Verdict::Fail => Style::Bad,
+        };
+        let word = verdict.to_string().to_uppercase();
+        self.end_rows();
+        self.push_wrapped(&format!("{}  ", self.terminal.paint(style, &word)), word.len() + 2, text);
+    }
+
+    /// Adds a wrapped text, whose lines are all indented by `indent` columns.
+    pub(crate) fn paragraph(&mut self, indent: usize, text: &str) {
+        self.end_rows();
+        self.push_wrapped(&" ".repeat(indent), indent, text);
+    }
+
+    /// Adds a row with a dim label and a wrapped text.
+    pub(crate) fn row(&mut self, label: &str, text: &str) {
+        self.push_row(label, Style::Dim, text, RowLayout::Wrapped);
+    }
+
+    /// Adds a row that is never wrapped, so that users can copy it: a command or a path.
+    pub(crate) fn command(&mut self, label: &str, command: &str) {
+        self.push_row(label, Style::Dim, command, RowLayout::OneLine);
+    }
+
+    /// Adds a row whose label has the colour of `style`, such as a yellow "warning".
+    pub(crate) fn marked_row(&mut self, style: Style, label: &str, text: &str) {
+        self.push_row(label, style, text, RowLayout::Wrapped);
+    }
+
+    /// Adds lines that are already laid out and escaped, such as a diagram or a table.
+    pub(crate) fn verbatim(&mut self, text: &str) {
+        self.end_rows();
+        self.lines.extend(text.lines().map(|line| line.trim_end().to_owned()));
+    }
+
+    /// Adds an empty line, unless it would be the first line or follow another empty one.
+    pub(crate) fn blank(&mut self) {
+        self.end_rows();
+        if self.lines.last().is_some_and(|line| !line.is_empty()) {
+            self.lines.push(String::new());
+        }
+    }
+
+    /// Returns the text, without empty lines at its end.
+    pub(crate) fn finish(mut self) -> String {
+        self.end_rows();
+        self.lines.pop_if(|line| line.is_empty());
+        self.lines.into_iter().map(|line| line + "\n").collect()
+    }
+
+    fn push_row(&mut self, label: &str, style: Style, text: &str, layout: RowLayout) {
+        self.rows.push(Row { label: printable(label), style, text: text.to_owned(), layout });
+    }
+
+    fn end_rows(&mut self) {
+        let label_width = self.rows.iter().map(|row| row.label.width()).max().unwrap_or(0);
+        for Row { label, style, text, layout } in std::mem::take(&mut self.rows) {
+            let padding = " ".repeat(label_width - label.width());
+            let prefix = format!("  {}{padding}  ", self.terminal.paint(style, &label));
+            match layout {
+                RowLayout::Wrapped => self.push_wrapped(&prefix, label_width + 4, &text),
+                RowLayout::OneLine => self.lines.push(prefix + &printable(&text)),
+            }
+        }
+    }
+
+    /// Adds `text` after a `prefix` of `indent` columns. Further lines are indented as far.
+    fn push_wrapped(&mut self, prefix: &str, indent: usize, text: &str) {
+        let width = self.terminal.width.saturating_sub(indent).max(MIN_TEXT_WIDTH);
+        for (index, line) in wrap(&printable(text), width).into_iter().enumerate() {
+            let prefix = if index == 0 { prefix.to_owned() } else { " ".repeat(indent) };
+            self.lines.push((prefix + &line).trim_end().to_owned());
+        }
+    }
+}
+
+/// Words that stay on the line of the number before them.
+const UNITS: [&str; 12] = ["ns", "us", "µs", "ms", "s", "min", "h", "%", "B", "kB", "MB", "GB"];
+
+/// Breaks a text into lines of at most `width` columns. It never breaks a word, a number from its unit, or a command in backticks.
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
+    let (mut lines, mut line, mut line_width) = (Vec::new(), String::new(), 0);
+    for piece in split_at_breaks(text) {
+        if line_width > 0 && line_width + piece.trim_end().width() > width {
+            lines.push(line.trim_end().to_owned());
+            (line, line_width) = (String::new(), 0);
+        }
+        line += &piece;
+        line_width += piece.width();
+    }
+    lines.push(line.trim_end().to_owned());
+    lines
+}
+
+/// Splits a text at the spaces at which a line may end. Each piece keeps the spaces after it.
+fn split_at_breaks(text: &str) -> Vec<String> {
+    let has_paired_backticks = text.matches('`').count().is_multiple_of(2);
+    let (mut pieces, mut is_quoted, mut follows_number) = (Vec::<String>::new(), false, false);
+    for word in text.split_inclusive(' ') {
+        let bare = word.trim_end_matches([' ', ',', '.', ';', ':', ')']);
+        let is_attached =
+            is_quoted || word == " " || bare == "·" || (follows_number && UNITS.contains(&bare));
+        match pieces.last_mut() {
+            Some(piece) if is_attached => piece.push_str(word),
+            Some(_) | None => pieces.push(word.to_owned()),
+        }
+        is_quoted ^= has_paired_backticks && !word.matches('`').count().is_multiple_of(2);
+        follows_number = word.trim_end().ends_with(|c: char| c.is_ascii_digit());
+    }
+    pieces
+}
+
+/// Joins the parts of a heading or a row, and skips empty ones: "gossip · broadcast · 5 nodes".
+pub(crate) fn join_facts<S: AsRef<str>>(facts: impl IntoIterator<Item = S>) -> String {
+    let facts = facts.into_iter().filter(|fact| !fact.as_ref().is_empty());
+    facts.map(|fact| fact.as_ref().to_owned()).collect::<Vec<_>>().join(" · ")
+}
+
+/// Formats a number with three significant digits, or with all digits before the decimal point: "0.0123", "71.7", "1830".
+pub(crate) fn format_number(number: f64) -> String {
+    if number == 0.0 || !number.is_finite() {
+        return number.abs().to_string();
+    }
+    let decimals = (2.0 - libm::floor(libm::log10(number.abs()))).max(0.0) as usize;
+    trim_decimal_zeros(&format!("{number:.decimals$}")).to_owned()
+}
+
+/// Formats a share from 0 to 1 as a percentage: "3.7 %". A share below 1 gets enough digits to differ from "100 %".
+pub(crate) fn format_percent(share: f64) -> String {
+    let percent = 100.0 * share;
+    if percent > 99.9 && percent < 100.0 {
+        let decimals = -libm::floor(libm::log10(100.0 - percent)) as usize;
+        return format!("{} %", trim_decimal_zeros(&format!("{percent:.decimals$}")));
+    }
+    format!("{} %", format_number(percent))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_never_ends_inside_a_command_or_before_a_unit() {
+        assert_eq!(wrap("n1 is cut off for 14 s.", 20), ["n1 is cut off for", "14 s."]);
+        assert_eq!(wrap("then try `rumormill run x` again", 12), ["then try", "`rumormill run x`", "again"]);
+        assert_eq!(wrap("a lone ` is only text", 8), ["a lone `", "is only", "text"]);
+        assert_eq!(wrap("漢字 漢字 漢字", 9), ["漢字 漢字", "漢字"]);
+        assert_eq!(wrap("", 9), [""]);
+    }
+
+    #[test]
+    fn rows_share_the_column_of_their_labels() {
+        let mut screen = Screen::new(Terminal { width: 36, ..Terminal::PIPE });
+        screen.verdict(Verdict::Fail, "a value is missing on one of the five nodes");
+        screen.blank();
+        screen.blank();
+        screen.row("messages", "\x1b[2J is only text, and it is wrapped");
+        screen.command("rerun", "rumormill run a-file-with-a-long-name.json");
+        screen.blank();
+        let expected = "FAIL  a value is missing on one of\n      the five nodes\n\n  messages  \\u{1b}[2J is only text,\n            \
+                        and it is wrapped\n  rerun     rumormill run a-file-with-a-long-name.json\n";
+        assert_eq!(screen.finish(), expected);
+    }
+
+    #[test]
+    fn numbers_have_three_significant_digits() {
+        let numbers = [0.0, 0.012345, 71.66, 99.96, 1830.4, -2.5].map(format_number);
+        assert_eq!(numbers, ["0", "0.0123", "71.7", "100", "1830", "-2.5"]);
+        let shares = [0.0, 0.03699, 0.2, 0.999, 0.99996, 1.0].map(format_percent);
+        assert_eq!(shares, ["0 %", "3.7 %", "20 %", "99.9 %", "99.996 %", "100 %"]);
+    }
+}
