@@ -17,6 +17,8 @@ mod cli;
 mod convergence;
 mod definitions;
 mod determinism;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod differential;
 mod digests;
 mod disks;
 mod epidemic;

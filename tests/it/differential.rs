@@ -1,0 +1,77 @@
+//! Differential tests: a program in tests/fixtures/differential/ prints what it observes, natively and in virtual time, and the lines must
+//! be equal. docs/reference/linux.md lists what differs on purpose.
+//!
+//! A program includes `observe.h` or imports `observe.py`. It prints no measured time, because a native run may be slow. It has
+//! [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working directory.
+
+use crate::program::{TRACING, Workspace, skip_without};
+use crate::support::root;
+
+/// Length of a simulated run.
+const VIRTUAL_SECONDS: u32 = 60;
+
+/// Begins a line that differs from Linux on purpose. Such lines are not compared with the native run.
+const ON_PURPOSE: &str = "~ ";
+
+/// The options of each simulated run of a program.
+const WITH_AND_WITHOUT_SOCKETS: &[&str] = &["", "--sockets"];
+
+/// Asserts that a program prints the same lines natively and with each of these options.
+///
+/// Returns, for each simulated run, the lines that begin with [`ON_PURPOSE`], without that mark. Returns no run if the test is skipped.
+#[track_caller]
+fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
+    let is_c = file.ends_with(".c");
+    if skip_without(&[if is_c { "cc" } else { "python3" }, TRACING]) {
+        return Vec::new();
+    }
+    let workspace = Workspace::new();
+    let source = root().join("tests/fixtures/differential").join(file);
+    let (program, arguments) = if is_c {
+        let compiled = workspace.shell(&format!("cc -Wall -pthread -o program \"{}\"", source.display()));
+        assert_eq!(compiled.code, 0, "{}", compiled.stderr);
+        ("./program", String::new())
+    } else {
+        ("python3", format!("-B \"{}\"", source.display()))
+    };
+    let native = workspace.shell(&format!("{program} {arguments} --native < /dev/null"));
+    assert!(native.code == 0 && native.stderr.ends_with("end\n"), "natively: {}", native.stderr);
+    let mut lines_on_purpose = Vec::new();
+    for options in options_of_runs {
+        let output = workspace.shell(&format!(
+            "rm -rf logs; \"$RUMORMILL\" test -w echo --virtual --node-count 1 --rate 0.1 --time-limit {VIRTUAL_SECONDS} --logs logs \
+             {options} --bin {program} -- {arguments}"
+        ));
+        let simulated = std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap_or_default();
+        let differences = list_differences(&native.stderr, &simulated);
+        assert!(
+            differences.is_empty(),
+            "{file} {options}\n{differences}\n{}{}",
+            output.stdout,
+            output.stderr
+        );
+        let marked = simulated.lines().filter_map(|line| line.strip_prefix(ON_PURPOSE));
+        lines_on_purpose.push(marked.map(str::to_owned).collect());
+    }
+    lines_on_purpose
+}
+
+/// Returns each pair of lines that differ, or an empty text.
+fn list_differences(native: &str, simulated: &str) -> String {
+    let [native, simulated] = [native, simulated]
+        .map(|text| text.lines().filter(|line| !line.starts_with(ON_PURPOSE)).collect::<Vec<_>>());
+    let mut differences = String::new();
+    for index in 0..native.len().max(simulated.len()) {
+        let [native, simulated] =
+            [&native, &simulated].map(|lines| *lines.get(index).unwrap_or(&"(no line)"));
+        if native != simulated {
+            differences += &format!("   native: {native}\nsimulated: {simulated}\n");
+        }
+    }
+    differences
+}
+
+#[test]
+fn python_starts_signals_and_awaits_children() {
+    assert_like_linux("children.py", WITH_AND_WITHOUT_SOCKETS);
+}
