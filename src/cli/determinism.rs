@@ -11,34 +11,55 @@ use super::tracing::{self, RecordOptions};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
-/// Repeats a failed run of an external program twice, and returns report lines that say whether the two runs were identical.
-/// Returns "" for built-in protocols, which are always deterministic.
-pub(super) fn check_repeatability(
+/// Whether a failed run can be repeated.
+#[derive(Debug)]
+pub(super) enum Repeatability {
+    /// Nothing was checked, because built-in protocols are deterministic.
+    BuiltIn,
+    /// A signal came before the check had ended.
+    Interrupted,
+    /// A second run had the same events.
+    Same,
+    /// A second run had other events. Holds the first difference between two further runs, unless those were the same.
+    Differs(Option<Difference>),
+}
+
+impl Repeatability {
+    /// Returns the lines for a report.
+    pub(super) fn describe(&self) -> String {
+        let text = match self {
+            Repeatability::BuiltIn => return String::new(),
+            Repeatability::Interrupted => "unknown: interrupted before a second run had ended".to_owned(),
+            Repeatability::Same => "yes: a second run had the same events".to_owned(),
+            Repeatability::Differs(None) => "no: a second run had other events".to_owned(),
+            Repeatability::Differs(Some(difference)) => {
+                let (number, hint) = (difference.event_number, guess_cause(difference));
+                format!("no: two more runs differ from event {number} on\n{difference}  {hint}")
+            }
+        };
+        format!("repeatable      {text}\n")
+    }
+}
+
+/// Traces two runs of a program that is known not to be deterministic, to find the first event in which they differ.
+pub(super) fn find_difference(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
     interrupt: &Interrupt,
-) -> Result<String, Failure> {
-    if scenario.program.is_none() {
-        return Ok(String::new());
-    }
+) -> Result<Repeatability, Failure> {
     let status = StatusLine::new();
-    status.show("repeating the run twice, to check whether it is deterministic");
+    status.show("the run is not deterministic; repeating it twice, to find the first difference");
     let folder = temp_folder()?;
     let paths = ["one", "other"].map(|name| folder.path().join(name));
     for path in &paths {
         let options = RecordOptions { trace: Some(path), ..RecordOptions::default() };
         let traced_run = tracing::run(protocol, scenario, options, interrupt);
         if interrupt.is_set() {
-            return Ok("repeatable      unknown: interrupted before two more runs had ended\n".to_owned());
+            return Ok(Repeatability::Differs(None));
         }
         traced_run?.trace_result?;
     }
-    let difference = find_first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
-    let Some(difference) = difference else {
-        return Ok("repeatable      yes: two more runs had the same events\n".to_owned());
-    };
-    let (number, hint) = (difference.event_number, guess_cause(&difference));
-    Ok(format!("repeatable      no: two more runs differ from event {number} on\n{difference}  {hint}\n"))
+    find_first_difference([("one run", &paths[0]), ("another", &paths[1])]).map(Repeatability::Differs)
 }
 
 /// Returns a likely cause of the difference between two runs. A restriction of the system takes priority over a guess from the event.

@@ -14,6 +14,10 @@ use crate::run::{Protocol, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 
+mod failing_run;
+
+pub(super) use failing_run::FailingRun;
+
 /// Writes a scenario to a file, with all random choices written out.
 pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
     let text = explicit_json(protocol, scenario, in_virtual_time())?;

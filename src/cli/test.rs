@@ -7,18 +7,18 @@ use std::path::{Path, PathBuf};
 
 use super::experiment::command_without;
 use super::interrupt::Interrupt;
-use super::load::{self, LoadedScenario, Overrides};
+use super::load::{self, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::shrink::{DEFAULT_BUDGET, ShrinkResult};
+use super::save::FailingRun;
+use super::shrink::{self, DEFAULT_BUDGET, SearchLimits};
 use super::{CliResult, Failure, fault_tolerance, print, print_note, save};
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::report::{ColourMode, Report};
-use crate::run::{QuietPanics, explicit};
-use crate::scenario::Scenario;
+use crate::run::QuietPanics;
 
 #[cfg(unix)]
 mod bin;
@@ -251,8 +251,7 @@ pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &
 fn shrink_if_requested(
     built_in: &Protocols,
     args: &Args,
-    loaded: &LoadedScenario<'_>,
-    failing: &Scenario,
+    failing: &mut FailingRun,
     saved_path: &Path,
     interrupt: &Interrupt,
     out: &mut dyn Write,
@@ -260,15 +259,13 @@ fn shrink_if_requested(
     if !args.shrink {
         return Ok(());
     }
-    let protocol = loaded.protocol();
-    let failing = explicit(protocol, failing);
-    let result = ShrinkResult::search(built_in, protocol, failing, args.budget, args.jobs, interrupt)?;
-    let path = saved_path.with_extension("small.json");
-    let write_result = result.write(&path);
+    let limits = SearchLimits { budget: args.budget, jobs: args.jobs };
+    let result =
+        shrink::search(built_in, failing, &saved_path.with_extension("small.json"), limits, interrupt)?;
     if !args.json {
-        print(out, &format!("\n{}", result.describe(&path, &write_result)))?;
+        print(out, &format!("\n{}", shrink::describe(failing.protocol, &result)))?;
     }
-    write_result.and(result.check_finished(interrupt))
+    result.into_status()
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.

@@ -3,6 +3,8 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
+
 use super::Failure;
 use super::interrupt::{Interrupt, WorkerOutput};
 use crate::atomic_file::Draft;
@@ -41,6 +43,17 @@ pub(super) fn run(
     options: RecordOptions<'_>,
     interrupt: &Interrupt,
 ) -> Result<TracedRun, Failure> {
+    Ok(run_with_requests(protocol, scenario, options, None, interrupt)?.0)
+}
+
+/// Like [`run`], but also returns the explicit scenario that `requests` makes of the run.
+pub(super) fn run_with_requests(
+    protocol: &'static dyn Protocol,
+    scenario: &Scenario,
+    options: RecordOptions<'_>,
+    mut requests: Option<ExplicitRecorder>,
+    interrupt: &Interrupt,
+) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
     let RecordOptions { trace, final_report, page_window } = options;
     let mut draft = trace.map(open_draft).transpose()?;
     let (scenario, is_traced) = (scenario.clone(), draft.is_some());
@@ -48,6 +61,7 @@ pub(super) fn run(
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(Recorder::for_page);
         let mut observers = combine_observers(&mut tracer, &mut recorder);
+        observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
         let summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
@@ -55,7 +69,7 @@ pub(super) fn run(
         }
         // Passing lines to the writing thread cannot fail. File errors come back in `write_result` below.
         _ = tracer.map(Tracer::finish);
-        (summary, recorder.map(Recorder::finish))
+        (summary, recorder.map(Recorder::finish), requests.map(|requests| requests.finish(&scenario)))
     };
     let mut sink = io::sink();
     let out = draft.as_mut().map_or(&mut sink as &mut dyn Write, |draft| draft);
@@ -66,7 +80,7 @@ pub(super) fn run(
         }
         (None, _) | (_, None) => Ok(()),
     };
-    let Some((summary, recording)) = result else {
+    let Some((summary, recording, explicit)) = result else {
         let trace_note = match (trace, trace_result) {
             (Some(path), Ok(())) => format!("; the events until then are in {}", path.display()),
             (_, Err(failure)) => format!("\n{}", failure.text),
@@ -74,7 +88,7 @@ pub(super) fn run(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
-    Ok(TracedRun { summary, trace_result, recording })
+    Ok((TracedRun { summary, trace_result, recording }, explicit))
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

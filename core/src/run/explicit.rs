@@ -9,46 +9,77 @@ use crate::sim::{Observer, TraceEvent, WhenBusy};
 
 /// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing them. The run is the same.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-    let DrawnSchedule { mut operations, faults, when_busy, turns: worker_count } = protocol.drawn(scenario);
-    if matches!(when_busy, WhenBusy::NextFree | WhenBusy::AnyFree) {
-        // A free client takes over the request of a busy one, so only a run shows which client sends each request, and when.
-        let mut recorder = RequestRecorder {
-            scheduled: operations.into_iter().map(|operation| Some(operation.request)).collect(),
-            worker_count,
-            operations: Vec::new(),
-        };
+    let mut recorder = ExplicitRecorder::new(protocol, scenario);
+    if recorder.needs_run() {
         protocol.run(scenario, None, Some(&mut recorder));
-        operations = recorder.operations;
     }
-    Scenario {
-        operations: Some(operations),
-        faults,
-        nemesis: None,
-        groups: groups::with_explicit_nodes(scenario),
-        ..scenario.clone()
+    recorder.finish(scenario).scenario
+}
+
+/// A scenario that lists its operations and faults, and draws nothing.
+#[derive(Clone, Debug)]
+pub struct ExplicitScenario {
+    /// The scenario.
+    pub scenario: Scenario,
+    /// For each of its operations, the index that it had in the observed run.
+    pub run_indices: Vec<usize>,
+}
+
+/// Makes a scenario explicit while it observes a run that is needed anyway. [`explicit`] makes a run of its own.
+#[derive(Debug)]
+pub struct ExplicitRecorder {
+    schedule: DrawnSchedule,
+    /// For each scheduled operation, whether it has been sent. Final reads have higher indices and are not recorded.
+    is_sent: Vec<bool>,
+    /// The requests as they were sent, each with the index of its operation.
+    sent: Vec<(usize, ExplicitOperation)>,
+}
+
+impl ExplicitRecorder {
+    /// Draws the operations and faults of the scenario.
+    pub fn new(protocol: &dyn Protocol, scenario: &Scenario) -> ExplicitRecorder {
+        let schedule = protocol.drawn(scenario);
+        ExplicitRecorder { is_sent: vec![false; schedule.operations.len()], schedule, sent: Vec::new() }
+    }
+
+    /// Returns whether the recorder must observe a run. If a free client takes over the request of a busy one, only a run shows which client
+    /// sends each request, and when.
+    pub fn needs_run(&self) -> bool {
+        matches!(self.schedule.when_busy, WhenBusy::NextFree | WhenBusy::AnyFree)
+    }
+
+    /// Returns the explicit form of the scenario that the recorder was made for.
+    pub fn finish(self, scenario: &Scenario) -> ExplicitScenario {
+        let (run_indices, operations) = if self.needs_run() {
+            self.sent.into_iter().unzip()
+        } else {
+            self.schedule.operations.into_iter().enumerate().unzip()
+        };
+        let scenario = Scenario {
+            operations: Some(operations),
+            faults: self.schedule.faults,
+            nemesis: None,
+            groups: groups::with_explicit_nodes(scenario),
+            ..scenario.clone()
+        };
+        ExplicitScenario { scenario, run_indices }
     }
 }
 
-/// Records the requests of clients during a run.
-struct RequestRecorder {
-    /// The scheduled requests by operation index, each taken when it is sent. Final reads have higher indices and are not recorded.
-    scheduled: Vec<Option<Raw>>,
-    /// If clients are stateless, their initial number: client `c` is recorded as `c % worker_count`, the client that it replaced.
-    worker_count: Option<u32>,
-    operations: Vec<ExplicitOperation>,
-}
-
-impl Observer for RequestRecorder {
+impl Observer for ExplicitRecorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
-            && let Some(scheduled) = self.scheduled.get_mut(index).and_then(Option::take)
+            && self.needs_run()
+            && let Some(is_sent @ false) = self.is_sent.get_mut(index)
         {
-            // Prefer the scheduled form of a stateless client's request: the sent form may be padded for an external program.
-            let (client, request) = match self.worker_count {
-                Some(count) => (client % count, scheduled),
+            *is_sent = true;
+            // A stateless client is recorded as the one that it replaced, with the scheduled form of its request: the sent form may be
+            // padded for an external program.
+            let (client, request) = match self.schedule.turns {
+                Some(count) => (client % count, self.schedule.operations[index].request.clone()),
                 None => (client, Raw(request.body())),
             };
-            self.operations.push(ExplicitOperation { at: now, client, node, request });
+            self.sent.push((index, ExplicitOperation { at: now, client, node, request }));
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::watch::lost_values::LostValueTraces;
 pub mod cluster;
 mod determinism;
 mod erased_protocol;
-mod explicit;
+pub(crate) mod explicit;
 pub mod explore;
 mod figures;
 mod panics;

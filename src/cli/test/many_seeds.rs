@@ -13,7 +13,8 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::{Annotations, rerun_for_page};
 use crate::cli::progress::ProgressBar;
-use crate::cli::{CliResult, Failure, determinism, format_row, print, save};
+use crate::cli::save::FailingRun;
+use crate::cli::{CliResult, Failure, format_row, print};
 use crate::registry::Protocols;
 use crate::report::{Overridden, Report};
 use crate::scenario::Scenario;
@@ -42,18 +43,18 @@ pub(super) fn test(
     let requested_runs = seeds.end - seeds.start;
     let stats = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
     let first_failing = stats.first.as_ref().map(|(seed, _)| with_seed(*seed));
-    let save_result = first_failing.as_ref().map(|failing| save::save_failing_scenario(protocol, failing));
-    let save_result = save_result.transpose();
+    let mut failing = first_failing.as_ref().map(|scenario| FailingRun::new(protocol, scenario));
+    let save_result = failing.as_mut().map(|failing| failing.save(interrupt)).transpose();
     let path = save_result.as_ref().ok().and_then(Option::as_deref);
     print_summary(args.json, base, &stats, columns, requested_runs, path, out)?;
     if let Err(interrupted) = check_complete(&stats, requested_runs) {
         return save_result.and(Err(interrupted));
     }
-    if let (Some(failing), Some(path)) = (&first_failing, path) {
+    if let (Some(failing), Some(path)) = (&mut failing, path) {
         if !args.json {
-            print(out, &determinism::check_repeatability(protocol, failing, interrupt)?)?;
+            print(out, &failing.check_repeatability(interrupt)?.describe())?;
         }
-        shrink_if_requested(built_in, args, loaded, failing, path, interrupt, out)?;
+        shrink_if_requested(built_in, args, failing, path, interrupt, out)?;
     }
     // The page shows the first failure, or else the first unknown verdict, or else the first seed.
     let unknown = stats.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));

@@ -6,8 +6,9 @@ use super::{Args, replay_command, shrink_if_requested};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::RunPage;
+use crate::cli::save::FailingRun;
 use crate::cli::tracing::{self, RecordOptions, TracedRun};
-use crate::cli::{CliResult, determinism, print, save};
+use crate::cli::{CliResult, print};
 use crate::registry::Protocols;
 use crate::report::{ColourMode, Overridden, Report};
 use crate::run::Summary;
@@ -27,8 +28,8 @@ pub(super) fn test(
     let page_window = args.html.html.as_ref().map(|_| Window::ALL);
     let options =
         RecordOptions { trace: args.trace.as_deref(), final_report: Some(Overridden::Yes), page_window };
-    let TracedRun { summary, trace_result, recording } =
-        tracing::run(protocol, scenario, options, interrupt)?;
+    let (TracedRun { summary, trace_result, recording }, mut failing) =
+        FailingRun::from_first_run(protocol, scenario, options, interrupt)?;
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     let replay = replay_command(scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
@@ -37,12 +38,12 @@ pub(super) fn test(
         print(out, &format_figures(&columns, &summary))?;
     }
     if report.exit_code() != 0 {
-        let path = save::save_failing_scenario(protocol, scenario)?;
+        let path = failing.save(interrupt)?;
         if !args.json {
             print(out, &format!("saved           {}\n", path.display()))?;
-            print(out, &determinism::check_repeatability(protocol, scenario, interrupt)?)?;
+            print(out, &failing.check_repeatability(interrupt)?.describe())?;
         }
-        shrink_if_requested(built_in, args, loaded, scenario, &path, interrupt, out)?;
+        shrink_if_requested(built_in, args, &mut failing, &path, interrupt, out)?;
     }
     let page_result = recording.map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)

@@ -1,0 +1,136 @@
+//! What a command knows about a failing run. Saving, the check for determinism and shrinking share it, so that none of them repeats a run
+//! that another has made.
+
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
+
+use super::save_failing_scenario;
+use crate::base::thread_pool::run_in_order;
+use crate::cli::Failure;
+use crate::cli::determinism::{Repeatability, find_difference};
+use crate::cli::interrupt::Interrupt;
+use crate::cli::progress::StatusLine;
+use crate::cli::tracing::{self, RecordOptions, TracedRun};
+use crate::run::{Protocol, Summary};
+use crate::scenario::Scenario;
+
+/// A scenario that is believed to fail, and what its runs so far have shown.
+pub(in crate::cli) struct FailingRun {
+    pub(in crate::cli) protocol: &'static dyn Protocol,
+    /// The scenario as it was given. It may draw its operations and faults from the seed.
+    scenario: Scenario,
+    /// `None` until a run has been observed.
+    observed: Option<ObservedRun>,
+    /// Whether two runs had the same digest. `None` until there have been two.
+    is_repeatable: Option<bool>,
+}
+
+/// The summary of a run, with the explicit scenario that repeats it.
+#[derive(Clone)]
+pub(in crate::cli) struct ObservedRun {
+    pub(in crate::cli) explicit: ExplicitScenario,
+    pub(in crate::cli) summary: Summary,
+}
+
+impl FailingRun {
+    /// Begins with a scenario of which no run is at hand.
+    pub(in crate::cli) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> FailingRun {
+        FailingRun { protocol, scenario: scenario.clone(), observed: None, is_repeatable: None }
+    }
+
+    /// Runs a scenario as [`tracing::run`] does, and keeps what is needed if the run fails.
+    pub(in crate::cli) fn from_first_run(
+        protocol: &'static dyn Protocol,
+        scenario: &Scenario,
+        options: RecordOptions<'_>,
+        interrupt: &Interrupt,
+    ) -> Result<(TracedRun, FailingRun), Failure> {
+        // A run of a built-in protocol is faster without an observer, and most runs pass.
+        let requests = scenario.program.is_some().then(|| ExplicitRecorder::new(protocol, scenario));
+        let (run, mut explicit) =
+            tracing::run_with_requests(protocol, scenario, options, requests, interrupt)?;
+        if explicit.is_none() && run.summary.fingerprint(scenario).is_some() {
+            let requests = ExplicitRecorder::new(protocol, scenario);
+            explicit = (!requests.needs_run()).then(|| requests.finish(scenario));
+        }
+        let observed = explicit.map(|explicit| ObservedRun { explicit, summary: run.summary.clone() });
+        Ok((run, FailingRun { observed, ..FailingRun::new(protocol, scenario) }))
+    }
+
+    /// Saves the scenario in `failures/`, and returns the path.
+    pub(in crate::cli) fn save(&mut self, interrupt: &Interrupt) -> Result<PathBuf, Failure> {
+        if self.observed.is_none() && ExplicitRecorder::new(self.protocol, &self.scenario).needs_run() {
+            self.make_missing_runs(interrupt)?;
+        }
+        match &self.observed {
+            Some(run) => save_failing_scenario(self.protocol, &run.explicit.scenario),
+            None => save_failing_scenario(self.protocol, &self.scenario),
+        }
+    }
+
+    /// Checks whether a second run of an external program has the same events. If not, two more runs look for the first difference.
+    pub(in crate::cli) fn check_repeatability(
+        &mut self,
+        interrupt: &Interrupt,
+    ) -> Result<Repeatability, Failure> {
+        if self.scenario.program.is_none() {
+            return Ok(Repeatability::BuiltIn);
+        }
+        self.make_missing_runs(interrupt)?;
+        match self.is_repeatable {
+            None => Ok(Repeatability::Interrupted),
+            Some(true) => Ok(Repeatability::Same),
+            Some(false) => find_difference(self.protocol, &self.scenario, interrupt),
+        }
+    }
+
+    /// Returns a run, and whether it is repeatable. Returns `None` if a signal comes before that is known.
+    pub(in crate::cli) fn observe(
+        &mut self,
+        interrupt: &Interrupt,
+    ) -> Result<Option<(&ObservedRun, bool)>, Failure> {
+        self.make_missing_runs(interrupt)?;
+        Ok(self.observed.as_ref().zip(self.is_repeatable))
+    }
+
+    /// Makes the runs that are still missing, side by side: the first one, and for an external program a second one to compare it with.
+    fn make_missing_runs(&mut self, interrupt: &Interrupt) -> Result<(), Failure> {
+        if self.scenario.program.is_none() {
+            self.is_repeatable = Some(true);
+        }
+        let count = usize::from(self.observed.is_none()) + usize::from(self.is_repeatable.is_none());
+        if count == 0 || interrupt.is_set() {
+            return Ok(());
+        }
+        let status = StatusLine::new();
+        if self.is_repeatable.is_none() {
+            status.show("repeating the run, to check whether it is deterministic");
+        }
+        let (protocol, scenario) = (self.protocol, self.scenario.clone());
+        let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count))?;
+        for run in runs.into_iter().flatten() {
+            match &self.observed {
+                None => self.observed = Some(run),
+                Some(first) => self.is_repeatable = Some(first.summary.digest == run.summary.digest),
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Runs a scenario `count` times in parallel. With an observer no process is forked, which could hide that a program is not deterministic.
+fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize) -> Vec<ObservedRun> {
+    let observe = |(): &mut (), _| {
+        let mut requests = ExplicitRecorder::new(protocol, scenario);
+        let summary = protocol.run(scenario, None, Some(&mut requests));
+        Some(ObservedRun { explicit: requests.finish(scenario), summary })
+    };
+    let mut runs = Vec::new();
+    run_in_order(0..count, &mut vec![(); count], observe, |run| {
+        runs.push(run);
+        ControlFlow::<()>::Continue(())
+    });
+    runs
+}

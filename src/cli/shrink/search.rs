@@ -1,0 +1,297 @@
+//! The search of `shrink` and `test --shrink`: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use rumormill_core::internal::Fingerprint;
+
+use crate::atomic_file;
+use crate::base::text::file_names::from_os;
+use crate::base::time::Span;
+use crate::cli::interrupt::Interrupt;
+use crate::cli::load::{program_path, run_command};
+use crate::cli::progress::{StatusLine, now};
+use crate::cli::save::FailingRun;
+use crate::cli::tested_program::with_running_program;
+use crate::cli::{Failure, shell_word};
+use crate::registry::Protocols;
+use crate::run::shrink::{End, Reason, Reference, Shrinker, shrink, with_total_topology};
+use crate::run::{Protocol, Summary, read, run_with_stories};
+use crate::scenario::Scenario;
+use crate::scenario::expect::Expect;
+use crate::workload::Verdict;
+
+/// The options `--budget` and `--jobs`.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cli) struct SearchLimits {
+    pub(in crate::cli) budget: Span,
+    pub(in crate::cli) jobs: Option<usize>,
+}
+
+/// An explicit scenario with the summary of its run.
+pub(in crate::cli) struct ScenarioRun {
+    pub(in crate::cli) scenario: Scenario,
+    pub(in crate::cli) summary: Summary,
+}
+
+impl ScenarioRun {
+    /// Returns the number of requests, without the final reads.
+    pub(in crate::cli) fn request_count(&self) -> usize {
+        self.scenario.operations.as_ref().map_or(0, Vec::len)
+    }
+
+    pub(in crate::cli) fn fault_count(&self) -> usize {
+        self.scenario.faults.len()
+    }
+
+    pub(in crate::cli) fn node_count(&self) -> u32 {
+        self.scenario.members().present_count()
+    }
+}
+
+/// Why a search ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::cli) enum SearchEnd {
+    /// No smaller candidate fails for the same reason.
+    Finished,
+    BudgetUsedUp,
+    Interrupted,
+}
+
+/// The result of a search.
+pub(in crate::cli) struct ShrinkResult {
+    pub(in crate::cli) before: ScenarioRun,
+    /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
+    pub(in crate::cli) after: ScenarioRun,
+    /// The judge and the kind of failure, which both runs share.
+    pub(in crate::cli) fingerprint: String,
+    pub(in crate::cli) end: SearchEnd,
+    /// Number of smaller scenarios that were tried. If the search has finished, it does not depend on `--jobs`.
+    pub(in crate::cli) candidates_tried: u64,
+    /// The file of the smallest scenario.
+    pub(in crate::cli) path: PathBuf,
+    /// An error if that file could not be written.
+    pub(in crate::cli) write_result: Result<(), Failure>,
+    /// The command that runs the file.
+    pub(in crate::cli) rerun_command: String,
+    /// The command that continues the search from the file. `None` if the search has finished.
+    pub(in crate::cli) continue_command: Option<String>,
+}
+
+impl ShrinkResult {
+    /// Returns the contents of the file of the smallest scenario.
+    pub(in crate::cli) fn to_json(&self) -> String {
+        with_running_program(&self.after.scenario.to_concise_json())
+    }
+
+    /// Returns the error with which the command ends, after it has printed the result: the file was not written, or a signal came.
+    pub(in crate::cli) fn into_status(self) -> Result<(), Failure> {
+        self.write_result?;
+        if self.end == SearchEnd::Interrupted {
+            let count = self.candidates_tried;
+            let text = format!("interrupted after {count} scenarios; the smallest one that fails was kept");
+            return Err(Failure::interrupted(text));
+        }
+        Ok(())
+    }
+}
+
+/// Shrinks a failing scenario, and writes the result to `path`.
+///
+/// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is probably unsolvable.
+pub(in crate::cli) fn search(
+    built_in: &Protocols,
+    failing: &mut FailingRun,
+    path: &Path,
+    limits: SearchLimits,
+    interrupt: &Interrupt,
+) -> Result<ShrinkResult, Failure> {
+    let protocol = failing.protocol;
+    let interrupted = || interrupt.to_failure(", before it was known why the run fails");
+    let (observed, is_repeatable) = failing.observe(interrupt)?.ok_or_else(interrupted)?;
+    let failing = observed.explicit.scenario.clone();
+    let scenario = failing.clone();
+    let first_run = interrupt.run_interruptible(move || Reason::from_run(protocol, &scenario))?;
+    let (reason, before) = first_run.ok_or_else(interrupted)?.ok_or_else(|| no_failure_error(&failing))?;
+    // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
+    let required_failures = if is_repeatable { 1 } else { 2 };
+    let reference = built_in
+        .one_for_each_workload()
+        .find(|protocol| protocol.workload == failing.workload.name)
+        .and_then(|default| Reference::new(default.protocol, default.name, &failing));
+    let is_solvable =
+        |candidate: &Scenario| reference.as_ref().is_none_or(|reference| reference.passes(candidate));
+    let still_fails = |candidate: &Scenario| {
+        (0..required_failures).all(|_| reason.is_reproduced_by(protocol, candidate)) && is_solvable(candidate)
+    };
+    let budget = Duration::from_nanos(limits.budget.as_nanos());
+    let (started_at, status) = (now(), StatusLine::new());
+    // Start from a full mesh if that fails too, because more nodes can be removed from it without disconnecting the cluster.
+    let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
+    let mut shrinker = Shrinker::new(full_mesh.filter(still_fails).unwrap_or_else(|| failing.clone()));
+    let should_continue = |smallest: &Scenario| {
+        let elapsed = now() - started_at;
+        status.show(&format!(
+            "{} faults, {} operations, {} nodes; {} of {} s",
+            smallest.faults.len(),
+            smallest.operations.as_ref().map_or(0, Vec::len),
+            smallest.members().present_count(),
+            elapsed.as_secs(),
+            budget.as_secs()
+        ));
+        elapsed < budget && !interrupt.is_set()
+    };
+    let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
+    let end = shrink(&mut shrinker, jobs, still_fails, should_continue);
+    drop(status);
+    let end = match end {
+        End::FixedPoint => SearchEnd::Finished,
+        End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
+        End::Stopped => SearchEnd::BudgetUsedUp,
+    };
+    let fingerprint = reason.fingerprint().to_owned();
+    let smallest = note_origin(shrinker.smallest(), &failing, &fingerprint);
+    // An interrupt may abort the verification. It cancels only the run in progress, so a second try can succeed.
+    let verify = || verify_and_pin(protocol, smallest.clone(), &fingerprint);
+    let (smallest, after) =
+        verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
+    let file = shell_word(&from_os(path.as_os_str()));
+    let mut result = ShrinkResult {
+        rerun_command: run_command(protocol, &smallest, &file),
+        continue_command: (end != SearchEnd::Finished)
+            .then(|| continue_command(protocol, &file, limits.budget)),
+        before: ScenarioRun { scenario: failing, summary: before },
+        after: ScenarioRun { scenario: smallest, summary: after },
+        fingerprint,
+        end,
+        candidates_tried: shrinker.decided_count(),
+        path: path.to_owned(),
+        write_result: Ok(()),
+    };
+    result.write_result = atomic_file::write(path, result.to_json().as_bytes())
+        .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error));
+    Ok(result)
+}
+
+/// Returns the command that shrinks a file further, with five times the budget. `file` is quoted for a shell.
+fn continue_command(protocol: &dyn Protocol, file: &str, budget: Span) -> String {
+    let seconds = (budget.as_millis() / 200).max(60);
+    let command =
+        format!("{} shrink {file} --budget {seconds}s {}", program_path(), protocol.arguments().trim());
+    command.trim_end().to_owned()
+}
+
+fn no_failure_error(scenario: &Scenario) -> Failure {
+    let Scenario { name, seed, .. } = scenario;
+    Failure::usage(format!(
+        "{name} with seed {seed} does not fail, so there is nothing to shrink; to find a seed that fails, use \
+         `{} test ... --seeds 0..1000`, which saves the first failing scenario in failures/",
+        program_path()
+    ))
+}
+
+/// Returns `smallest` with its origin in `about`. Drops its expectations, except a bound whose violation is the failure.
+fn note_origin(smallest: &Scenario, failing: &Scenario, fingerprint: &str) -> Scenario {
+    let Scenario { name, seed, .. } = failing;
+    let about =
+        format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
+    let mut expect = Expect::default();
+    if let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(fingerprint)
+        && let Some((name, bound)) = failing.expect.bounds.get_key_value(figure)
+    {
+        expect.bounds.insert(name.clone(), bound.clone());
+    }
+    Scenario { about, expect, ..smallest.clone() }
+}
+
+/// Runs the serialized scenario twice to check that it still fails deterministically. Records the verdict and the digest in `expect`.
+fn verify_and_pin(
+    protocol: &dyn Protocol,
+    smallest: Scenario,
+    fingerprint: &str,
+) -> Result<(Scenario, Summary), Failure> {
+    let text = smallest.to_concise_json();
+    let run_once = || {
+        let scenario = read(protocol, "the smaller scenario", &text)
+            .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;
+        let summary = run_with_stories(protocol, &scenario, None);
+        Ok::<_, Failure>((summary.fingerprint(&scenario).as_deref() == Some(fingerprint), summary))
+    };
+    let runs = [run_once()?, run_once()?];
+    let [first, second] = runs.each_ref().map(|(_, summary)| summary.digest);
+    let is_repeatable = first == second;
+    let failing_run = runs.into_iter().find(|(has_same_failure, _)| *has_same_failure);
+    // An external program need not be deterministic, so one failing run is enough.
+    let Some((_, summary)) = failing_run.filter(|_| is_repeatable || smallest.program.is_some()) else {
+        let text = format!(
+            "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
+             `run --check-determinism`"
+        );
+        return Err(Failure::internal(text));
+    };
+    let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
+    let mut expect = Expect { verdict, digest: None, engine: None, ..smallest.expect.clone() };
+    if is_repeatable {
+        expect.pin(summary.digest.to_string());
+    }
+    Ok((Scenario { expect, ..smallest }, summary))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use super::*;
+    use crate::base::rng::Reseed;
+    use crate::cli::Exit;
+    use crate::protocol::gossip::Gossip;
+    use crate::run::{DrawnSchedule, RepeatedRuns, of};
+    use crate::scenario::document::{Document, ScenarioError};
+    use crate::sim::Observer;
+
+    /// Gossip, with a simulated signal during the tenth run.
+    struct InterruptingGossip {
+        signal: Interrupt,
+        runs: AtomicU32,
+    }
+
+    impl Protocol for InterruptingGossip {
+        fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
+            of::<Gossip>().in_full(scenario, document)
+        }
+        fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
+            of::<Gossip>().drawn(scenario)
+        }
+        fn run(
+            &self,
+            scenario: &Scenario,
+            reseed: Option<Reseed>,
+            observer: Option<&mut dyn Observer>,
+        ) -> Summary {
+            if self.runs.fetch_add(1, Ordering::Relaxed) == 9 {
+                self.signal.flag().store(true, Ordering::Relaxed);
+            }
+            of::<Gossip>().run(scenario, reseed, observer)
+        }
+        fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+            of::<Gossip>().trials(scenario)
+        }
+    }
+
+    #[test]
+    fn an_interrupted_search_keeps_the_smallest_scenario_so_far() {
+        let signal = Interrupt::new();
+        let protocol =
+            Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
+        let text = include_str!("../../../scenarios/lossy-without-repair.json");
+        let mut failing = FailingRun::new(protocol, &read(protocol, "lossy", text).unwrap());
+        let limits = SearchLimits { budget: Span::from_secs(60), jobs: Some(1) };
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("small.json");
+        let result = search(&crate::registry::all(), &mut failing, &path, limits, &signal).unwrap();
+        assert!(result.after.request_count() < result.before.request_count() && path.exists());
+        assert_eq!(result.end, SearchEnd::Interrupted);
+        assert!(result.continue_command.is_some());
+        assert_eq!(result.into_status().unwrap_err().exit, Exit::Interrupted);
+    }
+}
