@@ -29,6 +29,7 @@ use crate::base::rng::Key;
 use crate::run::Protocol;
 
 mod caveat;
+mod gap;
 mod lockstep;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod probe;

@@ -9,6 +9,7 @@ use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use super::caveat::Caveat;
+use super::gap::{Gap, describe_gaps};
 use super::processor::PinnedCpu;
 use super::stepped_process::ProcessFailure;
 use super::traced::TracedProcess;
@@ -57,6 +58,8 @@ struct ProgramRunState {
     may_fork: bool,
     /// Caveats of this run, each with the first node that it affected.
     caveats: Vec<(NodeId, Caveat)>,
+    /// Gaps of this run, each with the first node that met it.
+    gaps: Vec<(NodeId, Gap)>,
     /// The JSON fields of the `topology` request.
     topology: String,
     open_requests: OpenRequests,
@@ -134,6 +137,7 @@ impl SharedRunState {
             members: setup.members.clone(),
             nodes: vec![NodeStartup::default(); setup.members.id_count() as usize],
             caveats: Vec::new(),
+            gaps: Vec::new(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
             // A fork's log would lack what its template wrote to stderr, so fork only if logs are discarded.
             may_fork: spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
@@ -176,6 +180,11 @@ impl SharedRunState {
     /// Returns the number of bytes that programs have sent so far, counted as for the limit on bytes in flight.
     pub(super) fn sent_bytes(&self) -> usize {
         self.lock().sent_bytes
+    }
+
+    /// Returns the warning that names what the programs have used without effect, if there is any such thing.
+    pub(super) fn describe_gaps(&self) -> Option<String> {
+        describe_gaps(&self.lock().gaps)
     }
 
     /// Unpins the CPU, and returns the problems, warnings and stderr excerpts collected during the run.
@@ -225,6 +234,14 @@ impl ProgramRunState {
             self.caveats.push((node, Caveat::ProcessorRandom));
         }
         Ok(SteppedProcess::Traced(Box::new(traced_process)))
+    }
+
+    fn record_gaps(&mut self, node: NodeId, gaps: Vec<Gap>) {
+        for gap in gaps {
+            if self.gaps.iter().all(|(_, known_gap)| *known_gap != gap) {
+                self.gaps.push((node, gap));
+            }
+        }
     }
 
     /// Records a start of a node, and returns whether a `kill` fault hit the node since its previous start. Maelstrom does not send

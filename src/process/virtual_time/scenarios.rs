@@ -230,8 +230,12 @@ impl ExternalProtocol {
         let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
         let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
-        let summary =
+        let mut summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);
+        // No figure counts this warning, because a bound on a figure can be what fails the run.
+        if summary.fingerprint(scenario).is_some() {
+            summary.warnings.extend(state.describe_gaps());
+        }
         ((summary, injection_points), shortage)
     }
 }

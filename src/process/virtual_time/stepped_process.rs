@@ -7,6 +7,7 @@ use std::time::Duration;
 use rustix::io::ioctl_fionbio;
 
 use super::caveat::Caveat;
+use super::gap::Gap;
 use super::lockstep::Lockstep;
 use super::processor::pin_thread;
 use super::storm::MAX_BYTES_IN_FLIGHT;
@@ -125,6 +126,14 @@ impl SteppedProcess {
                 unreachable!("in lockstep every input is a line")
             }
             (SteppedProcess::Traced(traced), input) => traced.step(now, input),
+        }
+    }
+
+    /// Returns the gaps that the program has met since the last call, also in a step that has failed.
+    pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
+        match self {
+            SteppedProcess::Lockstep(_) => Vec::new(),
+            SteppedProcess::Traced(traced) => traced.take_gaps(),
         }
     }
 

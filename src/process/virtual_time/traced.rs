@@ -6,6 +6,7 @@
 //!
 //! This file passes lines in and out, and enforces the limits.
 
+use super::gap::Gap;
 use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepInput, StepOutput,
     TimerUpdates,
@@ -82,6 +83,11 @@ impl TracedProcess {
 
     pub(super) fn has_started_children(&self) -> bool {
         self.tracer.child_count > 0
+    }
+
+    /// Returns the gaps that the program has met since the last call.
+    pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
+        std::mem::take(&mut self.tracer.gaps)
     }
 
     /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".

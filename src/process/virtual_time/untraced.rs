@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 
+use super::gap::Gap;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput};
 use super::{Incarnation, StartError};
 use crate::base::time::Time;
@@ -59,6 +60,10 @@ impl TracedProcess {
     }
 
     pub(super) fn step(&mut self, _: Time, _: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+        match self.never {}
+    }
+
+    pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
         match self.never {}
     }
 

@@ -116,6 +116,7 @@ impl ExternalNode {
             None => StepInput::Time,
         };
         let result = process.step(now, input);
+        shared.record_gaps(me, process.take_gaps());
         if self.startup != StartupStage::Ready {
             shared.nodes[me.index()].partial_line.clone_from(&process.process().output);
         }

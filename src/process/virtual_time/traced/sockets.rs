@@ -15,6 +15,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::process::external_node::Body;
 use crate::process::virtual_time::Incarnation;
+use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::storm::{MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, message_bytes};
 
 mod activity;
@@ -86,6 +87,8 @@ pub(super) struct SocketTable {
     outgoing_bytes: usize,
     /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`]. Further ones are discarded, and the node must be stopped.
     pub(super) is_flooded: bool,
+    /// What the program has used without effect. The tracer takes them.
+    pub(super) gaps: Vec<Gap>,
 }
 
 #[derive(Debug)]
@@ -130,6 +133,7 @@ impl SocketTable {
             outgoing: Vec::new(),
             outgoing_bytes: 0,
             is_flooded: false,
+            gaps: Vec::new(),
         }
     }
 

@@ -19,6 +19,7 @@ use super::watchdog::Watchdog;
 use crate::base::hash::IndexMap;
 use crate::process::process_tree::list_threads;
 use crate::process::virtual_time::caveat::Caveat;
+use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::processor::pin_thread;
 
 mod blocking;
@@ -54,6 +55,8 @@ pub(super) struct Ptracer {
     /// Reasons why runs may be nondeterministic or misleading. `take_caveats` has returned the first `reported_caveats` of them.
     caveats: Vec<Caveat>,
     reported_caveats: usize,
+    /// What the program has used without effect, since the last step. See `add_gap`.
+    pub(super) gaps: Vec<Gap>,
     /// The error from setting up the virtual environment of a process. It ends the node.
     pub(super) error: Option<io::Error>,
     /// Exit status of the node's first process, if it has ended.
@@ -103,6 +106,7 @@ impl Ptracer {
             fork_point: None,
             caveats: Vec::new(),
             reported_caveats: 0,
+            gaps: Vec::new(),
             error: None,
             exit_status: None,
         })
@@ -209,6 +213,13 @@ impl Ptracer {
     fn add_caveat(&mut self, caveat: Caveat) {
         if !self.caveats.contains(&caveat) {
             self.caveats.push(caveat);
+        }
+    }
+
+    /// Records that the program has used something that is accepted, but not simulated. If the run fails, its report names it.
+    fn add_gap(&mut self, gap: Gap) {
+        if !self.gaps.contains(&gap) {
+            self.gaps.push(gap);
         }
     }
 

@@ -17,6 +17,7 @@ use super::{
     names, node_address, poll_now,
 };
 use crate::base::hash::IndexMap;
+use crate::process::virtual_time::gap::Gap;
 
 /// The system calls that are trapped only if sockets are simulated. read(2) is not listed, because it is always trapped.
 #[rustfmt::skip]
@@ -83,7 +84,14 @@ impl SocketTable {
                 }
             }
             (libc::SYS_getsockopt, _) => return socket.getsockopt(caller),
-            (libc::SYS_setsockopt, _) => socket.setsockopt(caller)?,
+            (libc::SYS_setsockopt, _) => {
+                socket.setsockopt(caller)?;
+                match (address as i32, length as i32) {
+                    (libc::SOL_SOCKET, libc::SO_SNDBUF) => self.gaps.push(Gap::Named("SO_SNDBUF")),
+                    (libc::IPPROTO_IP, name) => self.gaps.push(Gap::Numbered("IP option", name as u32)),
+                    _ => {}
+                }
+            }
             (_, SocketState::Udp) if is_send => return self.send_datagrams(id, caller),
             (_, SocketState::Udp) => return self.receive_datagrams(id, caller),
             (_, SocketState::Unconnected | SocketState::Listening) => {

@@ -100,7 +100,11 @@ impl Ptracer {
             self.sockets.as_mut().filter(|_| call.is_read() || SOCKET_CALLS.contains(&call.number))?;
         let (thread, now) = (&self.scheduler.threads[&id], self.scheduler.now);
         let (tracee, environment) = (thread.tracee, &self.processes[&thread.pid]);
-        Some(match sockets.handle_call(&Caller { tracee, environment, call, now }) {
+        let outcome = sockets.handle_call(&Caller { tracee, environment, call, now });
+        for gap in std::mem::take(&mut sockets.gaps) {
+            self.add_gap(gap);
+        }
+        Some(match outcome {
             Ok(SocketOutcome::Returns(result)) => Action::Return(result),
             Ok(SocketOutcome::PassThrough(None)) => return None,
             Ok(SocketOutcome::PassThrough(timeout)) => {
