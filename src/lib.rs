@@ -156,9 +156,9 @@ pub mod workload {
     pub use rumormill_core::workload::*;
     #[doc(inline)]
     pub use rumormill_core::workload::{
-        Entry, EntryOf, EventCollector, FaultClass, FaultPeriod, Figure, HistoryIndex, Judged, Metric,
-        Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, Times, Verdict, Workload,
-        broadcast, counter, echo, g_set, lin_kv, membership, txn, unique_ids,
+        Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
+        Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, Times, Verdict,
+        Workload, broadcast, counter, echo, evidence, g_set, lin_kv, membership, txn, unique_ids,
     };
 
     /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).

@@ -323,7 +323,7 @@ const MAX_PAGE_PROBLEMS: usize = 100;
 /// Adds the missed bounds, warnings, notes and problems. The page's heading names the first problem, so problems are listed only if
 /// there are several, and collapsed. A problem about a value links to the history of that value.
 fn add_problems(body: &mut String, report: &ReportSummary) {
-    let list_item = |ReportedProblem { text, value }: &ReportedProblem| {
+    let list_item = |ReportedProblem { text, value, .. }: &ReportedProblem| {
         let text = escaped(&truncate_chars(text, MAX_LINE_CHARS));
         match value {
             Some(value) => format!("<li><a href=\"#value={}\">{text}</a></li>\n", url_encode(&label(value))),

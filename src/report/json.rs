@@ -7,7 +7,7 @@ use super::{FORMAT, Report, difference, load, map};
 use crate::base::hash::IndexMap;
 use crate::run::Stats;
 use crate::sim::ENGINE;
-use crate::workload::{Metric, Verdict};
+use crate::workload::{Evidence, Metric, Verdict};
 
 impl Report<'_> {
     /// Returns the report as JSON. `deterministic` is `None` if determinism was not checked.
@@ -26,6 +26,7 @@ impl Report<'_> {
             warnings: &self.summary.warnings,
             notes: &self.notes,
             problems: self.summary.problems.iter().map(|problem| problem.text.as_str()).collect(),
+            evidence: self.problem_evidence(),
             stories: &self.summary.stories,
             seed: self.scenario.seed,
             digest: self.summary.digest.to_string(),
@@ -46,6 +47,25 @@ impl Report<'_> {
         };
         serde_json::to_string_pretty(&json).expect("a report can be written as JSON")
     }
+
+    fn problem_evidence(&self) -> Vec<ProblemEvidence<'_>> {
+        let mut all = Vec::new();
+        for (index, problem) in self.summary.problems.iter().enumerate() {
+            if let Some(evidence) = self.summary.evidence_of(problem) {
+                all.push(ProblemEvidence { problem: index, kind: &problem.kind, evidence });
+            }
+        }
+        all
+    }
+}
+
+#[derive(Serialize)]
+struct ProblemEvidence<'a> {
+    /// The position in `problems`.
+    problem: usize,
+    kind: &'a str,
+    #[serde(flatten)]
+    evidence: &'a Evidence,
 }
 
 #[derive(Serialize)]
@@ -62,6 +82,7 @@ struct JsonReport<'a> {
     warnings: &'a [String],
     notes: &'a [String],
     problems: Vec<&'a str>,
+    evidence: Vec<ProblemEvidence<'a>>,
     stories: &'a [String],
     seed: u64,
     digest: String,

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use super::Report;
 use super::sentence::describe_run;
 use crate::base::figure::key as figure_key;
-use crate::workload::Verdict;
+use crate::workload::{Evidence, Verdict};
 
 /// Marks the entry of [`ReportSummary::unmet`] that is about the verdict. Stored traces have no other mark, so this is an identifier and is
 /// never reworded. The rest of the entry is a message.
@@ -51,6 +51,11 @@ pub struct ReportSummary {
 }
 
 impl ReportSummary {
+    /// Returns the evidence for the worst problem.
+    pub fn evidence(&self) -> Option<&Evidence> {
+        self.problems.first()?.evidence.as_ref()
+    }
+
     /// Returns the verdict to display. A pass is shown as a failure if the run misses an expectation other than the expected verdict.
     pub fn displayed_verdict(&self) -> Verdict {
         let is_missed_bound = |text: &String| !text.starts_with(UNEXPECTED_VERDICT);
@@ -71,6 +76,12 @@ pub struct ReportedProblem {
     /// The value concerned, as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
+    /// The identifier of the kind. Empty in traces of earlier versions.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub kind: String,
+    /// What proves the problem. Traces of earlier versions have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub evidence: Option<Evidence>,
 }
 
 /// A figure of the report.
@@ -92,7 +103,8 @@ impl Report<'_> {
     pub fn to_summary(&self) -> ReportSummary {
         let problems = self.summary.problems.iter().map(|problem| {
             let value = problem.value.as_ref().map(|value| value.text().into_owned());
-            ReportedProblem { text: problem.text.clone(), value }
+            let evidence = self.summary.evidence_of(problem).cloned();
+            ReportedProblem { text: problem.text.clone(), value, kind: problem.kind.to_string(), evidence }
         });
         let mut figures = Vec::new();
         for (key, metric) in self.summary.by_key(self.scenario, std::iter::empty()) {

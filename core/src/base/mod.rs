@@ -11,6 +11,7 @@ pub mod id;
 mod identifiers;
 pub mod ratio;
 pub mod rng;
+pub mod rounded;
 pub mod text;
 pub mod thread_pool;
 pub mod time;

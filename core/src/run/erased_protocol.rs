@@ -2,6 +2,7 @@
 
 use super::{RepeatedRuns, Summary};
 use crate::base::rng::Reseed;
+use crate::base::value::Value;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
@@ -24,6 +25,12 @@ pub trait Protocol: Sync {
     /// As [`run`](Protocol::run) does.
     #[doc(hidden)]
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
+
+    /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario. Empty if the workload has none.
+    #[doc(hidden)]
+    fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {
+        Vec::new()
+    }
 
     /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed. All events of the run are reported to the
     /// observer.

@@ -14,16 +14,19 @@ use crate::scenario::expect::valid_bounds;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::payload_type;
+use crate::workload::citation::{CitationLog, WithCitations};
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
-    EntryOf, EventCollector as _, Judged, Outcome, Problem, Reason, RunContext, Times, Verdict, Workload,
-    format_metric,
+    Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Problem, Reason, RunContext,
+    Times, Verdict, Workload, format_metric,
 };
 
+mod evidence;
 mod final_answers;
 
+use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
 
 /// The judged result of a run.
@@ -43,6 +46,9 @@ pub struct Summary {
     pub mutes: bool,
     /// Reasons why the run fails, the worst first.
     pub problems: Vec<Problem>,
+    /// The evidence for the problems. [`evidence_of`](Summary::evidence_of) looks it up.
+    #[doc(hidden)]
+    pub evidence_table: EvidenceTable,
     /// For each of the first few lost values, a text that tells what happened to it.
     pub stories: Vec<String>,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
@@ -199,11 +205,15 @@ pub fn summarize<W: Workload>(
     let (mut masked_history, mut wrong_answers) = (Cow::Borrowed(history), Vec::new());
     for (index, entry) in history.iter().enumerate() {
         if let Some(response) = response_of_wrong_type::<W>(entry) {
-            wrong_answers.push((entry.node, W::function(&entry.request), payload_type(response)));
+            wrong_answers
+                .push(((entry.node, W::function(&entry.request), payload_type(response)), entry.invoked));
             // As in Maelstrom, the outcome of such an operation is unknown.
             masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
         }
     }
+    let citations = CitationLog::default();
+    let fault_log = &WithCitations { faults: run_context.fault_log, citations: &citations };
+    let run_context = &RunContext { fault_log, ..run_context.clone() };
     let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
         None => W::judge_by(config, &masked_history, collector, run_context),
         Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
@@ -218,11 +228,18 @@ pub fn summarize<W: Workload>(
         is_in_maelstrom: W::IS_IN_MAELSTROM,
         greetings_per_node: W::GREETINGS,
         judged: Judged { strict, maelstrom, problems, figures, metrics, times, rows },
-        wrong_answers,
+        wrong_answers: describe_wrong_answers(wrong_answers, run_context),
         stats: Stats::from_history::<W>(&masked_history),
         last_update: collector.last_news(),
     };
-    result.into_summary(run_context.members.present_count(), counters)
+    let (mut summary, ended) =
+        (result.into_summary(run_context.members.present_count(), counters), run_context.ended);
+    let citations = citations.into_citations();
+    if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
+        let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
+        summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));
+    }
+    summary
 }
 
 /// A response of the wrong type: the node, the type of the request, and the type of the response.
@@ -236,7 +253,7 @@ struct WorkloadResult {
     greetings_per_node: u64,
     /// The judge's result, with its figures as JSON.
     judged: Judged<String>,
-    wrong_answers: Vec<WrongAnswer>,
+    wrong_answers: Vec<Problem>,
     stats: Stats,
     /// The last time at which a node learned something new, and the number of messages that had been sent by then.
     last_update: Option<(Time, u64)>,
@@ -267,7 +284,7 @@ impl WorkloadResult {
             is_endless: false,
         });
         let verdict = if self.wrong_answers.is_empty() { strict } else { Verdict::Fail };
-        let problems = describe_wrong_answers(self.wrong_answers).into_iter().chain(problems).collect();
+        let problems = self.wrong_answers.into_iter().chain(problems).collect();
         Summary {
             verdict,
             maelstrom,
@@ -276,6 +293,7 @@ impl WorkloadResult {
             aborts: false,
             mutes: false,
             problems,
+            evidence_table: EvidenceTable::default(),
             stories: Vec::new(),
             warnings,
             metrics,
@@ -318,16 +336,20 @@ fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Respons
 }
 
 /// Returns a problem for each distinct wrong answer, with the number of its occurrences.
-fn describe_wrong_answers(mut answers: Vec<WrongAnswer>) -> Vec<Problem> {
+fn describe_wrong_answers(
+    mut answers: Vec<(WrongAnswer, HistoryIndex)>,
+    run_context: &RunContext<'_>,
+) -> Vec<Problem> {
     answers.sort();
     let mut problems = Vec::new();
-    for repeats in answers.chunk_by(PartialEq::eq) {
-        let (node, request, answer) = &repeats[0];
+    for repeats in answers.chunk_by(|a, b| a.0 == b.0) {
+        let ((node, request, answer), first) = &repeats[0];
         let times = if repeats.len() == 1 { "once".to_owned() } else { format!("{} times", repeats.len()) };
         let text = format!(
             "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
         );
-        problems.push(Problem::new(ProblemKind::WrongAnswer, text));
+        problems
+            .push(run_context.cite(Problem::new(ProblemKind::WrongAnswer, text), || Citation::of(*first)));
     }
     problems
 }

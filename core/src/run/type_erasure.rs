@@ -12,11 +12,12 @@ use crate::base::id::Members;
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::base::typed::Typed;
+use crate::base::value::Value;
 use crate::node::{EventOf, Node, Violation};
-use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
+use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
@@ -39,6 +40,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
         let turns = if memory().is_some() { None } else { Some(workers) };
         DrawnSchedule { operations: explicit_operations(&operations), faults, when_busy, turns }
+    }
+
+    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
+        N::Workload::keys(&operation.to_operation::<N::Workload>().request)
     }
 
     fn run(
@@ -168,6 +173,7 @@ impl RunPlan {
         let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
         let mut summary =
             summarize::<N::Workload>(load, history, collector, &run_context, counters, detail.figures());
+        summary.number_operations(|| sim.operation_indices());
         let has_no_load = || history.iter().all(|entry| entry.phase == Phase::Final);
         if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
             summary.pass_by_invariants();

@@ -188,7 +188,7 @@ fn parse_config<T: DeserializeOwned>(choice: &Choice) -> T {
 }
 
 impl ExplicitOperation {
-    fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
+    pub(crate) fn to_operation<W: Workload>(&self) -> Operation<W::Request> {
         let request = decode(&self.request_type(), &self.request.0).expect(ALREADY_VALIDATED);
         let (client, effect) = (ClientId(self.client), read_or_write::<W>(&request));
         Operation { at: self.at, client, node: self.node, effect, request, phase: Phase::Storm }

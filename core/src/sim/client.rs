@@ -415,6 +415,17 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         entries.map(|(entry, hash)| hash.unwrap_or_else(|| hash_of_entry(entry)))
     }
 
+    /// Returns the index in the schedule of each entry of the [history](Self::history).
+    pub fn operation_indices(&self) -> Vec<usize> {
+        let mut operations = vec![0; self.entries.len()];
+        for (operation, entry) in self.entry_indices.iter().enumerate() {
+            if let Some(entry) = entry {
+                operations[*entry] = operation;
+            }
+        }
+        operations
+    }
+
     /// Returns all operations, in the order in which they began.
     pub fn history(&self) -> &[Entry<Q, A>] {
         &self.entries

@@ -59,6 +59,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.clients.history()
     }
 
+    /// Returns the number that traces give to each operation of the [history](Self::history).
+    pub fn operation_indices(&self) -> Vec<usize> {
+        self.clients.operation_indices()
+    }
+
     /// Returns the node, or `None` if it is down.
     pub fn node(&self, id: NodeId) -> Option<&N> {
         match &self.hosts[id.index()].state {

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::citation::CitationLog;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
@@ -48,6 +49,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
     /// Returns the nodes that went down or hung permanently, each with the time at which it stopped.
     fn gone(&self) -> Vec<(NodeId, Time)> {
         Vec::new()
+    }
+
+    /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
+    #[doc(hidden)]
+    fn citations(&self) -> Option<&CitationLog> {
+        None
     }
 }
 

@@ -26,6 +26,7 @@ mod rules;
 
 pub use draw::KafkaConfig;
 pub use results::Figures;
+pub(super) use rules::LogAnomaly;
 
 // Names in earlier releases.
 #[doc(hidden)]
@@ -153,6 +154,25 @@ impl Workload for Kafka {
         }
     }
 
+    fn keys(request: &Request) -> Vec<Value> {
+        match request {
+            Request::Send { key, .. } => vec![key_to_value(key)],
+            Request::Poll { offsets } | Request::CommitOffsets { offsets } => {
+                offsets.keys().map(|key| key_to_value(key)).collect()
+            }
+            Request::ListCommittedOffsets { keys } => keys.iter().map(|key| key_to_value(key)).collect(),
+        }
+    }
+
+    fn describe_request(request: &Request) -> Option<String> {
+        let Request::Send { key, msg } = request else { return None };
+        Some(format!("send {} to key {key:?}", msg.to_short_text()))
+    }
+
+    fn describe_response(response: &Response) -> Option<String> {
+        if let Response::SendOk { offset } = response { Some(format!("offset {offset}")) } else { None }
+    }
+
     fn memory() -> Option<Box<dyn ClientSession<Request, Response>>> {
         Some(Box::new(client_state::Consumers::default()))
     }
@@ -166,6 +186,11 @@ impl Workload for Kafka {
 
 /// An operation in the history.
 type Entry = EntryOf<Kafka>;
+
+/// Returns a key as a JSON string. All keys that are too long for a value become 0.
+fn key_to_value(key: &str) -> Value {
+    Value::from_serialize(&key).unwrap_or_else(|_| Value::from(0))
+}
 
 fn max_offset(messages: &Entries) -> Option<i64> {
     messages.iter().map(|(offset, _)| *offset).max()

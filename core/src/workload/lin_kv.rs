@@ -18,6 +18,7 @@ mod descriptions;
 mod figures;
 mod groups;
 mod keys;
+mod proof;
 mod register;
 mod search_paths;
 
@@ -123,13 +124,32 @@ impl Workload for LinKv {
         }
     }
 
+    fn keys(request: &Request) -> Vec<Value> {
+        vec![request.key().clone()]
+    }
+
+    fn describe_request(request: &Request) -> Option<String> {
+        let text = Value::to_short_text;
+        Some(match request {
+            Request::Read { key } => format!("read key {}", text(key)),
+            Request::Write { key, value } => format!("write key {} = {}", text(key), text(value)),
+            Request::Cas { key, from, to } => {
+                format!("cas key {} from {} to {}", text(key), text(from), text(to))
+            }
+        })
+    }
+
+    fn describe_response(response: &Response) -> Option<String> {
+        if let Response::ReadOk { value } = response { Some(value.to_short_text()) } else { None }
+    }
+
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         true
     }
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<LinKv>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
-        figures::judge(history)
+    fn judge(history: &[EntryOf<LinKv>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
+        figures::judge(history, run_context)
     }
 }

@@ -27,10 +27,12 @@ pub use crate::base::figure::{Figure, Metric, Times};
 pub use history::{Entry, EntryOf, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason};
 
 pub mod broadcast;
+pub(crate) mod citation;
 pub mod counter;
 mod default_value;
 pub mod echo;
 mod event_lists;
+pub mod evidence;
 mod fault_class;
 pub mod fault_period;
 pub mod g_set;
@@ -41,6 +43,7 @@ pub mod lin_kv;
 pub mod load;
 pub mod membership;
 pub(crate) mod problem_kind;
+mod problem_titles;
 pub(crate) mod remarks;
 mod run_context;
 mod set;
@@ -50,9 +53,13 @@ pub mod txn;
 pub mod unique_ids;
 pub mod validity;
 
+pub use citation::Citation;
+pub use evidence::Evidence;
 #[doc(hidden)]
 pub use fault_class::FaultClass;
 pub use fault_period::{FaultLog, FaultPeriod};
+#[doc(hidden)]
+pub use problem_titles::problem_title;
 pub use run_context::DowntimeIndex;
 #[doc(hidden)]
 pub use run_context::RunContext;
@@ -156,6 +163,22 @@ pub trait Workload: Interface {
         type_of(request).unwrap_or("request")
     }
 
+    /// Returns the keys that a request reads or writes, in a workload whose keys are independent. Shrinking first tries to keep only the
+    /// requests for the keys of the [`Evidence`].
+    fn keys(_request: &Self::Request) -> Vec<Value> {
+        Vec::new()
+    }
+
+    /// Describes a request for [`Evidence`] in a few words, such as "write key 0 = 2". By default its type and its fields are shown.
+    fn describe_request(_request: &Self::Request) -> Option<String> {
+        None
+    }
+
+    /// Describes a response for [`Evidence`] in a few words. By default its fields are shown, or "ok" if it has none.
+    fn describe_response(_response: &Self::Response) -> Option<String> {
+        None
+    }
+
     /// Returns whether, after a timeout, Maelstrom ignores only the late response (`true`) or all further output of the node (`false`).
     /// Only tests of external programs use this.
     ///
@@ -185,7 +208,7 @@ pub trait Workload: Interface {
     /// Creates the witness: the collector of the events that these members emit.
     fn witness(members: &Members) -> Self::Witness;
 
-    /// Judges a history.
+    /// Judges a history. To say which operations prove a problem, pass it through [`RunContext::cite`].
     fn judge(
         history: &[EntryOf<Self>],
         collector: &Self::Witness,
@@ -329,7 +352,7 @@ impl fmt::Display for Verdict {
 }
 
 /// A problem that a judge found in a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Problem {
     /// Short name for the kind of failure. Shrinking keeps a smaller scenario only if it fails with the same kind.
     pub kind: Cow<'static, str>,
@@ -343,6 +366,11 @@ impl Problem {
     /// Creates a problem that affects no particular value. `kind` is a short name such as "lost"; `text` says what happened and where.
     pub fn new(kind: impl Into<Cow<'static, str>>, text: impl Into<String>) -> Problem {
         Problem { kind: kind.into(), text: text.into(), value: None }
+    }
+
+    /// Returns a short name of the kind for people, such as "not linearizable". Unlike [`kind`](Problem::kind), it may be reworded.
+    pub fn title(&self) -> &str {
+        problem_title(&self.kind)
     }
 }
 

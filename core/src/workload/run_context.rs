@@ -2,7 +2,8 @@
 
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
-use crate::workload::{FaultLog, FaultPeriod};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Citation, FaultLog, FaultPeriod, Problem};
 
 /// What a judge knows about a run in addition to the history.
 #[derive(Clone, Debug)]
@@ -41,6 +42,23 @@ impl<'a> RunContext<'a> {
             ended: Time::ZERO,
             messages: 0,
         }
+    }
+
+    /// Records which operations prove a problem, and returns the problem. Reports, pages and the shrinker start from this
+    /// [evidence](crate::run::Summary::evidence_of).
+    ///
+    /// `citation` is called only if the evidence is needed. If the problem is changed afterwards, it loses its evidence.
+    pub fn cite(&self, problem: Problem, citation: impl FnOnce() -> Citation) -> Problem {
+        if let Some(citations) = self.fault_log.citations() {
+            citations.record(&problem, citation);
+        }
+        problem
+    }
+
+    /// Returns the problem that a node did not answer its final request, such as a "read".
+    pub(super) fn silence(&self, node: NodeId, request: &str) -> Problem {
+        let problem = Problem::new(ProblemKind::Silent, format!("{node} did not answer its final {request}"));
+        self.cite(problem, || Citation::of_silence(node))
     }
 
     /// Returns all faults of the run with their times.

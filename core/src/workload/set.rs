@@ -11,6 +11,7 @@ pub mod deliveries;
 pub mod figures;
 #[doc(hidden)]
 pub mod full;
+mod problems;
 
 use deliveries::PropagationLog;
 use figures::Figures;

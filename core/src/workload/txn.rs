@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::base::id::Members;
 use crate::base::rng::Key;
+use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
@@ -117,6 +118,24 @@ impl<S: Store> Workload for Txn<S> {
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         true
+    }
+
+    fn keys(Request::Txn { txn }: &Request<S>) -> Vec<Value> {
+        txn.iter().map(|step| step.key().clone()).collect()
+    }
+
+    fn describe_request(Request::Txn { txn }: &Request<S>) -> Option<String> {
+        let describe = |step: &Step<S>| match step {
+            Step::Read { key, .. } => format!("r {key}"),
+            Step::Write { .. } => step.to_string(),
+        };
+        Some(format!("txn {}", txn.iter().map(describe).collect::<Vec<_>>().join("; ")))
+    }
+
+    fn describe_response(Response::TxnOk { txn }: &Response<S>) -> Option<String> {
+        let reads: Vec<String> =
+            txn.iter().filter(|step| matches!(step, Step::Read { .. })).map(Step::to_string).collect();
+        Some(if reads.is_empty() { "ok".to_owned() } else { reads.join("; ") })
     }
 
     fn witness(_: &Members) {}

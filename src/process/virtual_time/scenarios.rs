@@ -11,14 +11,15 @@ use super::storm::MessageStormLimit;
 use super::{ProgramPool, SpawnMode, UnsupportedProgram};
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
+use crate::base::value::Value;
 use crate::cancellation::Cancellation;
 use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::{Observed, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
-use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
+use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder};
@@ -70,6 +71,10 @@ impl Protocol for ExternalProtocol {
 
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         self.protocol.drawn(scenario)
+    }
+
+    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
+        self.protocol.keys_of(operation)
     }
 
     fn arguments(&self) -> &str {
@@ -205,7 +210,7 @@ impl ExternalProtocol {
             observations: Observations::default(),
             crashes: sim.kills().to_vec(),
         };
-        let digest = sim.final_digest();
+        let (digest, operation_indices) = (sim.final_digest(), sim.operation_indices());
         let ProgramDiagnostics { mut problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
@@ -219,6 +224,7 @@ impl ExternalProtocol {
         let is_aborted = abort_reason.is_some();
         problems.splice(..0, abort_reason);
         let mut summary = self.judge.judged(scenario, observed, problems.clone(), REPLICATION_GRACE);
+        summary.number_operations(|| operation_indices);
         if is_aborted {
             summary.problems = problems;
         }

@@ -15,7 +15,7 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::Override;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
+use crate::workload::{EntryOf, Evidence, Outcome, Phase, Problem, Reason, Verdict, Workload};
 
 /// How the nodes responded to the final request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -62,15 +62,27 @@ impl FinalAnswers {
         answers
     }
 
+    pub(super) fn silent_nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.failures.iter().map(|(node, _)| *node)
+    }
+
     pub(super) fn is_complete(&self) -> bool {
         self.failures.is_empty() && !self.is_unasked
     }
 }
 
 impl Summary {
+    /// Adds a problem whose evidence is the unanswered final request of `node`, or only the end of the run.
+    fn add_missing_answer(&mut self, kind: ProblemKind, text: String, node: Option<NodeId>) {
+        let request = node.and_then(|node| self.evidence_table.unanswered.swap_remove(&node));
+        let problem = Problem::new(kind, text);
+        self.set_evidence(problem.clone(), request.unwrap_or_else(|| Evidence::at(self.ended, Vec::new())));
+        self.problems.push(problem);
+    }
+
     /// Fails the run if a node gave no answer to its final request although it could have. Warns of the other nodes without an answer.
     pub(super) fn require_final_answers(&mut self, scenario: &Scenario) {
-        let FinalAnswers { request, is_unasked, has_success, failures } = &self.stats.final_answers;
+        let FinalAnswers { request, is_unasked, has_success, failures } = &self.stats.final_answers.clone();
         // Missing answers may be a consequence of another problem. The built-in judges also report them in their own terms.
         if self.stats.final_answers.is_complete()
             || self.verdict == Verdict::Fail
@@ -82,7 +94,7 @@ impl Summary {
         if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
             self.verdict = Verdict::Unknown;
             let text = "all nodes are down or paused forever, so none was asked for its final state";
-            self.problems.push(Problem::new(ProblemKind::NoFinalAnswer, text));
+            self.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
             return;
         }
         let (mut excused, mut refusing) = (Vec::new(), Vec::new());
@@ -94,11 +106,11 @@ impl Summary {
                     let code = error.code.number();
                     let text =
                         format!("{node} answered its final `{request}` with error {code}, not with a result");
-                    self.problems.push(Problem::new(ProblemKind::Silent, text));
+                    self.add_missing_answer(ProblemKind::Silent, text, Some(*node));
                 }
                 Reason::TimedOut | Reason::NoAnswer => {
                     let text = format!("{node} did not answer its final `{request}`");
-                    self.problems.push(Problem::new(ProblemKind::Silent, text));
+                    self.add_missing_answer(ProblemKind::Silent, text, Some(*node));
                 }
             }
         }
@@ -115,7 +127,7 @@ impl Summary {
                 self.warnings.push(format!("{text}. The verdict covers only the other nodes"));
             } else {
                 self.verdict = Verdict::Unknown;
-                self.problems.push(Problem::new(ProblemKind::NoFinalAnswer, text));
+                self.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
             }
         }
         if !refusing.is_empty() {

@@ -7,7 +7,7 @@ use crate::base::figure::Unit;
 use crate::base::id::{ClientId, NodeId, abbreviate_nodes};
 use crate::base::time::{Span, Time};
 use crate::workload::load::Load as Config;
-use crate::workload::set_figures::{HoldingEvidence, build_report};
+use crate::workload::set_figures::build_report;
 use crate::workload::set_full::tests::{SetStory, story};
 use crate::workload::set_full::{SetFull, Strict};
 use crate::workload::time_to_all::PropagationTimes;

@@ -14,7 +14,7 @@ use crate::workload::problem_kind::ProblemKind;
 
 /// A kind of violation, worst first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum LogAnomaly {
+pub(in crate::workload) enum LogAnomaly {
     /// A poll shows a message that no client sent. Maelstrom's checker crashes in this case.
     Invented,
     /// A poll shows a message whose send was rejected.
@@ -42,6 +42,20 @@ pub(super) enum LogAnomaly {
 }
 
 impl LogAnomaly {
+    /// Returns the name for people of the anomaly with this [name](LogAnomaly::name), unless other workloads have it, too.
+    pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
+        let titles = [
+            (LogAnomaly::InconsistentOffsets, "offset given twice"),
+            (LogAnomaly::Duplicate, "message duplicated"),
+            (LogAnomaly::LostWrite, "message lost"),
+            (LogAnomaly::Unseen, "message lost"),
+            (LogAnomaly::NonmonotonicSend, "sends out of order"),
+            (LogAnomaly::IntPollSkip, "poll skips messages"),
+            (LogAnomaly::IntNonmonotonicPoll, "poll out of order"),
+        ];
+        titles.into_iter().find(|(kind, _)| kind.name() == name).map(|(_, title)| title)
+    }
+
     /// Returns the name in reports. It is Maelstrom's name if Maelstrom knows the anomaly.
     pub(super) const fn name(self) -> &'static str {
         match self {

@@ -1,103 +1,146 @@
-//! Describes why a key is not linearizable: the impossible response, and the few operations that contradict it.
+//! Describes why a key is not linearizable: the impossible response, and what contradicts it.
 
 use super::counterexample::{minimal_conflict, was_ever_written};
 use super::keys::{KeyHistory, is_missing_key_error, is_refused_cas};
-use super::register::{NULL, RegisterAction};
-use super::{Request, Response};
+use super::register::{Certainty, NULL, RegisterAction};
+use super::{Request, Response, proof};
+use crate::base::rounded::{TimeFormat, format_time};
+use crate::base::value::Value;
 use crate::workload::default_value::is_default;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Entry, Outcome, Problem};
+use crate::workload::{Entry, Outcome, Problem, RunContext};
 
-/// Maximum number of operations that a problem lists.
-const MAX_LISTED_OPS: usize = 8;
+/// Maximum number of other operations that a problem lists.
+const MAX_LISTED_OPS: usize = 4;
 
-/// Explains why a key's history is not linearizable. `failing_op` is the index of the operation that could not be linearized.
-pub(super) fn describe_violation(history: &KeyHistory<'_>, failing_op: usize) -> Problem {
-    let (entry, action) = (history.entries[failing_op], history.ops[failing_op].action);
-    let Entry { client, node, .. } = entry;
-    let (key, observed) = (history.key, history.value(action.required_value().unwrap_or(NULL)));
-    let response_text = match action {
-        RegisterAction::Read(_) if is_refused_cas(entry) => {
-            format!("{node} refused {client}'s cas with error 20, which says that key {key} does not exist")
-        }
-        RegisterAction::Read(_) if is_missing_key_error(&entry.outcome) => {
-            format!("{node} answered {client} that key {key} does not exist")
-        }
-        RegisterAction::Read(_) => format!("{node} answered {client} that key {key} is {observed}"),
-        RegisterAction::Cas(_, to) => {
-            let to = history.value(to);
-            format!("{node} answered {client} that it replaced {observed} with {to} in key {key}")
-        }
-        RegisterAction::Differs(from) => {
-            format!(
-                "{node} refused {client}'s cas with error 22, which says that key {key} does not hold {}",
-                history.value(from)
-            )
-        }
-        RegisterAction::Write(value) => {
-            format!("{node} answered {client} that it wrote {} to key {key}", history.value(value))
-        }
-    };
+/// Explains why a key's history is not linearizable. `failing_op` is the index of the operation that could not be linearized, and
+/// `rejected` are the rejected updates of the key.
+pub(super) fn describe_violation(
+    history: &KeyHistory<'_>,
+    failing_op: usize,
+    rejected: &[&Entry<Request, Response>],
+    run_context: &RunContext<'_>,
+) -> Problem {
     if !was_ever_written(&history.ops, failing_op) {
-        let (start, end) = (entry.invoked.at, entry.completed.at);
-        let advice = match action {
-            RegisterAction::Read(_) if is_default(observed) => {
-                "; for a key that was never written, answer with error 20 (key-does-not-exist)"
-            }
-            RegisterAction::Read(_)
-            | RegisterAction::Cas(..)
-            | RegisterAction::Write(_)
-            | RegisterAction::Differs(_) => "",
-        };
-        let text = format!(
-            "{response_text} ({start} to {end}), but no client had tried to write {observed} there{advice}"
-        );
-        return Problem::new(ProblemKind::Invented, text);
+        let (text, rejected_write) = describe_invention(history, failing_op, rejected);
+        return run_context.cite(Problem::new(ProblemKind::Invented, text), || {
+            let citation = proof::cite(history, failing_op, &[], rejected);
+            citation.with_all(rejected_write.map(|write| write.invoked))
+        });
     }
     let conflict = minimal_conflict(&history.ops, failing_op);
-    let mut lines: Vec<String> =
-        conflict.iter().take(MAX_LISTED_OPS).map(|index| describe_op(history.entries[*index])).collect();
-    if conflict.len() > MAX_LISTED_OPS {
-        lines.push(format!("and {} more", conflict.len() - MAX_LISTED_OPS));
-    }
-    let lines = lines.join("; ");
-    let contradiction = match action {
-        RegisterAction::Differs(from) => format!("must have held {} then: {lines}", history.value(from)),
-        RegisterAction::Read(_) if is_refused_cas(entry) => format!("must have existed then: {lines}"),
-        RegisterAction::Read(NULL) => {
-            format!("cannot have held null then: {lines} (Maelstrom accepts null at any time)")
-        }
-        RegisterAction::Read(_) | RegisterAction::Cas(..) | RegisterAction::Write(_) => {
-            format!("cannot have held {observed} then: {lines}")
-        }
-    };
-    Problem::new(ProblemKind::NoOrder, format!("{response_text}, but the key {contradiction}"))
+    let problem = Problem::new(ProblemKind::NoOrder, describe_conflict(history, failing_op, &conflict));
+    run_context.cite(problem, || proof::cite(history, failing_op, &conflict, rejected))
 }
 
-fn describe_op(entry: &Entry<Request, Response>) -> String {
-    let Entry { client, node, invoked, completed, .. } = entry;
-    let interval = format!("({} to {})", invoked.at, completed.at);
-    match (&entry.request, &entry.outcome) {
-        (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
-            format!("{client} read {value} at {node} {interval}")
-        }
-        (Request::Read { .. }, _) => format!("{client} found no such key at {node} {interval}"),
-        (Request::Write { value, .. }, Outcome::Ok(_)) => {
-            format!("{client} wrote {value} at {node} {interval}")
-        }
-        (Request::Cas { from, to, .. }, Outcome::Ok(_)) => {
-            format!("{client} replaced {from} with {to} at {node} {interval}")
-        }
-        (Request::Cas { from, to, .. }, outcome @ Outcome::Fail(_)) => {
-            let found = if is_missing_key_error(outcome) { "no such key" } else { "another value" };
-            format!("{client}'s cas from {from} to {to} found {found} at {node} {interval}")
-        }
-        (Request::Write { value, .. }, _) => {
-            format!("{client} asked {node} to write {value} at {}, with unknown outcome", invoked.at)
-        }
-        (Request::Cas { from, to, .. }, _) => format!(
-            "{client} asked {node} to replace {from} with {to} at {}, with unknown outcome",
-            invoked.at
+/// Describes a response with a value that was never written. Also returns the last rejected request to write it.
+fn describe_invention<'a>(
+    history: &KeyHistory<'_>,
+    failing_op: usize,
+    rejected: &[&'a Entry<Request, Response>],
+) -> (String, Option<&'a Entry<Request, Response>>) {
+    let (entry, action) = (history.entries[failing_op], history.ops[failing_op].action);
+    let observed = history.value(action.required_value().unwrap_or(NULL));
+    let is_write_of_observed = |write: &&Entry<_, _>| {
+        write.invoked < entry.completed && written_value(&write.request) == Some(observed)
+    };
+    let rejected_write = rejected.iter().copied().rfind(is_write_of_observed);
+    let response = describe_response(history, failing_op, &format_time(entry.completed.at));
+    let value = observed.to_short_text();
+    let text = match rejected_write {
+        Some(write) => format!("{response}, but {} had refused to write {value} there", write.node),
+        None if matches!(action, RegisterAction::Read(_)) && is_default(observed) => format!(
+            "{response}, but no client had tried to write {value} there; for a key that was never written, answer with error 20 \
+             (key-does-not-exist)"
         ),
+        None => format!("{response}, but no client had tried to write {value} there"),
+    };
+    (text, rejected_write)
+}
+
+fn written_value(request: &Request) -> Option<&Value> {
+    match request {
+        Request::Read { .. } => None,
+        Request::Write { value, .. } | Request::Cas { to: value, .. } => Some(value),
     }
+}
+
+/// Describes the impossible response, and the operation that directly contradicts it. If there is none, lists the whole conflict.
+fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize]) -> String {
+    let (ops, failing) = (&history.ops, history.ops[failing_op]);
+    let others: Vec<usize> = conflict.iter().copied().filter(|op| *op != failing_op).collect();
+    let end_of = |op: usize| history.entries[op].completed.at;
+    let is_definite = |op: &usize| ops[*op].certainty == Certainty::Definite;
+    let last = others.iter().copied().filter(is_definite).max_by_key(|op| ops[*op].ended);
+    if let Some(last) = last.filter(|last| ops[*last].ended < Some(failing.invoked))
+        && let Some(value) = ops[last].action.written_value().or(ops[last].action.required_value())
+        && failing.action.apply(value).is_none()
+    {
+        let times = TimeFormat::telling_apart([end_of(last), end_of(failing_op)]);
+        let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
+        let (node, time) = (history.entries[last].node, times.format(end_of(last)));
+        let value = history.value(value).to_short_text();
+        return if ops[last].action.written_value().is_some() {
+            format!("{response}, but {value} had been written at {time}")
+        } else if is_missing_key_error(&history.entries[last].outcome) {
+            format!("{response}, but {node} had found no such key at {time}")
+        } else {
+            format!("{response}, but {node} had already returned {value} at {time}")
+        };
+    }
+    let listed = &others[others.len().saturating_sub(MAX_LISTED_OPS)..];
+    let time_of = |op: &usize| if is_definite(op) { end_of(*op) } else { history.entries[*op].invoked.at };
+    let times = TimeFormat::telling_apart(listed.iter().chain([&failing_op]).map(time_of));
+    let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
+    let mut lines: Vec<String> =
+        listed.iter().map(|op| describe_op(history.entries[*op], &times.format(time_of(op)))).collect();
+    if others.len() > listed.len() {
+        lines.push(format!("and {} more", others.len() - listed.len()));
+    }
+    if lines.is_empty() {
+        return format!("{response}, but no order of the operations allows that");
+    }
+    format!("{response}, but no order of the operations allows that: {}", lines.join("; "))
+}
+
+/// Describes what the response to an operation says about the key.
+fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String {
+    let entry = history.entries[op];
+    let (node, key) = (entry.node, history.key.to_short_text());
+    let text = |id| history.value(id).to_short_text();
+    match history.ops[op].action {
+        RegisterAction::Read(_) if is_refused_cas(entry) => {
+            format!("{node} refused a cas at {time} as if key {key} did not exist (error 20)")
+        }
+        RegisterAction::Read(_) if is_missing_key_error(&entry.outcome) => {
+            format!("{node} answered at {time} that key {key} does not exist")
+        }
+        RegisterAction::Read(value) => format!("{node} answered at {time} that key {key} is {}", text(value)),
+        RegisterAction::Cas(from, to) => {
+            format!("{node} replaced {} with {} in key {key} at {time}", text(from), text(to))
+        }
+        RegisterAction::Differs(from) => {
+            format!("{node} refused a cas at {time} as if key {key} did not hold {} (error 22)", text(from))
+        }
+        RegisterAction::Write(value) => format!("{node} wrote {} to key {key} at {time}", text(value)),
+    }
+}
+
+fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
+    let text = Value::to_short_text;
+    let action = match (&entry.request, &entry.outcome) {
+        (_, Outcome::Ok(Response::ReadOk { value })) => format!("returned {}", text(value)),
+        (_, outcome) if is_missing_key_error(outcome) => "found no such key".to_owned(),
+        (Request::Read { .. }, _) => "was asked to read".to_owned(),
+        (Request::Write { value, .. }, Outcome::Ok(_)) => format!("wrote {}", text(value)),
+        (Request::Write { value, .. }, _) => format!("was asked to write {}", text(value)),
+        (Request::Cas { from, to, .. }, Outcome::Ok(_)) => {
+            format!("replaced {} with {}", text(from), text(to))
+        }
+        (Request::Cas { from, .. }, Outcome::Fail(_)) => format!("found another value than {}", text(from)),
+        (Request::Cas { from, to, .. }, _) => {
+            format!("was asked to replace {} with {}", text(from), text(to))
+        }
+    };
+    format!("{} {action} at {time}", entry.node)
 }

@@ -16,7 +16,7 @@ use crate::base::text::format_count;
 use crate::base::value::Value;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::{Validity, strict_verdict};
-use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Problem, Verdict};
+use crate::workload::{Citation, Entry, Figure, Judged, Metric, Outcome, Problem, RunContext, Verdict};
 
 /// Maximum number of steps in the search for a linearization of one key. That many steps take about one second and 200 MB.
 const MAX_SEARCH_STEPS: u64 = 1_000_000;
@@ -114,12 +114,16 @@ enum KeyCheck {
     /// Linearizable without the refused compare-and-sets. With them, the search gave up.
     RefusalsUndecided,
     Impossible(Problem),
-    Undecided,
+    Undecided(Problem),
 }
 
 /// Checks one key, with at most `max_steps` steps in each search. Returns the strict result and Maelstrom's verdict, and a possible final
 /// value if there is one.
-fn check_key(history: &KeyHistory<'_>, max_steps: u64) -> (KeyCheck, Verdict, Option<Value>) {
+fn check_key(
+    history: &KeyHistory<'_>,
+    max_steps: u64,
+    run_context: &RunContext<'_>,
+) -> (KeyCheck, Verdict, Option<Value>) {
     let with_refusals = search(&history.ops, max_steps);
     if let Linearization::Valid(value) = with_refusals {
         return (KeyCheck::Linearizable, Verdict::Pass, Some(history.value(value).clone()));
@@ -133,11 +137,17 @@ fn check_key(history: &KeyHistory<'_>, max_steps: u64) -> (KeyCheck, Verdict, Op
         Linearization::Invalid(_) => (maelstrom_verdict(&plain, max_steps), None),
         Linearization::GaveUp(_) => (Verdict::Unknown, None),
     };
+    let impossible = |searched: &KeyHistory<'_>, op| {
+        KeyCheck::Impossible(describe_violation(searched, op, &history.rejected, run_context))
+    };
     let check = match (without_refusals, with_refusals) {
-        (Linearization::Invalid(op), _) => KeyCheck::Impossible(describe_violation(&plain, op)),
-        (_, Linearization::Invalid(op)) => KeyCheck::Impossible(describe_violation(history, op)),
+        (Linearization::Invalid(op), _) => impossible(&plain, op),
+        (_, Linearization::Invalid(op)) => impossible(history, op),
         (Linearization::Valid(_), _) => KeyCheck::RefusalsUndecided,
-        (Linearization::GaveUp(_), _) => KeyCheck::Undecided,
+        (Linearization::GaveUp(op), _) => KeyCheck::Undecided(
+            run_context
+                .cite(undecided_problem(plain.key), || Citation::default().with(plain.entries[op].invoked)),
+        ),
     };
     (check, maelstrom, final_value)
 }
@@ -180,11 +190,15 @@ fn undecided_problem(key: &Value) -> Problem {
 }
 
 /// Checks each key for linearizability. The verdict of the run is the worst verdict of any key.
-pub(super) fn judge(history: &[Entry<Request, Response>]) -> Judged<Figures> {
-    judge_within(history, MAX_SEARCH_STEPS)
+pub(super) fn judge(history: &[Entry<Request, Response>], run_context: &RunContext<'_>) -> Judged<Figures> {
+    judge_within(history, MAX_SEARCH_STEPS, run_context)
 }
 
-fn judge_within(history: &[Entry<Request, Response>], max_steps: u64) -> Judged<Figures> {
+fn judge_within(
+    history: &[Entry<Request, Response>],
+    max_steps: u64,
+    run_context: &RunContext<'_>,
+) -> Judged<Figures> {
     let keys = KeyHistory::split_by_key(history);
     let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let latencies = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
@@ -197,12 +211,12 @@ fn judge_within(history: &[Entry<Request, Response>], max_steps: u64) -> Judged<
     let (mut maelstrom, mut maelstrom_failures) = (Verdict::Pass, Vec::new());
     let (mut results, mut problems) = (IndexMap::default(), Vec::new());
     let key_texts = keys.iter().map(|history| history.key.text().into_owned()).collect();
-    let mut with_unchecked_refusals = Vec::new();
+    let (mut with_unchecked_refusals, mut undecided) = (Vec::new(), Vec::new());
     for key_history in &keys {
         let KeyHistory { key, ops, .. } = key_history;
         strict.indeterminate_count +=
             ops.iter().filter(|op| op.certainty == Certainty::Indeterminate).count() as u64;
-        let (check, key_verdict, final_value) = check_key(key_history, max_steps);
+        let (check, key_verdict, final_value) = check_key(key_history, max_steps, run_context);
         match check {
             KeyCheck::Linearizable => {}
             KeyCheck::RefusalsUndecided => with_unchecked_refusals.push(*key),
@@ -210,7 +224,10 @@ fn judge_within(history: &[Entry<Request, Response>], max_steps: u64) -> Judged<
                 strict.failures.push((*key).clone());
                 problems.push(problem);
             }
-            KeyCheck::Undecided => strict.undecided.push((*key).clone()),
+            KeyCheck::Undecided(problem) => {
+                strict.undecided.push((*key).clone());
+                undecided.push(problem);
+            }
         }
         if key_verdict != Verdict::Pass {
             maelstrom_failures.push((*key).clone());
@@ -219,7 +236,7 @@ fn judge_within(history: &[Entry<Request, Response>], max_steps: u64) -> Judged<
         results.insert(result_name(key, &key_texts), KeyResult::new(key_verdict, final_value.as_ref()));
     }
     // Added only now, so that the report lists all violations before the undecided keys.
-    problems.extend(strict.undecided.iter().map(undecided_problem));
+    problems.append(&mut undecided);
     let best_possible = if strict.undecided.is_empty() { Verdict::Pass } else { Verdict::Unknown };
     Judged {
         // The greater verdict is the worse one. `strict_verdict` is unknown if no operation was acknowledged.

@@ -17,6 +17,8 @@ pub(super) struct KeyHistory<'a> {
     pub(super) ops: Vec<Op>,
     /// The history entry of each operation.
     pub(super) entries: Vec<&'a Entry<Request, Response>>,
+    /// The writes and compare-and-sets that failed. Only explanations need them.
+    pub(super) rejected: Vec<&'a Entry<Request, Response>>,
     /// Interned values: a value's id is its index. Null has id 0.
     values: IndexSet<Value>,
 }
@@ -34,11 +36,14 @@ impl<'a> KeyHistory<'a> {
 
     fn new(key: &'a Value) -> KeyHistory<'a> {
         let values = IndexSet::from_iter([Value::parse("null").expect("null is JSON")]);
-        KeyHistory { key, ops: Vec::new(), entries: Vec::new(), values }
+        KeyHistory { key, ops: Vec::new(), entries: Vec::new(), rejected: Vec::new(), values }
     }
 
     /// Appends the entry as a register operation. Skips operations that neither change nor show the value.
     fn add(&mut self, entry: &'a Entry<Request, Response>) {
+        if matches!(entry.outcome, Outcome::Fail(_)) && !matches!(entry.request, Request::Read { .. }) {
+            self.rejected.push(entry);
+        }
         let action = match (&entry.request, &entry.outcome) {
             (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
                 RegisterAction::Read(self.intern(value))

@@ -11,6 +11,10 @@
 use super::search_paths::{ParetoFrontier, SearchPath, SlotSet};
 use crate::base::hash::IndexMap;
 
+mod longest_order;
+
+pub(super) use longest_order::longest_order;
+
 /// Effect of an operation. Values are interned ids. A register initially holds [`NULL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum RegisterAction {
@@ -54,7 +58,7 @@ impl RegisterAction {
     }
 
     /// Returns the value after the operation, or `None` if it is impossible while the register holds `value`.
-    fn apply(self, value: u32) -> Option<u32> {
+    pub(super) fn apply(self, value: u32) -> Option<u32> {
         let is_enabled = self != RegisterAction::Differs(value)
             && self.required_value().is_none_or(|required| required == value);
         is_enabled.then(|| self.written_value().unwrap_or(value))
@@ -97,11 +101,7 @@ pub(super) enum Linearization {
 pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     let (ends, slot_count) = op_ends(ops);
     let unended = unended_ops(ops);
-    let no_slots = SlotSet::with_capacity(slot_count);
-    let start = RegisterState { value: NULL, placed_updates: no_slots.clone() };
-    let used_unended = vec![0; unended.len()].into();
-    let path = SearchPath { placed_reads: no_slots.clone(), used_updates: no_slots, used_unended };
-    let mut stack = vec![SearchNode { next_end: 0, state: start, path }];
+    let mut stack = vec![SearchNode::initial(slot_count, unended.len())];
     let mut visited: IndexMap<(usize, RegisterState), ParetoFrontier> = IndexMap::default();
     let (mut steps, mut furthest_end) = (0, 0);
     while let Some(mut node) = stack.pop() {
@@ -141,6 +141,15 @@ struct SearchNode {
 }
 
 impl SearchNode {
+    /// Returns the node before the first end. `group_count` is the number of [`UnendedOps`].
+    fn initial(slot_count: usize, group_count: usize) -> SearchNode {
+        let no_slots = SlotSet::with_capacity(slot_count);
+        let state = RegisterState { value: NULL, placed_updates: no_slots.clone() };
+        let used_unended = vec![0; group_count].into();
+        let path = SearchPath { placed_reads: no_slots.clone(), used_updates: no_slots, used_unended };
+        SearchNode { next_end: 0, state, path }
+    }
+
     /// Returns whether the pending update in `slot` is already linearized.
     fn has_placed_update(&self, slot: usize) -> bool {
         self.state.placed_updates.contains(slot) || self.path.used_updates.contains(slot)

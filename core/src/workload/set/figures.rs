@@ -2,17 +2,15 @@
 //!
 //! A figure may have two names: Maelstrom's in the JSON report (`stable_count`), and ours in the scenario key `expect` (`stable`).
 
+use super::problems::{self, Holdings};
 use crate::base::figure::concat;
-use crate::base::hash::IndexMap;
-use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::ratio::Quotient;
 use crate::base::time::Span;
-use crate::base::value::{Value, ValueList};
+use crate::base::value::Value;
 use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
-use crate::workload::problem_kind::ProblemKind;
 use crate::workload::set_full::{Add, FirstTwo, Quantiles, Read, SetFull, SetHistory, Strict};
 use crate::workload::time_to_all::{self, Basis, PropagationTimes, columns, header_line};
-use crate::workload::{Figure, Judged, Metric, Problem, RunContext, Verdict, format_millis, node_slot};
+use crate::workload::{Figure, Judged, Metric, Problem, RunContext, Verdict, format_millis};
 
 mod results;
 
@@ -123,11 +121,12 @@ pub(super) fn judge(
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
     // `grace` is set if and only if the nodes are external programs.
-    let evidence = match run_context.grace {
-        None if log.is_unknown() => HoldingEvidence::NativeReads(reads),
-        None => HoldingEvidence::Events(log),
-        Some(_) => HoldingEvidence::ExternalReads(reads),
+    let holdings = match run_context.grace {
+        None if log.is_unknown() => Holdings::NativeReads(reads),
+        None => Holdings::Events(log),
+        Some(_) => Holdings::ExternalReads(reads),
     };
+    let problems = problems::describe(&set, (adds, reads), &strict, &holdings, run_context);
     let log = &*log.mark_revealed_by_reads(reads);
     let (mut latencies, mut elapsed) = (Vec::new(), Vec::new());
     if !log.is_unknown() {
@@ -139,7 +138,7 @@ pub(super) fn judge(
     let to_all = PropagationTimes::new(latencies).with_elapsed(elapsed).known_from(log.basis());
     let set_full = set.set_full();
     let reason = if skips_set_full { None } else { maelstrom_reason(&set_full, &strict) };
-    build_report(&set_full, &strict, log, &evidence, to_all, run_context)
+    build_report(&set_full, &strict, log, problems, to_all, run_context)
         .with_maelstrom_reason(reason.map(str::to_owned))
 }
 
@@ -163,7 +162,7 @@ pub(in crate::workload) fn build_report(
     set_full: &SetFull,
     strict: &Strict,
     log: &PropagationLog,
-    evidence: &HoldingEvidence<'_>,
+    problems: Vec<Problem>,
     to_all: PropagationTimes,
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
@@ -175,7 +174,7 @@ pub(in crate::workload) fn build_report(
     Judged {
         strict: strict.verdict(set_full.acknowledged),
         maelstrom: set_full.verdict(),
-        problems: problems(strict, evidence),
+        problems,
         figures: Figures::new(&findings),
         metrics,
         rows: findings.rows(&to_all),
@@ -202,114 +201,6 @@ struct Findings<'a> {
     stable_latencies: Quantiles,
     /// How long values took to reach each of the [`SHARES`] of the nodes.
     share_latencies: [ShareLatency; SHARES.len()],
-}
-
-/// What the judge uses to tell whether a node ever had a value.
-pub(in crate::workload) enum HoldingEvidence<'a> {
-    /// The events that nodes emit when they receive a value.
-    Events(&'a PropagationLog),
-    /// Client reads, used when nodes could have emitted events but did not.
-    NativeReads(&'a [Read<'a>]),
-    /// Client reads, used when nodes are external programs, which emit no events.
-    ExternalReads(&'a [Read<'a>]),
-}
-
-impl HoldingEvidence<'_> {
-    /// `lost` pairs each lost value with the nodes that lack it. Returns for each pair how many of these nodes never had the value.
-    fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
-        let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
-        let reads = match self {
-            HoldingEvidence::Events(log) => {
-                for (index, (value, lacking)) in lost.iter().enumerate() {
-                    let Some(track) = log.track(value) else { continue };
-                    counts[index] -= lacking.iter().filter(|node| track.has_reached(**node)).count();
-                }
-                return counts;
-            }
-            HoldingEvidence::NativeReads(reads) | HoldingEvidence::ExternalReads(reads) => *reads,
-        };
-        // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in `lost`.
-        let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
-        for (index, (value, lacking)) in lost.iter().enumerate() {
-            lacking.iter().for_each(|node| _ = never_shown.insert((value, *node), index));
-        }
-        let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
-        for read in reads {
-            // Most reads extend the node's previous read, so look up only the values that differ.
-            let mut previous =
-                node_slot(&mut last_reads, read.node).replace(read.values).map(ValueList::iter);
-            for value in read.values.iter() {
-                if previous.as_mut().and_then(Iterator::next) != Some(value)
-                    && let Some(index) = never_shown.swap_remove(&(value, read.node))
-                {
-                    counts[index] -= 1;
-                }
-            }
-        }
-        counts
-    }
-
-    /// Returns the problem kind and an explanation for a lost value.
-    /// The value is missing at `lacking_count` nodes, and `never_held_count` of these nodes never had it.
-    fn explain_loss(&self, never_held_count: usize, lacking_count: usize) -> (ProblemKind, String) {
-        let none_held_it = never_held_count == lacking_count;
-        let some_nodes = format!("{never_held_count} of them");
-        // Shrinking must preserve the kind, and may turn a run with events into one without. So `Events` and `NativeReads` share a kind.
-        let is_external = matches!(self, HoldingEvidence::ExternalReads(_));
-        let kind = if is_external { ProblemKind::NeverShown } else { ProblemKind::NeverArrived };
-        match (self, never_held_count) {
-            (HoldingEvidence::Events(_), 0) => {
-                (ProblemKind::Vanished, "it had arrived there earlier".to_owned())
-            }
-            (HoldingEvidence::Events(_), _) if none_held_it => (kind, "it never arrived there".to_owned()),
-            (HoldingEvidence::Events(_), _) => (kind, format!("it never arrived at {some_nodes}")),
-            (_, 0) => (ProblemKind::Vanished, "earlier reads there had shown it".to_owned()),
-            _ if none_held_it => (kind, "no read there ever showed it".to_owned()),
-            _ => (kind, format!("no read of {some_nodes} ever showed it")),
-        }
-    }
-}
-
-/// Describes each violation of the strict rules. Adds a hint if a lost value reappears in another JSON form, such as 1.0 for 1.
-fn problems(strict: &Strict, evidence: &HoldingEvidence<'_>) -> Vec<Problem> {
-    let mut problems = Vec::new();
-    let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>> = IndexMap::default();
-    if !strict.lost.is_empty() {
-        for invented @ (value, _) in &strict.invented {
-            if let Some(number) = value.number() {
-                invented_by_number.entry(number).or_default().push(invented);
-            }
-        }
-    }
-    let never_held_counts = evidence.count_never_held(&strict.lost);
-    for ((value, lacking), never_held_count) in strict.lost.iter().zip(never_held_counts) {
-        let (kind, cause) = evidence.explain_loss(never_held_count, lacking.len());
-        let same_number = value.number().and_then(|number| invented_by_number.get(&number));
-        let lookalike = same_number.and_then(|invented| {
-            invented.iter().find(|(shown, node)| lacking.contains(node) && shown.is_confusable_with(value))
-        });
-        let hint = lookalike.map_or(String::new(), |(shown, node)| {
-            format!("; a read of {node} shows {shown}, which is another value: in JSON, 1, 1.0 and \"1\" are different")
-        });
-        let text = format!(
-            "value {} was acknowledged, but is not in the final read of {}; {cause}{hint}",
-            value.to_short_text(),
-            abbreviate_nodes(lacking)
-        );
-        problems.push(Problem { kind: kind.into(), text, value: Some(value.clone()) });
-    }
-    for node in &strict.silent {
-        problems.push(Problem::new(ProblemKind::Silent, format!("{node} did not answer its final read")));
-    }
-    for (value, node) in &strict.duplicated {
-        let text = format!("a read of {node} shows value {} twice", value.to_short_text());
-        problems.push(Problem::new(ProblemKind::ShownTwice, text));
-    }
-    for (value, node) in &strict.invented {
-        let text = format!("a read of {node} shows value {}, which no client sent", value.to_short_text());
-        problems.push(Problem::new(ProblemKind::Invented, text));
-    }
-    problems
 }
 
 impl Findings<'_> {

@@ -16,6 +16,7 @@ mod visibility;
 
 use small_ints::SmallIntIndex;
 pub use strict::Strict;
+pub(super) use strict::last_final_reads;
 use visibility::{ElementCache, VisibilityMatrix};
 
 /// A client's request to add a value to the set.
@@ -226,6 +227,7 @@ pub struct FirstTwo {
 /// Counts the occurrences of a duplicated value within each read of one node.
 #[derive(Clone, Copy, Debug)]
 struct DuplicateCount {
+    first_read_id: usize,
     last_read_id: usize,
     in_last_read: u64,
     /// The most occurrences in any single read.
@@ -240,8 +242,9 @@ pub struct SetHistory<'a> {
     elements: Elements<'a>,
     small_ints: SmallIntIndex,
     duplicated: IndexMap<(Value, NodeId), DuplicateCount>,
-    /// Values that a node returned although no client had tried to add them, each with the index of the last read that showed it.
-    invented: IndexMap<(Value, NodeId), usize>,
+    /// Values that a node returned although no client had tried to add them, each with the indexes of the first and the last read that
+    /// showed it.
+    invented: IndexMap<(Value, NodeId), (usize, usize)>,
 }
 
 /// How much of the reads [`SetHistory`] indexes.
@@ -351,8 +354,7 @@ impl<'a> SetHistory<'a> {
                 let added_element = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
                 let is_duplicate = match added_element {
                     Some(index) => matrix.record_present(index, read_id),
-                    // `insert` returns the last read that showed the invented value. If that is this read, the value is a duplicate.
-                    None => self.invented.insert((value.clone(), read.node), read_id) == Some(read_id),
+                    None => self.record_invented(read_id, read.node, value),
                 };
                 if is_duplicate {
                     self.count_duplicate(read_id, read.node, value);
@@ -361,9 +363,26 @@ impl<'a> SetHistory<'a> {
         }
     }
 
+    /// Records that a read shows an invented value. Returns whether the same read has shown it before.
+    fn record_invented(&mut self, read_id: usize, node: NodeId, value: &Value) -> bool {
+        let (_, last_read_id) = self.invented.entry((value.clone(), node)).or_insert((read_id, usize::MAX));
+        std::mem::replace(last_read_id, read_id) == read_id
+    }
+
+    /// Returns each value that a node showed twice in a read, with the node and the first such read.
+    pub(super) fn duplicating_reads(&self) -> impl Iterator<Item = (&(Value, NodeId), &Read<'a>)> {
+        self.duplicated.iter().map(|(shown, counts)| (shown, &self.reads[counts.first_read_id]))
+    }
+
+    /// Returns each value that a node invented, with the node and the first read that showed it.
+    pub(super) fn inventing_reads(&self) -> impl Iterator<Item = (&(Value, NodeId), &Read<'a>)> {
+        self.invented.iter().map(|(shown, (first_read_id, _))| (shown, &self.reads[*first_read_id]))
+    }
+
     /// Counts a second or later occurrence of `value` within the read `read_id`.
     fn count_duplicate(&mut self, read_id: usize, node: NodeId, value: &Value) {
-        let first_occurrence = DuplicateCount { last_read_id: read_id, in_last_read: 1, max: 1 };
+        let first_occurrence =
+            DuplicateCount { first_read_id: read_id, last_read_id: read_id, in_last_read: 1, max: 1 };
         let counts = self.duplicated.entry((value.clone(), node)).or_insert(first_occurrence);
         counts.in_last_read = if counts.last_read_id == read_id { counts.in_last_read + 1 } else { 2 };
         counts.last_read_id = read_id;

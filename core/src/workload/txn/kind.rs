@@ -81,6 +81,52 @@ impl Kind {
         orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
     }
 
+    /// Returns the name for people of the kind that is displayed as `name`.
+    pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
+        let acyclic = [
+            Kind::OtherSteps,
+            Kind::Invented,
+            Kind::Internal,
+            Kind::DuplicateElements,
+            Kind::IncompatibleOrder,
+            Kind::CyclicVersions,
+            Kind::FutureRead,
+            Kind::G1a,
+            Kind::G1b,
+            Kind::DirtyUpdate,
+            Kind::LostUpdate,
+        ];
+        let cycles = Kind::cycles(TxnOrdering::Process).chain(Kind::cycles(TxnOrdering::Realtime));
+        let mut kinds =
+            acyclic.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)));
+        kinds.find(|kind| kind.to_string() == name).map(Kind::title)
+    }
+
+    fn title(self) -> &'static str {
+        match self {
+            Kind::OtherSteps => "response with other steps",
+            Kind::Invented => "value invented",
+            Kind::Internal => "transaction contradicts itself",
+            Kind::DuplicateElements => "value duplicated",
+            Kind::IncompatibleOrder => "reads disagree on the order",
+            Kind::CyclicVersions => "versions in no order",
+            Kind::FutureRead => "read from the future",
+            Kind::G1a => "aborted read",
+            Kind::G1b => "intermediate read",
+            Kind::DirtyUpdate => "dirty update",
+            Kind::LostUpdate => "lost update",
+            Kind::Cycle(TxnOrdering::Data, Shape::G0) => "write cycle",
+            Kind::Cycle(TxnOrdering::Data, Shape::G1c) => "circular information flow",
+            Kind::Cycle(TxnOrdering::Data, Shape::Single) => "read skew",
+            Kind::Cycle(TxnOrdering::Data, Shape::Nonadjacent) => "long fork",
+            Kind::Cycle(TxnOrdering::Data, Shape::G2) => "write skew",
+            Kind::Cycle(_, Shape::G0) => "writes out of order",
+            Kind::Cycle(_, Shape::G1c) => "read from the future",
+            Kind::Cycle(_, Shape::Single) => "stale read",
+            Kind::Cycle(_, Shape::Nonadjacent | Shape::G2) => "stale reads",
+        }
+    }
+
     /// Returns whether this anomaly implies `other`. A model that forbids `other` then forbids this anomaly, too.
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {

@@ -162,9 +162,8 @@ fn each_quantile_and_share_has_the_right_name() {
     }
     let members = Members::all(200);
     let run_context = RunContext::new(&members);
-    let evidence = HoldingEvidence::Events(&log);
     let to_all = PropagationTimes::new(vec![]);
-    let judged = build_report(&set_full, &Strict::default(), &log, &evidence, to_all, &run_context);
+    let judged = build_report(&set_full, &Strict::default(), &log, Vec::new(), to_all, &run_context);
     let figures = serde_json::to_value(&judged.figures).unwrap();
     let expected = expect![[r#"
         {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}

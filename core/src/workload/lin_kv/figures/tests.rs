@@ -151,7 +151,7 @@ fn a_refused_cas_is_an_observation_for_the_strict_verdict() {
 fn a_pass_says_which_refusals_took_too_long_to_check() {
     let refusals = (3..20).map(|second| format!("\n {second}s {second}.5s n1 cas 5 6 !"));
     let text = "1ms 2ms n0 write 1".to_owned() + &refusals.collect::<String>();
-    let judged = judge_within(&history(&text), 10);
+    let judged = judge_within(&history(&text), 10, &RunContext::new(&Members::all(3)));
     assert_eq!((judged.maelstrom, judged.strict), PASS);
     let (label, omission) = judged.rows.last().unwrap();
     assert_eq!(*label, crate::workload::remarks::Remark::NotChecked.id());

@@ -104,7 +104,7 @@ impl SetHistory<'_> {
 }
 
 /// Returns the final read of each node, indexed by node. If a node has several final reads, the latest-invoked one counts.
-pub(super) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> Vec<Option<&'a Read<'a>>> {
+pub(in crate::workload::set) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> Vec<Option<&'a Read<'a>>> {
     let mut final_reads: Vec<Option<&Read<'_>>> = Vec::new();
     for read in reads.iter().filter(|read| read.phase == Phase::Final) {
         let latest = node_slot(&mut final_reads, read.node);

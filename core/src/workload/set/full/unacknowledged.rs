@@ -6,18 +6,22 @@ use super::Read;
 use super::strict::{is_lost_before_replication, last_final_reads};
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::rounded::format_time;
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::set::SetWorkload;
-use crate::workload::{EntryOf, Outcome, Problem, Reason, RunContext, node_slot};
+use crate::workload::set::problems::first_final_read;
+use crate::workload::{Citation, EntryOf, HistoryIndex, Outcome, Problem, Reason, RunContext, node_slot};
 
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
 pub(crate) struct Unacknowledged<'a> {
     /// The node that rejected the value, and its definite error. `None` if any add of the value has an unknown outcome.
     rejection: Option<(NodeId, &'a Rejection)>,
+    /// The invocation of the last add of the value that was rejected, or else of the first add with an unknown outcome.
+    add: Option<HistoryIndex>,
     /// Live nodes whose final reads lack the value.
     lacking: Vec<NodeId>,
     /// The first read of each node that shows the value.
@@ -35,11 +39,12 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
         match &operation.outcome {
             Outcome::Ok(_) => {}
             Outcome::Fail(Reason::Rejected(error)) => {
-                values.entry(value).or_default().rejection = Some((operation.node, error));
+                let state = values.entry(value).or_default();
+                (state.rejection, state.add) = (Some((operation.node, error)), Some(operation.invoked));
             }
             Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => {
                 values.entry(value).or_default();
-                indeterminate.push(value);
+                indeterminate.push((value, operation.invoked));
             }
         }
     }
@@ -47,8 +52,9 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
         return values;
     }
     // A rejection proves nothing if another add of the same value may have succeeded.
-    for value in indeterminate {
-        values[value].rejection = None;
+    for (value, invoked) in indeterminate.into_iter().rev() {
+        let state = &mut values[value];
+        (state.rejection, state.add) = (None, Some(invoked));
     }
     for operation in history {
         if let (Outcome::Ok(_), Some(value)) = (&operation.outcome, W::added_value(&operation.request)) {
@@ -98,7 +104,19 @@ pub(crate) fn problems<'a>(
             None if is_forgiven() => continue,
             None => (ProblemKind::Vanished, describe_vanished(value, first_read, &state.lacking)),
         };
-        problems.push(Problem { kind: kind.into(), text, value: Some(value.clone()) });
+        let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
+        problems.push(run_context.cite(problem, || {
+            let value = value.to_short_text();
+            let citation = if state.rejection.is_some() {
+                Citation::of(first_read.invoked)
+            } else {
+                let lacking = Citation::of(first_final_read(&state.lacking, &final_reads).invoked);
+                let lacking =
+                    lacking.noting(format!("lacks {value}")).with_nodes(state.lacking.iter().copied());
+                lacking.with(first_read.invoked)
+            };
+            citation.noting(format!("has {value}")).with_all(state.add)
+        }));
     }
     problems
 }
@@ -131,7 +149,7 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
 }
 
 fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejection) -> String {
-    let (reader, time, value) = (read.node, read.invoked.at, value.to_short_text());
+    let (reader, time, value) = (read.node, format_time(read.invoked.at), value.to_short_text());
     format!(
         "a read of {reader} at {time} shows value {value}, but {node} had rejected it with error {}, which means that the value was \
          not and will not be added; answer with error 13 if that is unknown",
@@ -140,7 +158,7 @@ fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejec
 }
 
 fn describe_vanished(value: &Value, read: &Read<'_>, lacking: &[NodeId]) -> String {
-    let (reader, time, value) = (read.node, read.invoked.at, value.to_short_text());
+    let (reader, time, value) = (read.node, format_time(read.invoked.at), value.to_short_text());
     format!(
         "value {value} is not in the final read of {}, but a read of {reader} at {time} had shown it; a value that was shown must \
          not vanish, even if it was never acknowledged",

@@ -1,0 +1,165 @@
+//! How a judge names the operations that prove a problem, at the place where it finds the problem.
+//!
+//! A citation refers to an operation by its invocation, which every judge has at hand. It becomes [`Evidence`](super::Evidence) after
+//! the judge has returned.
+
+use std::borrow::Cow;
+use std::sync::{Mutex, PoisonError};
+
+use super::evidence::Proof;
+use super::{FaultLog, FaultPeriod, HistoryIndex, Problem};
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::base::value::Value;
+
+/// Maximum number of problems of one kind that get evidence in a run. It bounds the work for a run in which every response is wrong.
+pub(crate) const MAX_CITATIONS_PER_KIND: usize = 100;
+
+/// The operations that prove a problem. Pass it to [`RunContext::cite`](super::RunContext::cite).
+///
+/// An operation is named by [`Entry::invoked`](super::Entry::invoked). The problem counts as certain when the last of them has ended.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Citation {
+    pub(crate) references: Vec<Reference>,
+    pub(crate) earliest: Time,
+    pub(crate) nodes: Vec<NodeId>,
+    /// `None` stands for the keys of all cited requests.
+    pub(crate) keys: Option<Vec<Value>>,
+    /// The node whose last final request is the offending operation.
+    pub(crate) silent_node: Option<NodeId>,
+    /// A proof without its operations, and these operations.
+    pub(crate) proof: Option<(Proof, Vec<HistoryIndex>)>,
+}
+
+/// An operation in a citation.
+#[derive(Clone, Debug)]
+pub(crate) struct Reference {
+    pub(crate) invoked: HistoryIndex,
+    pub(crate) role: Role,
+    pub(crate) outcome_text: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Offending,
+    /// The proof needs the operation.
+    Premise,
+    /// The operation only helps the reader. It is left out if it began after the problem was certain.
+    Comparison,
+}
+
+impl Citation {
+    /// Cites the operation whose outcome is wrong.
+    pub fn of(offending: HistoryIndex) -> Citation {
+        Citation::default().with_role(offending, Role::Offending)
+    }
+
+    /// Cites no operation, but a node and a time: for example, those of an event that the node emitted.
+    pub fn at(time: Time, node: NodeId) -> Citation {
+        Citation::default().not_before(time).with_nodes([node])
+    }
+
+    /// Cites the final request that a node did not answer.
+    pub(crate) fn of_silence(node: NodeId) -> Citation {
+        Citation { silent_node: Some(node), ..Citation::default() }.with_nodes([node])
+    }
+
+    /// Adds an operation that the proof needs, such as the write that a read missed.
+    pub fn with(self, operation: HistoryIndex) -> Citation {
+        self.with_role(operation, Role::Premise)
+    }
+
+    /// Adds several operations that the proof needs.
+    pub fn with_all(self, operations: impl IntoIterator<Item = HistoryIndex>) -> Citation {
+        operations.into_iter().fold(self, Citation::with)
+    }
+
+    /// Adds an operation that only helps the reader.
+    pub(crate) fn compared_with(self, operation: HistoryIndex) -> Citation {
+        self.with_role(operation, Role::Comparison)
+    }
+
+    /// Says what matters about the outcome of the operation that was added last, such as "lacks 158". By default the response is shown.
+    pub fn noting(mut self, outcome: impl Into<String>) -> Citation {
+        if let Some(last) = self.references.last_mut() {
+            last.outcome_text = Some(outcome.into());
+        }
+        self
+    }
+
+    /// Adds nodes that are concerned, besides those of the operations.
+    pub fn with_nodes(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Citation {
+        self.nodes.extend(nodes);
+        self
+    }
+
+    /// Says that the problem was not certain before this time, even if the cited operations had ended.
+    pub fn not_before(self, time: Time) -> Citation {
+        Citation { earliest: self.earliest.max(time), ..self }
+    }
+
+    /// Names the only key that is concerned, although the cited requests may have others.
+    pub(crate) fn about_key(self, key: Value) -> Citation {
+        Citation { keys: Some(vec![key]), ..self }
+    }
+
+    pub(crate) fn with_proof(self, proof: Proof, operations: Vec<HistoryIndex>) -> Citation {
+        Citation { proof: Some((proof, operations)), ..self }
+    }
+
+    fn with_role(mut self, invoked: HistoryIndex, role: Role) -> Citation {
+        self.references.push(Reference { invoked, role, outcome_text: None });
+        self
+    }
+}
+
+/// The citations that a judge has made in a run.
+#[derive(Debug, Default)]
+pub struct CitationLog(Mutex<Citations>);
+
+#[derive(Debug, Default)]
+struct Citations {
+    by_problem: IndexMap<Problem, Citation>,
+    count_by_kind: IndexMap<Cow<'static, str>, usize>,
+}
+
+impl CitationLog {
+    /// Records the citation of a problem. `cite` is not called if enough problems of this kind have one.
+    pub(crate) fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {
+        let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if lock().count_by_kind.get(&problem.kind).is_some_and(|count| *count >= MAX_CITATIONS_PER_KIND) {
+            return;
+        }
+        let citation = cite();
+        let mut citations = lock();
+        *citations.count_by_kind.entry(problem.kind.clone()).or_default() += 1;
+        citations.by_problem.entry(problem.clone()).or_insert(citation);
+    }
+
+    pub(crate) fn into_citations(self) -> IndexMap<Problem, Citation> {
+        self.0.into_inner().unwrap_or_else(PoisonError::into_inner).by_problem
+    }
+}
+
+/// The faults of a run together with a log for citations. Programs may name all fields of a `RunContext`, so the log cannot be one.
+#[derive(Debug)]
+pub(crate) struct WithCitations<'a> {
+    pub(crate) faults: &'a dyn FaultLog,
+    pub(crate) citations: &'a CitationLog,
+}
+
+impl FaultLog for WithCitations<'_> {
+    fn periods(&self) -> Vec<FaultPeriod> {
+        self.faults.periods()
+    }
+
+    fn gone(&self) -> Vec<(NodeId, Time)> {
+        self.faults.gone()
+    }
+
+    fn citations(&self) -> Option<&CitationLog> {
+        Some(self.citations)
+    }
+}

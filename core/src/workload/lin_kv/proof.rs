@@ -1,0 +1,100 @@
+//! The evidence for a key that is not linearizable: the operations in conflict, and the end of the longest legal order.
+
+use std::collections::BTreeSet;
+
+use super::keys::KeyHistory;
+use super::register::{Linearization, NULL, longest_order, search};
+use super::{Request, Response};
+use crate::workload::evidence::{LinearizabilityProof, OrderStep, Proof};
+use crate::workload::{Citation, Entry, HistoryIndex, Outcome};
+
+/// Maximum number of steps at the end of the order that a proof shows, besides those of the conflict.
+const MAX_SHOWN_STEPS: usize = 12;
+/// Maximum number of operations outside the order that a proof shows, besides those of the conflict.
+const MAX_SHOWN_UNPLACED: usize = 8;
+/// Maximum number of steps of the search that checks whether a violation depends on later rejections.
+const MAX_RECHECK_STEPS: u64 = 100_000;
+
+/// Cites the operations in `conflict`, among which `failing_op` fits nowhere. `rejected` are the rejected updates of the key.
+pub(super) fn cite(
+    history: &KeyHistory<'_>,
+    failing_op: usize,
+    conflict: &[usize],
+    rejected: &[&Entry<Request, Response>],
+) -> Citation {
+    let failing = history.entries[failing_op];
+    let (proof, shown) = prove(history, failing_op, conflict);
+    let mut citation = Citation::of(failing.invoked)
+        .about_key(history.key.clone())
+        .with_proof(Proof::Linearizability(proof), shown);
+    for entry in conflict.iter().map(|op| history.entries[*op]) {
+        // An operation that was still open shows only where a value came from.
+        citation = if entry.completed < failing.completed {
+            citation.with(entry.invoked)
+        } else {
+            citation.compared_with(entry.invoked)
+        };
+    }
+    citation.with_all(decisive_rejections(history, failing, rejected))
+}
+
+/// Returns the updates that were rejected after `failing` had ended, if it would have been legal had they taken effect.
+fn decisive_rejections(
+    history: &KeyHistory<'_>,
+    failing: &Entry<Request, Response>,
+    rejected: &[&Entry<Request, Response>],
+) -> Vec<HistoryIndex> {
+    let end = failing.completed;
+    let mut late = rejected.to_vec();
+    late.retain(|entry| entry.invoked < end && end < entry.completed);
+    late.sort_by_key(|entry| entry.completed);
+    let is_legal_if_open = |open: &[&Entry<Request, Response>]| {
+        let is_known = |entry: &&&Entry<Request, Response>| {
+            entry.invoked < end && (entry.completed <= end || !matches!(entry.outcome, Outcome::Fail(_)))
+        };
+        let mut entries: Vec<_> =
+            history.entries.iter().filter(is_known).chain(open).map(|entry| (*entry).clone()).collect();
+        for entry in entries.iter_mut().filter(|entry| entry.completed > end) {
+            entry.outcome = Outcome::Open;
+        }
+        let keys = KeyHistory::split_by_key(&entries);
+        keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
+    };
+    // The number of rejections that must be known is the first index from which on the remaining ones explain nothing.
+    let starts: Vec<usize> = (0..late.len()).collect();
+    late.truncate(starts.partition_point(|start| is_legal_if_open(&late[*start..])));
+    late.iter().rev().take(MAX_SHOWN_UNPLACED).map(|entry| entry.invoked).collect()
+}
+
+/// Returns the proof without its operations, and their invocations.
+fn prove(
+    history: &KeyHistory<'_>,
+    failing_op: usize,
+    conflict: &[usize],
+) -> (LinearizabilityProof, Vec<HistoryIndex>) {
+    let (ops, order) = (&history.ops, longest_order(&history.ops));
+    let mut shown: BTreeSet<usize> = conflict.iter().copied().chain([failing_op]).collect();
+    shown.extend(order.iter().rev().take(MAX_SHOWN_STEPS));
+    let placed: BTreeSet<usize> = order.iter().copied().collect();
+    let is_unplaced = |op: &usize| Some(ops[*op].invoked) < ops[failing_op].ended && !placed.contains(op);
+    shown.extend((0..ops.len()).rev().filter(is_unplaced).take(MAX_SHOWN_UNPLACED));
+    let shown: Vec<usize> = shown.into_iter().collect();
+    let (mut steps, mut value, mut skipped) = (Vec::new(), NULL, 0);
+    for op in order {
+        let before = value;
+        value = ops[op].action.written_value().unwrap_or(value);
+        let Ok(operation) = shown.binary_search(&op) else {
+            skipped += 1;
+            continue;
+        };
+        let [before, after] = [before, value].map(|id| history.value(id).to_short_text());
+        steps.push(OrderStep { operation, skipped: std::mem::take(&mut skipped), before, after });
+    }
+    let proof = LinearizabilityProof {
+        key: history.key.clone(),
+        operations: Vec::new(),
+        order: steps,
+        misfit: shown.partition_point(|op| *op < failing_op),
+    };
+    (proof, shown.iter().map(|op| history.entries[*op].invoked).collect())
+}

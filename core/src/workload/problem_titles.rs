@@ -1,0 +1,71 @@
+//! Short names of the kinds of problems, for people. The identifiers of the kinds are stored in files and never change; these names may.
+
+use super::kafka::LogAnomaly;
+use super::problem_kind::ProblemKind;
+use super::txn::kind::Kind;
+
+/// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable". An unknown kind is its own name.
+pub fn problem_title(kind: &str) -> &str {
+    let (id, detail) = kind.split_once(": ").unwrap_or((kind, ""));
+    let built_in = ProblemKind::from_id(id).filter(|built_in| {
+        detail.is_empty() || matches!(built_in, ProblemKind::Panic | ProblemKind::Invariant)
+    });
+    let of_anomaly = || Kind::title_of(kind).or_else(|| LogAnomaly::title_of(kind));
+    let of_program = || PROGRAM_TITLES.iter().find(|(id, _)| *id == kind).map(|(_, title)| *title);
+    built_in.map(title).or_else(of_anomaly).or_else(of_program).unwrap_or(kind)
+}
+
+/// Names for those faults of external programs whose identifiers do not speak for themselves (src/process/violations.rs).
+const PROGRAM_TITLES: [(&str, &str); 14] = [
+    ("ended", "node exited"),
+    ("not a message", "stray output"),
+    ("blank line", "blank line on stdout"),
+    ("not UTF-8", "output not UTF-8"),
+    ("wrong type", "wrong type of response"),
+    ("wrong shape", "malformed response"),
+    ("extra key", "unknown key in a response"),
+    ("further key", "malformed message"),
+    ("answers nobody", "response without a request"),
+    ("late", "response too late"),
+    ("refused at start", "invalid output at startup"),
+    ("floods", "too much output"),
+    ("too long", "line too long"),
+    ("takes memory", "too much memory"),
+];
+
+fn title(kind: ProblemKind) -> &'static str {
+    match kind {
+        ProblemKind::Silent | ProblemKind::NoFinalAnswer | ProblemKind::NoMemberList => "no final answer",
+        ProblemKind::WrongAnswer => "wrong type of response",
+        ProblemKind::Invented => "value invented",
+        ProblemKind::NeverShown | ProblemKind::NeverArrived => "value lost",
+        ProblemKind::Vanished => "value vanished",
+        ProblemKind::ShownTwice => "value duplicated",
+        ProblemKind::RejectedButAdded => "rejected value added",
+        ProblemKind::Unacceptable => "wrong final sum",
+        ProblemKind::Disagree => "final reads disagree",
+        ProblemKind::ImpossibleRead => "impossible sum",
+        ProblemKind::WrongEcho => "wrong echo",
+        ProblemKind::RepeatedId => "id not unique",
+        ProblemKind::NoOrder => "not linearizable",
+        ProblemKind::Undecided => "undecided",
+        ProblemKind::WrittenTwice => "value written twice",
+        ProblemKind::Behind => "node lacks messages",
+        ProblemKind::InventedCommit => "committed offset invented",
+        ProblemKind::PollSkip => "poll skips messages",
+        ProblemKind::NonmonotonicPoll => "poll goes back",
+        ProblemKind::LiveNodeMissing => "live node not listed",
+        ProblemKind::GhostListed => "dead node still listed",
+        ProblemKind::Panic => "panic",
+        ProblemKind::Invariant => "invariant broken",
+        ProblemKind::Livelock => "livelock",
+        ProblemKind::MaxEvents => "too many events",
+        ProblemKind::NotSerializable => "message not serializable",
+        ProblemKind::TimerStorm => "too many timers",
+        ProblemKind::Interrupted => "interrupted",
+        ProblemKind::TooBusy => "machine too busy",
+        ProblemKind::Unspecified => "failed",
+        ProblemKind::NothingWasAsked => "nothing was asked",
+        ProblemKind::NothingWasAnswered => "nothing was answered",
+    }
+}
