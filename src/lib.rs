@@ -143,7 +143,7 @@ pub mod node {
     #[doc(inline)]
     pub use rumormill_core::node::{
         Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds, Interface, Invariants,
-        Neighbours, Node, Rejection, RequestOf, ResponseOf, View,
+        LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, View,
     };
 }
 

@@ -1,5 +1,9 @@
 //! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
 
+pub use crate::base::text::log_line::{
+    CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
+};
+pub use crate::node::log::{LogQueue, MAX_QUEUED_LINES, describe_left_out};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
@@ -7,6 +11,8 @@ pub use crate::run::type_erasure::run_with_guard;
 use crate::scenario::document::Document;
 pub use crate::scenario::saved_program::SavedProgram;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
+pub use crate::sim::observer::WithoutLogs;
+pub use crate::watch::trace_reader::comparison::is_log;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::remarks::Remark;
 

@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{BufRead, Read as _};
 use std::path::Path;
 
+use rumormill_core::internal::is_log;
 use tempfile::TempDir;
 
 use super::Failure;
@@ -29,7 +30,7 @@ pub(super) struct Difference {
     lines: [(&'static str, String); 2],
 }
 
-/// Compares two traces line by line, without their headers and results. Each trace is given with its label for the report.
+/// Compares two traces line by line, without their headers, log lines and results. Each trace is given with its label for the report.
 pub(super) fn find_first_difference(
     traces: [(&'static str, &Path); 2],
 ) -> Result<Option<Difference>, Failure> {
@@ -105,7 +106,12 @@ impl TraceLines<'_> {
     /// Returns the next event; `None` at the result of the run or the end of the file.
     fn next_event(&mut self) -> Result<Option<String>, Failure> {
         let is_result = |line: &String| line.contains(&format!("\"kind\": \"{RESULT}\", \"result\""));
-        Ok(self.next_line()?.filter(|line| !is_result(line)))
+        loop {
+            match self.next_line()? {
+                Some(line) if is_log(&line) => {}
+                line => return Ok(line.filter(|line| !is_result(line))),
+            }
+        }
     }
 
     /// Returns the next line that is not blank.

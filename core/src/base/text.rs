@@ -5,6 +5,7 @@ use std::borrow::Cow;
 #[cfg(feature = "cli")]
 pub mod decode;
 pub mod file_names;
+pub(crate) mod log_line;
 
 /// Returns whether `c` is an invisible character that can reorder a line or make different words look the same.
 /// Zero-width joiners do not count, because some scripts and emoji need them.

@@ -1,5 +1,7 @@
 //! The context of a handler: what a node can read besides its own state, and the effects that it can request.
 
+use std::fmt;
+
 #[cfg(all(unix, feature = "cli"))]
 use super::Source;
 use super::{
@@ -206,6 +208,17 @@ impl<'a, N: Node> Context<'a, N> {
     #[inline]
     pub fn emit(&mut self, event: EventOf<N>) {
         self.outbox.effects.push(QueuedEffect::Emit(event));
+    }
+
+    /// Writes a line to the node's log: `ctx.note(format_args!("leader of term {term}"))`.
+    ///
+    /// Notes appear with the node and the time in reports, traces and pages, and on stderr if the node is served. They are no part of the run
+    /// or of its digest. The text is formatted only if the log is read, so formatting must have no side effects.
+    #[inline]
+    pub fn note(&self, text: impl fmt::Display) {
+        if let Some(log) = &self.outbox.notes.0 {
+            log.push(self.env.host_time, self.env.me, &text);
+        }
     }
 }
 

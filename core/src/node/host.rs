@@ -4,6 +4,7 @@
 
 use std::hash::Hash;
 
+use super::log::{LogQueue, NoteSink};
 use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncRequest};
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
@@ -119,6 +120,7 @@ pub struct Outbox<N: Node> {
     /// Where the next reply is inserted into `effects`.
     next_reply: usize,
     pub(crate) syncs: Vec<SyncRequest<N>>,
+    pub(crate) notes: NoteSink,
 }
 
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
@@ -141,7 +143,18 @@ impl<N: Node> Default for Outbox<N> {
 impl<N: Node> Outbox<N> {
     /// Creates an empty outbox.
     pub const fn new() -> Outbox<N> {
-        Outbox { effects: Vec::new(), receivers: Vec::new(), next_reply: 0, syncs: Vec::new() }
+        Outbox {
+            effects: Vec::new(),
+            receivers: Vec::new(),
+            next_reply: 0,
+            syncs: Vec::new(),
+            notes: NoteSink(None),
+        }
+    }
+
+    /// Creates an empty outbox whose handlers write their notes to `log`.
+    pub(crate) fn with_log(log: &LogQueue) -> Outbox<N> {
+        Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
     }
 
     /// Prepares the outbox for the next handler.
@@ -188,7 +201,7 @@ impl<N: Node> Outbox<N> {
         }
         let effects = self.effects.split_off(effects_before);
         let receivers = self.receivers.split_off(receivers_before);
-        Some(Box::new(Outbox { effects, receivers, next_reply: 0, syncs }))
+        Some(Box::new(Outbox { effects, receivers, next_reply: 0, syncs, notes: self.notes.clone() }))
     }
 
     /// Removes all effects after the host has applied them.

@@ -22,6 +22,7 @@ mod host;
 mod input;
 mod invariants;
 pub mod library;
+pub(crate) mod log;
 #[doc(hidden)]
 pub mod service;
 mod settings;
@@ -50,6 +51,7 @@ pub use input::{Input, InputOf};
 pub use invariants::ClusterState;
 pub(crate) use invariants::Violation;
 pub use invariants::{Holds, Invariants, View};
+pub use log::LogLine;
 pub(crate) use settings::SettingsReview;
 
 /// Data that a node exchanges with its host. It can be cloned, hashed, printed, serialized and parsed.

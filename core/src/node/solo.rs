@@ -9,6 +9,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
+use crate::node::log::{LogLine, LogQueue};
 use crate::node::service::{Answer, Service};
 use crate::node::{
     self, Call, EarlierInputs, Effect, EffectOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
@@ -29,6 +30,7 @@ pub struct Solo<N: Node> {
     open_requests: Vec<(u64, Service)>,
     /// The durable state as of the node's last sync.
     synced: N::Durable,
+    log: LogQueue,
 }
 
 /// The state that a node can read through its [`Context`](crate::node::Context).
@@ -64,7 +66,8 @@ impl<N: Node> Solo<N> {
             incarnation: 0,
             now: Time::ZERO,
         };
-        let mut outbox = Outbox::new();
+        let log = LogQueue::default();
+        let mut outbox = Outbox::with_log(&log);
         let node = node::start(&config, N::Durable::default(), host.env(Source::Start, 0), &mut outbox);
         let mut solo = Solo {
             node,
@@ -76,6 +79,7 @@ impl<N: Node> Solo<N> {
             start_effects: Vec::new(),
             open_requests: Vec::new(),
             synced: N::Durable::default(),
+            log,
         };
         solo.start_effects = solo.take_effects(outbox);
         solo
@@ -89,6 +93,11 @@ impl<N: Node> Solo<N> {
     /// Returns the node.
     pub fn node(&self) -> &N {
         &self.node
+    }
+
+    /// Returns the last 10,000 [notes](crate::node::Context::note) of the node, the oldest first.
+    pub fn notes(&self) -> Vec<LogLine> {
+        self.log.to_lines()
     }
 
     /// Returns the current time.
@@ -158,7 +167,7 @@ impl<N: Node> Solo<N> {
         self.host.incarnation += 1;
         self.timers.clear();
         self.open_requests.clear();
-        let mut outbox = Outbox::new();
+        let mut outbox = Outbox::with_log(&self.log);
         let env = self.host.env(Source::Start, 0);
         self.node = node::start(&self.config, disk, env, &mut outbox);
         self.start_effects = self.take_effects(outbox);
@@ -173,7 +182,7 @@ impl<N: Node> Solo<N> {
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source) -> Vec<EffectOf<N>> {
         let SoloHost { me, now, .. } = self.host;
         let earlier = self.inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
-        let mut outbox = Outbox::new();
+        let mut outbox = Outbox::with_log(&self.log);
         let env = self.host.env(source, earlier);
         node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);
         self.take_effects(outbox)

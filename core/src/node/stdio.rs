@@ -116,7 +116,8 @@ impl Stdio {
 
     /// Returns the lines for stdout and stderr that were produced since the last call of this function.
     pub fn take_output(&mut self) -> Output {
-        std::mem::take(&mut self.writer.out)
+        let notes = self.node.take_notes().into_iter().map(|note| note.text).collect();
+        Output { notes, ..std::mem::take(&mut self.writer.out) }
     }
 
     /// Returns the number of input lines that were skipped.

@@ -28,7 +28,8 @@ use std::fmt;
 
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
-use crate::node::{Invariants, Node, RequestOf, ResponseOf, View};
+use crate::node::log::LogQueue;
+use crate::node::{Invariants, LogLine, Node, RequestOf, ResponseOf, View};
 use crate::run::{of, read};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
@@ -90,6 +91,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     invariants: Invariants<N>,
     /// Whether an invariant or the judge failed, as opposed to an assertion of the test.
     run_failed: Cell<bool>,
+    log: LogQueue,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;
@@ -166,6 +168,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the hash of all events so far, and of everything that is in flight.
     pub fn digest(&self) -> Digest {
         self.sim.digest()
+    }
+
+    /// Returns the last 10,000 [notes](crate::node::Context::note) of all nodes, the oldest first. A test that fails prints the last few.
+    pub fn notes(&self) -> Vec<LogLine> {
+        self.log.to_lines()
     }
 
     /// Runs the cluster for a duration.

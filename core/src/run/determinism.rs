@@ -4,6 +4,7 @@ use super::Protocol;
 use super::panics::QuietThread;
 use crate::scenario::Scenario;
 use crate::sim::Observer;
+use crate::sim::observer::WithoutLogs;
 use crate::watch::transcript::{Transcript, Window};
 
 /// Maximum number of reruns in search of the first diverging event.
@@ -23,7 +24,7 @@ pub(super) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Re
 pub(super) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
     let transcribe = || {
         let mut text = Vec::new();
-        run(&mut Transcript::new(&mut text, Window::ALL));
+        run(&mut WithoutLogs(Transcript::new(&mut text, Window::ALL)));
         String::from_utf8_lossy(&text).into_owned() + "the end of the run"
     };
     let first = transcribe();

@@ -383,6 +383,8 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
             sim.run_with_checks(check).unwrap_or(RunOutcome::Done)
         }
     });
+    // The notes of a handler that panicked are still to be reported.
+    sim.report_logs();
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
     let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };

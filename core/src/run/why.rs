@@ -92,10 +92,14 @@ pub struct Curve {
 pub struct Instants(Vec<Time>);
 
 impl Observer for Instants {
-    fn see(&mut self, time: Time, _: &TraceEvent<'_>) {
-        if self.0.last() != Some(&time) {
+    fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+        if self.0.last() != Some(&time) && !matches!(event, TraceEvent::Log(..)) {
             self.0.push(time);
         }
+    }
+
+    fn wants_logs(&self) -> bool {
+        false
     }
 }
 

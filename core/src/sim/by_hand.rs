@@ -50,6 +50,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Ok((slot, dst)) => self.deliver_slow_path(slot, dst),
                 Err(event) => self.process_event(event),
             }
+            self.report_logs();
             return true;
         }
         let transition_at = self.next_transition();
@@ -57,6 +58,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if is_due {
             self.advance_to(transition_at);
             self.apply_fault_transitions(transition_at);
+            self.report_logs();
         }
         is_due
     }
@@ -67,15 +69,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         loop {
             // Single-step by lowering the event limit, so that `run` needs no per-event hook.
             self.bounds.max_events = max_events.min(self.counters.events + 1);
-            let outcome = self.run();
+            let outcome = self.process_events();
             let is_step_limit =
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
             self.bounds.max_events = max_events;
-            if !check(self) {
-                return None;
-            }
-            if !is_step_limit {
-                return Some(outcome);
+            let passes = check(self);
+            if !passes || !is_step_limit {
+                self.report_logs();
+                return passes.then_some(outcome);
             }
         }
     }

@@ -4,7 +4,7 @@ use std::hash::Hasher;
 
 use super::digest::rejection_parts;
 use super::host::QueuedInput;
-use super::{Cause, Envelope, Sim, TraceEvent, call_observer};
+use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::{WordHasher, absorb};
 use crate::base::id::NodeId;
 use crate::node::wire::Payload;
@@ -36,12 +36,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Reports the messages that have not arrived at the end of the run, in the order of sending.
     pub(crate) fn report_in_flight(&mut self) {
-        let Some(observer) = self.observer.take() else { return };
+        let Some(mut observer) = self.observer.take() else { return };
         let mut messages: Vec<(Envelope, &dyn Payload)> = Vec::new();
         self.for_each_undelivered(&mut |envelope, message| messages.push((envelope, message)));
         messages.sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
         for (envelope, message) in messages {
-            call_observer(observer, self.now, TraceEvent::Drop(envelope, Cause::UnderWay, message));
+            observer.report(self.now, TraceEvent::Drop(envelope, Cause::UnderWay, message));
         }
         self.observer = Some(observer);
     }

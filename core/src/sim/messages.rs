@@ -12,7 +12,7 @@ use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
-use super::{Cause, Envelope, Sim, TraceEvent, call_observer};
+use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
@@ -216,7 +216,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.counters.events += 1;
             self.digest.add(&event, message);
             if let Some(observer) = &mut self.observer {
-                call_observer(*observer, self.now, event);
+                observer.report(self.now, event);
             }
             return self.dispatch_message(dst, envelope.src, slot);
         }

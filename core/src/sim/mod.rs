@@ -16,6 +16,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::{Adjacency, Topology};
+use crate::node::log::LogQueue;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
 
@@ -42,7 +43,7 @@ mod latency;
 mod livelock;
 mod messages;
 pub mod network;
-mod observer;
+pub(crate) mod observer;
 mod pacing;
 mod pending;
 mod pipes;
@@ -87,6 +88,7 @@ use host::{Host, QueuedInput};
 use injection::FaultInjector;
 use livelock::LivelockCheck;
 use network::{Network, Profile};
+use observer::AttachedObserver;
 use pending::{Alarm, PackedEvent, ScheduledEvent, Slab};
 use pipes::Pipes;
 use queue::Queue;
@@ -152,7 +154,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     digest: RunningDigest,
     counters: Counters,
     collector: W,
-    observer: Option<&'a mut dyn Observer>,
+    observer: Option<AttachedObserver<'a>>,
 }
 
 /// When the event loop stops. [`Time::MAX`] means never.
@@ -242,8 +244,24 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Reports every event of the run to this observer.
     #[must_use]
     pub fn with_observer(mut self, observer: &'a mut dyn Observer) -> Sim<'a, N, W> {
-        self.observer = Some(observer);
+        let log = LogQueue::default();
+        if observer.wants_logs() {
+            self.write_notes_to(&log);
+        }
+        self.observer = Some(AttachedObserver { observer, log });
         self
+    }
+
+    /// Makes handlers write their notes to `log`.
+    pub(crate) fn write_notes_to(&mut self, log: &LogQueue) {
+        self.outbox = Some(Box::new(Outbox::with_log(log)));
+    }
+
+    /// Reports the log lines since the last event to the observer.
+    pub(crate) fn report_logs(&mut self) {
+        if let Some(observer) = &mut self.observer {
+            observer.report_logs();
+        }
     }
 
     crate::former_name!(watched_by => with_observer(self: Self, observer: &'a mut dyn Observer) -> Sim<'a, N, W>);
@@ -268,6 +286,12 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Starts the nodes and processes events until all operations have ended and the run's time is over. Faults scheduled at time 0
     /// begin before the nodes start.
     pub fn run(&mut self) -> RunOutcome {
+        let outcome = self.process_events();
+        self.report_logs();
+        outcome
+    }
+
+    fn process_events(&mut self) -> RunOutcome {
         self.start_nodes();
         while self.now < self.bounds.stops_at {
             if self.counters.events >= self.bounds.max_events {
@@ -410,7 +434,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     #[inline(always)]
     fn notify_observer(&mut self, event: TraceEvent<'_>) {
         if let Some(observer) = &mut self.observer {
-            call_observer(*observer, self.now, event);
+            observer.report(self.now, event);
         }
     }
 }
@@ -418,11 +442,4 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 /// Returns each node's neighbours: `neighbours` if given, otherwise derived from `topology`.
 fn adjacency(neighbours: Option<Arc<Adjacency>>, topology: Topology, members: &Members) -> Adjacency {
     neighbours.map_or_else(|| Adjacency::new(topology, members), Arc::unwrap_or_clone)
-}
-
-/// Calls the observer. Kept out of the hot path, because most runs have no observer.
-#[cold]
-#[inline(never)]
-fn call_observer(observer: &mut dyn Observer, time: Time, event: TraceEvent<'_>) {
-    observer.see(time, &event);
 }

@@ -2,11 +2,64 @@
 
 use super::TraceEvent;
 use crate::base::time::Time;
+use crate::node::log::LogQueue;
 
 /// An observer of all events of a run, such as a trace or a picture. It is not generic over the node type, so it compiles once.
 pub trait Observer {
     /// Called for each event, in order.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>);
+
+    /// Returns whether the observer reads [log lines](TraceEvent::Log). If no observer of a run does, the notes of nodes are not even formatted.
+    /// An observer that returns `false` may still get the lines that another one wants.
+    fn wants_logs(&self) -> bool {
+        true
+    }
+}
+
+/// An observer that gets no log lines. Runs are compared without them, because they may contain real process ids or addresses.
+#[derive(Debug)]
+pub struct WithoutLogs<O>(pub O);
+
+impl<O: Observer> Observer for WithoutLogs<O> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if !matches!(event, TraceEvent::Log(..)) {
+            self.0.see(now, event);
+        }
+    }
+
+    fn wants_logs(&self) -> bool {
+        false
+    }
+}
+
+/// The observer of a running simulation, and the log lines that it has not seen yet.
+///
+/// The lines are reported just before the next event. A check after each handler would be plainer, but runs without an observer would pay for it.
+pub(super) struct AttachedObserver<'a> {
+    pub(super) observer: &'a mut dyn Observer,
+    pub(super) log: LogQueue,
+}
+
+impl AttachedObserver<'_> {
+    /// Reports an event. Kept out of the hot path, because most runs have no observer.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn report(&mut self, now: Time, event: TraceEvent<'_>) {
+        if !self.log.is_empty() {
+            self.report_logs();
+        }
+        self.observer.see(now, &event);
+    }
+
+    #[inline(never)]
+    pub(super) fn report_logs(&mut self) {
+        if self.log.is_empty() {
+            return;
+        }
+        for line in self.log.take() {
+            self.observer.see(line.at, &TraceEvent::Log(line.node, &line.text));
+        }
+    }
 }
 
 /// Without an observer, events are ignored.
@@ -15,6 +68,10 @@ impl Observer for Option<&mut dyn Observer> {
         if let Some(observer) = self {
             observer.see(now, event);
         }
+    }
+
+    fn wants_logs(&self) -> bool {
+        self.as_ref().is_some_and(|observer| observer.wants_logs())
     }
 }
 
@@ -34,5 +91,9 @@ impl MultiObserver<'_> {
 impl Observer for MultiObserver<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         self.0.iter_mut().for_each(|observer| observer.see(now, event));
+    }
+
+    fn wants_logs(&self) -> bool {
+        self.0.iter().any(|observer| observer.wants_logs())
     }
 }

@@ -12,7 +12,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns whether the nodes keep sending messages when the run continues without timers and clients.
     /// Gives up with `false` after `event_budget` events. This changes the run's results, so read them first.
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
-        self.observer = None;
+        (self.observer, self.outbox) = (None, Some(Box::default()));
         // If each node forwards a message only once, every chain of messages is shorter than this.
         let max_hops = 2 * self.env.members.present_count() + 20;
         let mut slots = Vec::new();

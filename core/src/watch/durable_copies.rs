@@ -127,4 +127,8 @@ impl Observer for DurableCopies<'_> {
             _ => {}
         }
     }
+
+    fn wants_logs(&self) -> bool {
+        false
+    }
 }

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use super::trace::DROP_ANSWER;
+use super::trace::{DROP_ANSWER, LOG};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::service::Service;
 use crate::node::wire::Payload;
@@ -78,6 +78,7 @@ impl<'a> EventFields<'a> {
             TraceEvent::WritesLost(node) => at_node("writes_lost", node),
             TraceEvent::Timer(node, _) => at_node("timer", node),
             TraceEvent::Event(node, body) => at_node("event", node).with_body(body),
+            TraceEvent::Log(node, _) => at_node(LOG, node),
         }
     }
 

@@ -17,6 +17,7 @@ use crate::workload::{ReadOrWrite, membership};
 #[cfg(all(unix, feature = "cli"))]
 pub mod chain;
 mod claims;
+mod logs;
 #[cfg(all(unix, feature = "cli"))]
 mod observations;
 mod recorder;
@@ -26,6 +27,7 @@ mod texts;
 mod value_paths;
 mod values;
 
+pub use logs::RecordedLine;
 #[cfg(all(unix, feature = "cli"))]
 pub use observations::Observations;
 pub use recorder::Recorder;
@@ -83,6 +85,10 @@ pub struct Recording {
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
+    /// The last 50,000 log lines, and before them one more for each node that has earlier lines.
+    pub logs: Vec<RecordedLine>,
+    /// Number of log lines that are not in `logs`.
+    pub logs_left_out: u64,
 }
 
 impl Recording {

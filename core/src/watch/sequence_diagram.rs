@@ -373,7 +373,7 @@ impl Observer for SequenceDiagram<'_> {
             TraceEvent::WritesLost(node) => {
                 self.set_state(time, *node, LaneState::Down, "loses unsynced writes")
             }
-            TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
+            TraceEvent::Timer(..) | TraceEvent::Event(..) | TraceEvent::Log(..) => {}
         }
     }
 }

@@ -22,6 +22,9 @@ pub const FORMAT: u32 = 2;
 /// The `kind` of a line for a service response that is dropped because the node is down.
 pub const DROP_ANSWER: &str = "drop_answer";
 
+/// The `kind` of a line of a node's log.
+pub(crate) const LOG: &str = "log";
+
 /// The `kind` of the last line, which has the result of the run.
 pub const RESULT: &str = "result";
 
@@ -233,6 +236,7 @@ impl<W: Write> Tracer<W> {
                 self.push_json_field("what", fault);
             }
             TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
+            TraceEvent::Log(_, text) => self.push_json_field("text", text),
             TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
             TraceEvent::Invoke(.., access) => {
                 self.push_json_field("changes", &(access == ReadOrWrite::Changes))

@@ -13,7 +13,7 @@ use crate::base::text::format_count;
 use crate::base::topology::Topology;
 use crate::sim::Observer;
 
-mod comparison;
+pub(crate) mod comparison;
 mod line;
 
 #[doc(hidden)]

@@ -112,4 +112,8 @@ impl Observer for Traffic<'_> {
             next.see(now, event);
         }
     }
+
+    fn wants_logs(&self) -> bool {
+        self.next.wants_logs()
+    }
 }

@@ -50,7 +50,7 @@ impl<W: Write> Transcript<W> {
         Transcript { out, window, error: None, lines_written: 0, events_seen: 0 }
     }
 
-    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run.
+    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Log lines do not count.
     ///
     /// # Errors
     /// The first write error.
@@ -64,13 +64,14 @@ impl<W: Write> Transcript<W> {
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
-        self.events_seen += 1;
+        let count = u64::from(!matches!(event, TraceEvent::Log(..)));
+        self.events_seen += count;
         let Window { from, until, node } = self.window;
         let matches_node = node.is_none_or(|node| involves_node(event, node));
         if time < from || time > until || !matches_node {
             return;
         }
-        self.lines_written += 1;
+        self.lines_written += count;
         if self.error.is_none() {
             self.error = writeln!(self.out, "{}", format_line(time, event).trim_end()).err();
         }
@@ -101,6 +102,7 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String 
             format!("{}: {body} (sent {})", describe_message_drop(message, cause), format_time(envelope.sent))
         }
         TraceEvent::Sync { blocks: false, .. } => "in the background".to_owned(),
+        TraceEvent::Log(_, text) => text.to_owned(),
         TraceEvent::Timer(_, timer) => printable(&format!("{timer:?}")),
         _ => match fields.dropped {
             Some(cause) if fields.body.is_some() => format!("{}: {body}", describe_drop(cause)),

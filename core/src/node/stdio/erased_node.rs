@@ -8,6 +8,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
+use crate::node::log::{LogLine, LogQueue};
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
 use crate::node::{
@@ -66,6 +67,9 @@ pub(super) trait ErasedNode {
     /// Returns the effects that the node has requested since the last call of this function.
     fn take_effects(&mut self) -> Vec<WireEffect>;
 
+    /// Returns the notes that the node has written since the last call of this function.
+    fn take_notes(&mut self) -> Vec<LogLine>;
+
     /// Returns the node, if it has started.
     fn node(&self) -> Option<&dyn Any>;
 }
@@ -80,6 +84,7 @@ pub(super) struct HostedNode<N: Node> {
     start_effects: Vec<EffectOf<N>>,
     timers: StdioTimers<N::Timer>,
     effects: Vec<WireEffect>,
+    log: LogQueue,
 }
 
 /// What handlers can read besides the state of their node.
@@ -115,6 +120,7 @@ impl<N: Node> HostedNode<N> {
             start_effects: Vec::new(),
             timers: StdioTimers::new(),
             effects: Vec::new(),
+            log: LogQueue::default(),
         }
     }
 
@@ -132,7 +138,7 @@ impl<N: Node> HostedNode<N> {
             self.input_counts.count_and_record(now, (u64::from(self.env.me.0), source.to_seed_word()));
         let env = self.env.for_handler(source, earlier_inputs, now);
         let node = self.node.as_mut().expect("the host starts the node before it passes an input");
-        let mut outbox = Outbox::new();
+        let mut outbox = Outbox::with_log(&self.log);
         node::dispatch(node, &self.config, input, env, &mut outbox);
         outbox.effects()
     }
@@ -169,7 +175,7 @@ impl<N: Node> HostedNode<N> {
 impl<N: Node> ErasedNode for HostedNode<N> {
     fn start(&mut self, me: NodeId, members: Members, now: Time) {
         (self.env.me, self.env.members) = (me, members);
-        let (env, mut outbox) = (self.env.for_handler(Source::Start, 0, now), Outbox::new());
+        let (env, mut outbox) = (self.env.for_handler(Source::Start, 0, now), Outbox::with_log(&self.log));
         self.node = Some(node::start(&self.config, N::Durable::default(), env, &mut outbox));
         self.start_effects = outbox.effects();
     }
@@ -224,6 +230,10 @@ impl<N: Node> ErasedNode for HostedNode<N> {
 
     fn take_effects(&mut self) -> Vec<WireEffect> {
         std::mem::take(&mut self.effects)
+    }
+
+    fn take_notes(&mut self) -> Vec<LogLine> {
+        self.log.take()
     }
 
     fn node(&self) -> Option<&dyn Any> {

@@ -72,6 +72,9 @@ pub fn serve(
             // Errors are ignored: stderr may be closed, and there is no other place to report an error.
             _ = writeln!(log, "rumormill: {line}");
         }
+        for note in &out.notes {
+            _ = log.write_all(format!("{note}\n").as_bytes());
+        }
         match output.write_all(&out.lines).and_then(|()| output.flush()) {
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
             result => result?,

@@ -19,8 +19,10 @@ pub(super) enum HostResponse {
 pub struct Output {
     /// Complete lines for stdout.
     pub lines: Vec<u8>,
-    /// Lines for stderr.
+    /// The host's lines for stderr.
     pub log: Vec<String>,
+    /// The node's [notes](crate::node::Context::note), for stderr.
+    pub notes: Vec<String>,
 }
 
 /// Buffers outgoing messages and assigns their `msg_id`s. Also counts the input lines that were ignored.

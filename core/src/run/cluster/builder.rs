@@ -12,6 +12,7 @@ use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::node::Node;
+use crate::node::log::LogQueue;
 use crate::run::{explicit, of, read};
 use crate::scenario::document::Raw;
 use crate::scenario::groups::NodeGroup;
@@ -193,6 +194,8 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
         let scenario = explicit(of::<N>(), &validated);
         let mut sim = build_sim::<N>(&scenario);
+        let log = LogQueue::default();
+        sim.write_notes_to(&log);
         sim.start_nodes();
         Cluster {
             sim,
@@ -203,6 +206,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             triggers: Vec::new(),
             invariants: N::invariants(),
             run_failed: Cell::new(false),
+            log,
         }
     }
 }

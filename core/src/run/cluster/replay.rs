@@ -2,7 +2,7 @@
 
 use super::{Cluster, type_name};
 use crate::base::time::{Span, Time};
-use crate::node::Node;
+use crate::node::{LogLine, Node};
 use crate::run::determinism::{check_scenario, replay_hint};
 use crate::run::panics::QuietThread;
 use crate::run::shrink::{Reason, Shrinker, shrink};
@@ -10,7 +10,11 @@ use crate::run::{Protocol, Summary, explicit, of, run_with_stories};
 use crate::scenario::document::Raw;
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::{Choice, Scenario};
+use crate::watch::descriptions::format_seconds;
 use crate::workload::{Verdict, Workload};
+
+/// Number of notes that are printed after a test has failed.
+const PRINTED_NOTES: usize = 20;
 
 /// Number of smaller scenarios that are tried after a test has failed.
 const MAX_SHRINK_CANDIDATES: u64 = 2_000;
@@ -68,11 +72,21 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
                 };
                 scope.spawn(build_report).join().unwrap_or_default()
             });
-            eprintln!("{report}");
+            eprintln!("{}{report}", format_last_notes(&self.notes()));
         } else {
             self.assert_deterministic();
         }
     }
+}
+
+fn format_last_notes(notes: &[LogLine]) -> String {
+    if notes.is_empty() {
+        return String::new();
+    }
+    let format_note =
+        |note: &LogLine| format!("  {} {}: {}\n", format_seconds(note.at), note.node, note.text);
+    let lines: String = notes[notes.len().saturating_sub(PRINTED_NOTES)..].iter().map(format_note).collect();
+    format!("The last notes of the nodes:\n{lines}")
 }
 
 /// Returns a report with a scenario that repeats the run. If an invariant or the judge failed (`run_failed`), the scenario is shrunk first.

@@ -1,15 +1,20 @@
 //! A Mermaid sequence diagram: the messages between nodes and clients in order of time. The arrow of a dropped message ends in a cross.
 
+use std::collections::VecDeque;
 use std::fmt::Write as _;
 
 use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId};
+use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{describe_message_drop, describe_payload, fault, format_seconds};
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
+/// Maximum number of log lines in a diagram, in addition to its events. The last ones are kept.
+const MAX_LOG_LINES: usize = 100;
+const MAX_LOG_CHARS: usize = 80;
 
 /// The lines of a diagram so far, and the nodes and clients that they name.
 #[derive(Debug, Default)]
@@ -19,6 +24,9 @@ pub(super) struct Diagram {
     lines: Vec<String>,
     /// Number of lines added, including those discarded beyond the limit.
     line_count: usize,
+    /// The last log lines, each with the number of `lines` before it.
+    logs: VecDeque<(usize, String)>,
+    logs_left_out: u64,
 }
 
 impl Diagram {
@@ -32,6 +40,17 @@ impl Diagram {
     fn add_note(&mut self, now: Time, node: NodeId, text: &str) {
         self.nodes.insert(node);
         self.push(format!("Note over {node}: {} {text}", format_seconds(now)));
+    }
+
+    fn add_log(&mut self, now: Time, node: NodeId, text: &str) {
+        if self.logs.len() == MAX_LOG_LINES {
+            self.logs.pop_front();
+            self.logs_left_out += 1;
+        }
+        self.nodes.insert(node);
+        let text = escape(&truncate_chars(text, MAX_LOG_CHARS));
+        self.logs
+            .push_back((self.lines.len(), format!("Note over {node}: {} logs: {text}", format_seconds(now))));
     }
 
     fn add_message(&mut self, envelope: &Envelope, arrow: &str, text: &str) {
@@ -114,6 +133,7 @@ impl Diagram {
                 let text = format!("is down, answer of {service} dropped: {}", label(*answer));
                 self.add_note(now, *node, &text);
             }
+            TraceEvent::Log(node, text) => self.add_log(now, *node, text),
             // Omitted, because these frequent events would crowd out the messages.
             TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
         }
@@ -137,7 +157,16 @@ impl Diagram {
             (Some(name), _) => name.clone(),
             (None, _) => return Ok(text + "  participant no_events\n"),
         };
-        for line in &self.lines {
+        if self.logs_left_out > 0 {
+            let count = format_count(self.logs_left_out, "earlier log line");
+            _ = writeln!(text, "  Note over {all_participants}: {count} left out");
+        }
+        let mut logs = self.logs.iter().peekable();
+        for index in 0..=self.lines.len() {
+            while let Some((_, log)) = logs.next_if(|(lines_before, _)| *lines_before == index) {
+                _ = writeln!(text, "  {log}");
+            }
+            let Some(line) = self.lines.get(index) else { break };
             _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {all_participants}:")));
         }
         Ok(text)

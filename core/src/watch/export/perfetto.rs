@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
+use crate::base::text::truncate_chars;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
@@ -16,6 +17,9 @@ use crate::watch::descriptions::{describe_drop, describe_message_drop, fault};
 use crate::watch::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
+
+/// Maximum length of a log line in the name of its slice. The slice's details have the whole line.
+const MAX_LOG_NAME_CHARS: usize = 60;
 
 // The format groups tracks by process, so each group of tracks has a process id.
 const NODES: u32 = 1;
@@ -138,6 +142,10 @@ impl PerfettoEncoder {
             TraceEvent::Synced { node, .. } => self.add_marker(now, node, "synced"),
             TraceEvent::WritesLost(node) => self.add_marker(now, node, "loses unsynced writes"),
             TraceEvent::Timer(node, timer) => self.add_marker(now, node, &format!("timer {timer:?}")),
+            TraceEvent::Log(node, text) => {
+                let name = format!("log: {}", truncate_chars(text, MAX_LOG_NAME_CHARS));
+                self.add_slice(node_track(node), &name, now..now, json!({ "text": text }));
+            }
             TraceEvent::Request(..) | TraceEvent::Event(..) => {}
         }
         std::mem::take(&mut self.lines)

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
+use super::logs::LastLogLines;
 use super::sightings::{Evidence, Sightings};
 use super::value_paths::{PathHash, ValueMatches, ValuePaths};
 use super::values::{NodeEvent, ValueTable, decode_event};
@@ -64,6 +65,7 @@ pub struct Recorder {
     /// Reusable buffer for formatting timer names.
     timer_name: String,
     max_timers: usize,
+    logs: LastLogLines,
 }
 
 impl Recorder {
@@ -84,6 +86,7 @@ impl Recorder {
             kind_cache: Vec::new(),
             timer_name: String::new(),
             max_timers: usize::MAX,
+            logs: LastLogLines::default(),
         }
     }
 
@@ -105,6 +108,7 @@ impl Recorder {
             }
         }
         self.recording.values = self.values.into_labels();
+        (self.recording.logs, self.recording.logs_left_out) = self.logs.finish();
         self.recording
     }
 
@@ -339,7 +343,9 @@ impl Recorder {
 
 impl Observer for Recorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        self.recording.ended = self.recording.ended.max(now);
+        if !matches!(event, TraceEvent::Log(..)) {
+            self.recording.ended = self.recording.ended.max(now);
+        }
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {
             TraceEvent::Deviates(_, deviation) => self.recording.deviations.push((now, **deviation)),
@@ -411,6 +417,9 @@ impl Observer for Recorder {
                 self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
+            TraceEvent::Log(node, text) => {
+                self.logs.push(now, *node, text, self.recording.messages.len() as u32)
+            }
         }
     }
 }

@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 
 use crate::base::hash::hash_of;
 use crate::base::id::{ClientId, Members, NodeId};
+use crate::base::text::log_line;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
@@ -17,7 +18,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, SIZE, cause_name};
+use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, LOG, SIZE, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -119,7 +120,7 @@ impl TraceLine<'_> {
         let from_ids =
             |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
         // Declared here because the event borrows from them.
-        let (rejection, unsent, timer);
+        let (rejection, unsent, timer, log_text);
         let event = match &*self.kind {
             "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
             "fault_begins" => TraceEvent::FaultBegins(self.fault_index?, self.fault.as_ref()?),
@@ -170,6 +171,10 @@ impl TraceLine<'_> {
                 TraceEvent::Timer(node()?, &timer)
             }
             "event" => TraceEvent::Event(node()?, body()?),
+            LOG => {
+                log_text = log_line::clean(self.text.as_deref()?);
+                TraceEvent::Log(node()?, &log_text)
+            }
             _ => return None,
         };
         observer.see(time, &event);
