@@ -1,4 +1,4 @@
-//! The report of a run: one screen of text that begins with the verdict, or one JSON object.
+//! The report of a run: a text that begins with the verdict, short or with all figures, or one JSON object.
 //!
 //! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol and no workload.
 
@@ -22,9 +22,9 @@ mod json;
 mod load;
 mod map;
 pub(crate) mod sentence;
+pub(crate) mod short;
 mod storm;
 mod summary;
-#[expect(dead_code, reason = "the short reports that use it follow")]
 pub(crate) mod terminal;
 mod warnings;
 
@@ -78,6 +78,8 @@ pub struct Report<'a> {
     unmet: Vec<String>,
     /// Expectations in `expect.storm` that the faults do not meet, one sentence each.
     storm_unmet: Vec<String>,
+    /// The digest that `expect` has in place of that of the run, as words that continue "expected". It is also in `unmet`.
+    digest_mismatch: Option<String>,
     /// Notes that do not affect the exit code, one sentence each.
     notes: Vec<String>,
 }
@@ -99,19 +101,26 @@ impl<'a> Report<'a> {
         if summary.passes_unexpectedly(scenario) {
             // Bounds and digest describe the expected failure, so they are not checked for a run that passes.
             unmet[0] += if expected == Verdict::Fail { FIXED_BUG_ADVICE } else { "" };
-            return Report { scenario, summary, replay, unmet, storm_unmet: Vec::new(), notes: Vec::new() };
+            let (storm_unmet, notes) = (Vec::new(), Vec::new());
+            return Report { scenario, summary, replay, unmet, storm_unmet, digest_mismatch: None, notes };
         }
-        unmet.extend(describe_missed_bounds(&expect.bounds, summary));
+        let missed = |bounds| describe_missed_bounds(bounds, summary, &|_, metric| metric.to_string());
+        unmet.extend(missed(&expect.bounds).iter().map(|text| format!("expected {text}")));
         let storm_unmet =
-            describe_missed_bounds(&expect.storm, summary).map(|text| format!("the storm: {text}")).collect();
-        let mut notes = Vec::new();
+            missed(&expect.storm).iter().map(|text| format!("the storm: expected {text}")).collect();
+        let (mut digest_mismatch, mut notes) = (None, Vec::new());
         if overridden == Overridden::No
             && let Some(mismatch) = describe_digest_mismatch(expect, &summary.digest.to_string())
         {
             // Digests depend on the engine, so a mismatch with the digest of another engine is only a note.
-            if expect.engine == Some(ENGINE) { unmet.push(mismatch) } else { notes.push(mismatch) }
+            if expect.engine == Some(ENGINE) {
+                digest_mismatch = Some(mismatch)
+            } else {
+                notes.push(mismatch)
+            }
         }
-        Report { scenario, summary, replay, unmet, storm_unmet, notes }
+        unmet.extend(digest_mismatch.iter().map(|text| format!("expected {text}")));
+        Report { scenario, summary, replay, unmet, storm_unmet, digest_mismatch, notes }
     }
 
     /// Returns a sentence for each unmet expectation, except those in `expect.storm`.
@@ -135,7 +144,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Returns the full text report.
+    /// Returns the text report with all figures, as `--verbose` prints it.
     pub fn text(&self, colour: ColourMode) -> String {
         let mut text = String::new();
         self.write_header(&mut text, colour);
@@ -176,11 +185,7 @@ impl<'a> Report<'a> {
 
     /// Writes three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict and Maelstrom's verdict.
     fn write_header(&self, text: &mut String, colour: ColourMode) {
-        // A run that passes but misses an expectation is shown as FAIL, unless the scenario expected another verdict.
-        let verdict = match (self.exit_code(), self.summary.verdict) {
-            (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
-            (_, verdict) => verdict,
-        };
+        let verdict = self.displayed_verdict();
         let verdict_word = verdict.to_string().to_uppercase();
         let ansi_colour = match verdict {
             Verdict::Pass => 32,
@@ -191,17 +196,33 @@ impl<'a> Report<'a> {
             ColourMode::Plain => verdict_word.clone(),
             ColourMode::Colour => format!("\x1b[1;{ansi_colour}m{verdict_word}\x1b[0m"),
         };
-        let Scenario { name, workload, protocol, .. } = self.scenario;
-        // Omit a name that `test` generated, such as "broadcast-gossip": the same line already names the workload and the protocol.
-        let generated_names = [&protocol.name, self.scenario.protocol_or_program()]
-            .map(|protocol| format!("{}-{protocol}", workload.name));
-        let name = if generated_names.contains(name) { String::new() } else { format!("{name}: ") };
+        let name = if has_generated_name(self.scenario) {
+            String::new()
+        } else {
+            format!("{}: ", self.scenario.name)
+        };
         let headline =
             printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.to_summary().sentence));
         let headline = wrapped(&headline, 6);
         write_line(text, &headline.replacen(&verdict_word, &coloured, 1));
         write_line(text, &wrapped(&printable(&format!("      {name}{}", self.describe_setup())), 6));
         write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
+    }
+
+    /// Returns the first word of the report. A run that passes but misses an expectation fails, unless another verdict was expected.
+    fn displayed_verdict(&self) -> Verdict {
+        match (self.exit_code(), self.summary.verdict) {
+            (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
+            (_, verdict) => verdict,
+        }
+    }
+
+    /// Says why a run without problems has no verdict.
+    fn why_nothing_to_judge(&self) -> &'static str {
+        match self.summary.counters.invocations {
+            0 => "clients sent no requests, so there is nothing to judge",
+            _ => "no value from a client was acknowledged, so there is nothing to judge",
+        }
     }
 
     /// Returns the remark after the verdict, such as " (as expected)"; empty if the verdict needs none.
@@ -268,11 +289,7 @@ impl<'a> Report<'a> {
             write_line(text, &format!("  - and {omitted} more (--json lists them)"));
         }
         if self.summary.verdict == Verdict::Unknown && problems.is_empty() {
-            let reason = match self.summary.counters.invocations {
-                0 => "clients sent no requests, so there is nothing to judge",
-                _ => "no value from a client was acknowledged, so there is nothing to judge",
-            };
-            write_item(text, "  - ", reason);
+            write_item(text, "  - ", self.why_nothing_to_judge());
         }
         let explanations = &self.summary.stories;
         for explanation in explanations.iter().take(MAX_PRINTED_STORIES) {
@@ -338,24 +355,22 @@ impl<'a> Report<'a> {
         {
             write_row(text, label, row);
             if *label == time_to_all::LABEL {
-                self.write_shares_within(text);
+                for (limit, share) in self.shares_within() {
+                    write_row(text, "", &format!("{:.3} % within {limit}", 100.0 * share));
+                }
             }
         }
     }
 
-    /// Writes a row such as "99.500 % within 400ms" for each time limit in the scenario's `expect`.
-    fn write_shares_within(&self, text: &mut String) {
-        let Some(times) = self.summary.times.first().filter(|times| times.count() > 0) else { return };
+    /// Returns each time limit in the scenario's `expect`, with the share of the run's main durations that are within it.
+    fn shares_within(&self) -> Vec<(Span, f64)> {
+        let Some(times) = self.summary.times.first() else { return Vec::new() };
         let bounds = valid_bounds(&self.scenario.expect.bounds);
         let limits = bounds.filter_map(|(name, bound)| bound.span().or_else(|| times.limit(name)));
         let mut limits: Vec<Span> = limits.collect();
         limits.sort_unstable();
         limits.dedup();
-        for limit in limits {
-            if let Metric::Number(share) = times.within(limit) {
-                write_row(text, "", &format!("{:.3} % within {limit}", 100.0 * share));
-            }
-        }
+        limits.into_iter().filter_map(|limit| Some((limit, times.within(limit).as_f64()?))).collect()
     }
 }
 
@@ -385,7 +400,7 @@ fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
     let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
     if expect.engine == Some(ENGINE) {
         return Some(format!(
-            "expected the digest {pinned}, but it is {digest}: the scenario, the node or the program has changed since. If the \
+            "the digest {pinned}, but it is {digest}: the scenario, the node or the program has changed since. If the \
              change is intended, write the new digest into `expect`, or remove `digest` there"
         ));
     }
@@ -399,17 +414,28 @@ fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
     ))
 }
 
-/// Returns the bounds that a run does not meet, one sentence each.
-fn describe_missed_bounds(bounds: &Bounds, summary: &Summary) -> impl Iterator<Item = String> {
-    valid_bounds(bounds).filter_map(|(name, bound)| {
+/// Describes each bound that a run does not meet, in words that continue "expected". `format` is given a figure's name and value.
+fn describe_missed_bounds(
+    bounds: &Bounds,
+    summary: &Summary,
+    format: &dyn Fn(&str, Metric) -> String,
+) -> Vec<String> {
+    let missed = valid_bounds(bounds).filter_map(|(name, bound)| {
         let metric = summary.metric(name).unwrap_or(Metric::None);
         let actual = match metric {
             Metric::None => "this run has no value for it".to_owned(),
-            metric => format!("it is {metric}"),
+            metric => format!("it is {}", format(name, metric)),
         };
         (!bound.is_satisfied_by(metric))
-            .then(|| format!("expected {name} {}, but {actual}", space_after_operator(&bound.to_string())))
-    })
+            .then(|| format!("{name} {}, but {actual}", space_after_operator(&bound.to_string())))
+    });
+    missed.collect()
+}
+
+/// Returns whether `test` generated the scenario's name, such as "broadcast-gossip". It only repeats the workload and the protocol.
+fn has_generated_name(scenario: &Scenario) -> bool {
+    let protocols = [&scenario.protocol.name, scenario.protocol_or_program()];
+    protocols.map(|protocol| format!("{}-{protocol}", scenario.workload.name)).contains(&scenario.name)
 }
 
 /// Formats a bound for a sentence: `<5` becomes `< 5`, and `5` becomes `= 5`.

@@ -8,6 +8,7 @@ pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
 pub use crate::run::type_erasure::run_with_guard;
+pub use crate::run::warnings::WarningTopic;
 use crate::scenario::document::Document;
 pub use crate::scenario::saved_program::SavedProgram;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};

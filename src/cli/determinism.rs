@@ -8,6 +8,7 @@ use super::interrupt::Interrupt;
 use super::program;
 use super::progress::StatusLine;
 use super::tracing::{self, RecordOptions};
+use crate::report::terminal::Row;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 
@@ -25,7 +26,26 @@ pub(super) enum Repeatability {
 }
 
 impl Repeatability {
-    /// Returns the lines for a report.
+    /// Returns a row for a short report, unless the run is known to be repeatable.
+    pub(super) fn to_row(&self) -> Option<Row> {
+        let text = match self {
+            Repeatability::BuiltIn | Repeatability::Same => return None,
+            Repeatability::Interrupted => {
+                "interrupted before it was known whether the run is repeatable".to_owned()
+            }
+            Repeatability::Differs(None) => {
+                "not repeatable: a second run had other events, so `rerun` may pass".to_owned()
+            }
+            Repeatability::Differs(Some(difference)) => format!(
+                "not repeatable: two runs differ from event {} on (--verbose shows it), so `rerun` may pass. {}",
+                difference.event_number,
+                guess_cause(difference)
+            ),
+        };
+        Some(Row::warning(&text))
+    }
+
+    /// Returns the lines for a verbose report.
     pub(super) fn describe(&self) -> String {
         let text = match self {
             Repeatability::BuiltIn => return String::new(),

@@ -138,6 +138,19 @@ impl LoadedScenario<'_> {
         self.run_command(&shell_words(&self.arguments))
     }
 
+    /// Returns the shell command that applies `command`, such as "view", to the same run. It has `--seed` only if that may be needed.
+    pub(super) fn command(&self, command: &str, options: &[&str]) -> String {
+        let arguments = match self.overridden {
+            Overridden::No => &self.arguments[..1],
+            Overridden::Yes => &self.arguments,
+        };
+        let (program, arguments) =
+            (program_path(), [&[&*shell_words(arguments)], options].concat().join(" "));
+        format!("{program} {command} {arguments} {}", tested_program::program_arguments(self))
+            .trim_end()
+            .to_owned()
+    }
+
     /// Like [`run_command`], but also for commands without `--bin`, such as `merge`, which take the program from the scenario.
     pub(super) fn run_command(&self, args: &str) -> String {
         format_run_command(args, &tested_program::program_arguments(self))

@@ -281,7 +281,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Explore(args) => explore::explore(protocols, &args, out),
         Command::Merge(args) => merge::merge(protocols, &args, out),
         Command::Compare(args) => compare::compare(protocols, &args, out),
-        Command::Shrink(args) => shrink::shrink(protocols, &args, out),
+        Command::Shrink(args) => shrink::shrink(protocols, &args, terminal, out),
         Command::Check(args) => check::check(protocols, &args, out),
         Command::New(args) => new::new(protocols, &args, out),
         Command::List(args) => list::list(protocols, &args, out),

@@ -10,13 +10,16 @@ use super::interrupt::Interrupt;
 use super::load::LoadedScenario;
 use super::output_paths::check_conflicts;
 use super::page::{Html, RunPage};
+use super::progress::now;
+use super::shrink::{SMALL_RUN_HINT, draw_sequence_diagram};
 use super::tested_program::RunArgs;
 use super::tracing::{self, RecordOptions, TracedRun};
-use super::{CliResult, Failure, determinism, print};
+use super::{CliResult, Failure, determinism, format_row, print};
 use crate::base::text::file_names::to_os;
 use crate::registry::Protocols;
 use crate::report::Report;
-use crate::report::terminal::Terminal;
+use crate::report::short::Findings;
+use crate::report::terminal::{Row, Screen, Terminal};
 use crate::run::{QuietPanics, Summary};
 use crate::watch::transcript::Window;
 
@@ -49,8 +52,11 @@ pub(super) struct Args {
 /// Exit code if a repeated run differs.
 const NOT_DETERMINISTIC: u8 = 3;
 
+/// The result of `--check-determinism` if no run differs.
+const DETERMINISTIC: &str = "three runs, one of them in a fresh process: every event the same";
+
 pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    let colours = terminal.colours;
+    let started_at = now();
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();
@@ -66,7 +72,11 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         args.check_determinism.then(|| find_nondeterminism(args, &loaded, &interrupt)).transpose();
     if let Ok(Some(Some(difference))) = &difference {
         let json = serde_json::json!({ "deterministic": false, "difference": difference });
-        print(out, &if args.json { format!("{json:#}\n") } else { difference.clone() })?;
+        let mut screen = Screen::new(terminal);
+        screen.verbatim(difference);
+        screen.blank();
+        screen.command("rerun", &loaded.command("run", &["--check-determinism"]));
+        print(out, &if args.json { format!("{json:#}\n") } else { screen.finish() })?;
         return trace_result.map(|()| NOT_DETERMINISTIC);
     }
     let replay = loaded.replay_command();
@@ -74,16 +84,40 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let is_deterministic = difference.as_ref().is_ok_and(Option::is_some);
     if args.json {
         print(out, &(report.json(is_deterministic.then_some(true)) + "\n"))?;
-    } else {
-        print(out, &report.text(colours))?;
+    } else if terminal.is_verbose() {
+        print(out, &report.text(terminal.colours))?;
         if is_deterministic {
-            print(out, "determinism     three runs, one of them in a fresh process: every event the same\n")?;
+            print(out, &format_row("determinism", DETERMINISTIC))?;
         }
+    } else {
+        let remarks = Vec::from_iter(is_deterministic.then(|| Row::text("determinism", DETERMINISTIC)));
+        let elapsed = now() - started_at;
+        let text = if report.is_plain_pass() {
+            let hint = format!("add --verbose, or see it: {}", loaded.command("view", &["--open"]));
+            report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
+        } else {
+            let diagram = |_| draw_sequence_diagram(loaded.protocol(), &loaded.scenario, &summary);
+            let commands =
+                vec![Row::command("rerun", &loaded.command("run", &[])), next_step(&loaded, &report)];
+            let findings =
+                Findings { diagram: Some(&diagram), remarks, commands, elapsed, ..Findings::default() };
+            report.failure_text(terminal, &findings)
+        };
+        print(out, &text)?;
     }
     let page_result = recording.map_or(Ok(()), |recording| {
         RunPage::new(&loaded.scenario, &recording, &report.to_summary()).write(&args.html)
     });
     difference.and(trace_result).and(page_result).map(|()| report.exit_code())
+}
+
+/// Returns what to do after a run that does not pass.
+fn next_step(loaded: &LoadedScenario<'_>, report: &Report<'_>) -> Row {
+    if report.is_worth_shrinking() {
+        Row::command("next", &loaded.command("shrink", &[]))
+    } else {
+        Row::text("more", SMALL_RUN_HINT)
+    }
 }
 
 /// Runs a scenario without printing the panics of nodes, and records what `options` asks for.

@@ -6,15 +6,18 @@ use std::path::PathBuf;
 use super::interrupt::Interrupt;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
+use super::progress::now;
 use super::save::FailingRun;
 use super::tested_program::RunArgs;
 use super::{CliResult, Exit, Failure, format_row, print};
 use crate::base::text::file_names::{from_os, to_path};
-use crate::base::text::{printable, wrapped};
+use crate::base::text::{format_count, printable, wrapped};
 use crate::base::time::Span;
 use crate::base::value::Value;
 use crate::registry::Protocols;
-use crate::report::Overridden;
+use crate::report::short::Findings;
+use crate::report::terminal::{Row, Terminal};
+use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics, Summary};
 use crate::scenario::Scenario;
 use crate::watch::sequence_diagram::SequenceDiagram;
@@ -50,7 +53,13 @@ pub(super) struct Args {
 /// Default time limit of a search.
 pub(super) const DEFAULT_BUDGET: &str = "60s";
 
-pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn shrink(
+    built_in: &Protocols,
+    args: &Args,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
+    let started_at = now();
     let protocols = &*args.run.external.apply_to(built_in)?;
     let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
@@ -69,22 +78,84 @@ pub(super) fn shrink(built_in: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let mut failing = FailingRun::new(protocol, &loaded.scenario);
     let limits = SearchLimits { budget: args.budget, jobs: args.jobs };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
-    let text = describe(protocol, &result);
+    let text = if terminal.is_verbose() {
+        describe_in_full(protocol, &result, terminal)
+    } else {
+        describe_briefly(
+            protocol,
+            &result,
+            terminal,
+            Findings { elapsed: now() - started_at, ..Findings::default() },
+        )
+    };
     print(out, &text)?;
-    let annotations = Annotations { note: &text, ..Annotations::default() };
-    let page_result = rerun_for_page(
-        protocol,
-        &result.after.scenario,
-        Overridden::No,
-        &result.rerun_command,
-        annotations,
-        &args.html,
-    );
+    let page_result = write_page(protocol, &result, &args.html);
     result.into_status().and(page_result).map(|()| 0)
 }
 
-/// Returns the result of a search as text. It includes the scenario itself if the file could not be written.
-pub(super) fn describe(protocol: &dyn Protocol, result: &ShrinkResult) -> String {
+/// Writes the page of the smallest run, if `--html` is given.
+pub(super) fn write_page(protocol: &dyn Protocol, result: &ShrinkResult, html: &Html) -> Result<(), Failure> {
+    if html.html.is_none() {
+        return Ok(());
+    }
+    let note = &describe_in_full(protocol, result, Terminal::PIPE);
+    let annotations = Annotations { note, ..Annotations::default() };
+    rerun_for_page(protocol, &result.after.scenario, Overridden::No, &result.rerun_command, annotations, html)
+}
+
+/// What else can be done with a scenario that needs no shrinking.
+pub(super) const SMALL_RUN_HINT: &str =
+    "`view` in place of `run` draws it; `replay` lists every event; --verbose has all figures";
+
+/// Returns the short report of the smallest run. `findings` has what the command knows besides the search.
+pub(super) fn describe_briefly(
+    protocol: &dyn Protocol,
+    result: &ShrinkResult,
+    terminal: Terminal,
+    findings: Findings<'_>,
+) -> String {
+    let ScenarioRun { scenario, summary } = &result.after;
+    let mut commands = Vec::new();
+    if result.write_result.is_ok() {
+        commands.push(Row::command("saved", &from_os(result.path.as_os_str())));
+        commands.push(Row::command("rerun", &result.rerun_command));
+        commands.push(match &result.continue_command {
+            Some(command) => Row::command("continue", command),
+            None => Row::text("more", SMALL_RUN_HINT),
+        });
+    }
+    let reason = match result.end {
+        SearchEnd::Finished => None,
+        SearchEnd::BudgetUsedUp => Some("used up its budget"),
+        SearchEnd::Interrupted => Some("was interrupted"),
+    };
+    let mut remarks = findings.remarks;
+    remarks.extend(reason.map(|reason| {
+        let tried = format_count(result.candidates_tried, "scenario");
+        Row::warning(&format!("the search {reason} after {tried}, so a smaller failure may exist"))
+    }));
+    let diagram = |_| draw_sequence_diagram(protocol, scenario, summary);
+    let shrunk_from = Some((&result.before.scenario, &result.before.summary));
+    let Findings { seeds, elapsed, .. } = findings;
+    let findings = Findings { seeds, shrunk_from, diagram: Some(&diagram), remarks, commands, elapsed };
+    Report::new(scenario, summary, Overridden::Yes, "").failure_text(terminal, &findings)
+        + &format_unwritten(result)
+}
+
+/// Returns the smallest scenario if its file could not be written, so that the result of a long search is not lost. Otherwise "".
+fn format_unwritten(result: &ShrinkResult) -> String {
+    match result.write_result {
+        Ok(()) => String::new(),
+        Err(_) => format!("the file could not be written; this is the scenario:\n\n{}\n", result.to_json()),
+    }
+}
+
+/// Returns the result of a search with all of its figures.
+pub(super) fn describe_in_full(
+    protocol: &dyn Protocol,
+    result: &ShrinkResult,
+    _terminal: Terminal,
+) -> String {
     let size_rows = |run: &ScenarioRun| {
         [
             ("faults", run.fault_count().to_string()),
@@ -119,11 +190,7 @@ pub(super) fn describe(protocol: &dyn Protocol, result: &ShrinkResult) -> String
     let diagram = draw_sequence_diagram(protocol, scenario, summary);
     text += &format!("\n{diagram}\n{}", format_row("digest", &summary.digest.to_string()));
     if result.write_result.is_err() {
-        // Print the scenario instead, so that the result of a long search is not lost.
-        return format!(
-            "{text}the file could not be written; this is the scenario:\n\n{}\n",
-            result.to_json()
-        );
+        return text + &format_unwritten(result);
     }
     text += &format_row("written", &printable(&from_os(result.path.as_os_str())));
     text += &format_row("replay", &result.rerun_command);

@@ -1,27 +1,29 @@
-//! `test`: runs a protocol or a program with Maelstrom's options. One seed gives a full report, several give a summary.
+//! `test`: runs a protocol or a program with Maelstrom's options. It runs one seed or many, in virtual or in real time.
 //!
 //! The options are converted to a scenario document, which is then loaded like a file. `--save` writes it.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::time::Instant;
 
 use super::experiment::command_without;
 use super::interrupt::Interrupt;
-use super::load::{self, Overrides};
+use super::load::{self, LoadedScenario, Overrides};
 use super::output_paths::check_conflicts;
 use super::page::Html;
-use super::save::FailingRun;
-use super::shrink::{self, DEFAULT_BUDGET, SearchLimits};
-use super::{CliResult, Failure, fault_tolerance, print, print_note, save};
+use super::progress::now;
+use super::shrink::DEFAULT_BUDGET;
+use super::{CliResult, Failure, fault_tolerance, print_note, save};
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::registry::Protocols;
-use crate::report::terminal::Terminal;
-use crate::report::{ColourMode, Report};
+use crate::report::Report;
+use crate::report::terminal::{Row, Terminal};
 use crate::run::QuietPanics;
 
 #[cfg(unix)]
 mod bin;
+mod failure;
 mod many_seeds;
 mod options;
 #[cfg(unix)]
@@ -192,18 +194,35 @@ impl Args {
         return self.node_count.unwrap_or(5);
     }
 
-    /// Formats the report of one run as JSON (`--json`) or as text. `--edn` appends Maelstrom's result map to the text.
-    fn format_report(&self, report: &Report<'_>, colours: ColourMode) -> String {
-        match (self.json, self.edn) {
-            (true, _) => report.json(None) + "\n",
-            (false, false) => report.text(colours),
-            (false, true) => format!("{}\n{}", report.text(colours), report.map()),
+    /// Formats the report of one run. Returns `None` for the short report of a failure, which needs more than the run itself.
+    fn format_report(&self, report: &Report<'_>, terminal: Terminal, started_at: Instant) -> Option<String> {
+        if self.json {
+            Some(report.json(None) + "\n")
+        } else if terminal.is_verbose() {
+            Some(report.text(terminal.colours))
+        } else {
+            let hint = Row::text("more", "add --verbose for all figures, or --html FILE to see the run");
+            report.is_plain_pass().then(|| report.pass_text(terminal, now() - started_at, Vec::new(), hint))
         }
+    }
+
+    /// Returns Maelstrom's result map after an empty line, or "" without `--edn`.
+    fn format_edn(&self, report: &Report<'_>) -> String {
+        if self.edn { format!("\n{}", report.map()) } else { String::new() }
     }
 }
 
+/// A test in virtual time: what all of its runs and reports share.
+struct VirtualTest<'a> {
+    built_in: &'a Protocols,
+    args: &'a Args,
+    loaded: &'a LoadedScenario<'a>,
+    terminal: Terminal,
+    interrupt: &'a Interrupt,
+    started_at: Instant,
+}
+
 pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    let colours = terminal.colours;
     #[cfg(unix)]
     let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
     #[cfg(not(unix))]
@@ -230,7 +249,7 @@ pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &
         if args.seeds.is_some() && html.is_some() {
             print_note("--html is not written with --seeds in real time; use --seed, or add --virtual");
         }
-        return real_time::test(args, &loaded, seeds, colours, out);
+        return real_time::test(args, &loaded, seeds, terminal, out);
     }
     #[cfg(unix)]
     args.bin.reject_unused_options()?;
@@ -239,40 +258,24 @@ pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &
     }
     let save_result = args.save.as_deref().map(|path| save::write(loaded.protocol(), &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
+    let test =
+        VirtualTest { built_in, args, loaded: &loaded, terminal, interrupt: &interrupt, started_at: now() };
     let code = match seeds.end - seeds.start {
-        0 | 1 => single_seed::test(built_in, args, &loaded, colours, &interrupt, out)?,
-        _ => many_seeds::test(built_in, args, &loaded, seeds, &interrupt, out)?,
+        0 | 1 => single_seed::test(&test, out)?,
+        _ => many_seeds::test(&test, seeds, out)?,
     };
     // An error of `--save` is reported only after the results.
     save_result.transpose().map(|_| code)
 }
 
-/// Shrinks a failing scenario if `--shrink` is given. The result goes to `saved_path` with the extension `.small.json`.
-fn shrink_if_requested(
-    built_in: &Protocols,
-    args: &Args,
-    failing: &mut FailingRun,
-    saved_path: &Path,
-    interrupt: &Interrupt,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    if !args.shrink {
-        return Ok(());
-    }
-    let limits = SearchLimits { budget: args.budget, jobs: args.jobs };
-    let result =
-        shrink::search(built_in, failing, &saved_path.with_extension("small.json"), limits, interrupt)?;
-    if !args.json {
-        print(out, &format!("\n{}", shrink::describe(failing.protocol, &result)))?;
-    }
-    result.into_status()
-}
-
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
+/// It lacks `--verbose`, so that JSON reports and pages do not depend on that option.
 fn replay_command(seed: u64) -> String {
     let mut words = command_without(&["--seeds", "--seed", "--test-count", "--save", "--jobs"]);
     // Arguments after -- belong to the program of --bin.
     let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
     words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
-    words.join(" ")
+    let is_verbose = |index: usize, word: &str| index < dashes_index && matches!(word, "--verbose" | "-v");
+    let kept = words.iter().enumerate().filter(|(index, word)| !is_verbose(*index, word));
+    kept.map(|(_, word)| word.as_str()).collect::<Vec<_>>().join(" ")
 }

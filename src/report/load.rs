@@ -48,6 +48,11 @@ impl AchievedLoad {
         Some(AchievedLoad { rate, reached: pace.rate(), clients, why })
     }
 
+    /// Returns the rate with the reason, if the clients fell short of the configured rate by a tenth or more.
+    pub(super) fn shortfall(&self) -> Option<String> {
+        (self.why.is_some() && self.reached <= 0.9 * self.rate).then(|| self.describe())
+    }
+
     /// Returns a phrase for the report, such as "all of 5 requests a second".
     pub(super) fn describe(&self) -> String {
         let AchievedLoad { rate, reached, why, .. } = self;

@@ -13,15 +13,38 @@ const MAX_DESCRIBED_FAULTS: usize = 2;
 const MAX_PROBLEM_CHARS: usize = 200;
 
 impl Report<'_> {
-    /// Returns the faults that began before the run ended, with their durations. A node that joins late does not count.
+    /// Returns the faults that began before the run ended or its failure was certain, with their durations. A late start does not count.
     pub(super) fn fault_durations(&self) -> Vec<(&Fault, Span)> {
         let summary = self.summary;
+        let latest_start =
+            summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at.min(summary.ended));
         let faults = summary.faults.iter().filter(|fault| !matches!(fault.fault, FaultKind::Join(_)));
         let durations = faults.filter_map(|fault| {
             let (from, until) = fault.period(summary.storm_end);
-            (from <= summary.ended).then(|| (fault, until.clamp(from, summary.ended).since(from)))
+            (from <= latest_start).then(|| (fault, until.clamp(from, summary.ended).since(from)))
         });
         durations.collect()
+    }
+
+    /// Says what a run that passes has shown, without its durations and faults.
+    pub(super) fn describe_outcome(&self) -> String {
+        let report = self.to_summary();
+        let nodes = format_count(self.scenario.members().present_count().into(), "node");
+        let Some(total) = report.figure("time_to_all_p50_ns").and(report.figure("acknowledged")) else {
+            return describe_pass(&report, &nodes);
+        };
+        let values = match report.figure("forgiven").filter(|forgiven| *forgiven > 0.0) {
+            Some(forgiven) => format!("{} of {total} values", total - forgiven),
+            None if total == 1.0 => "The value".to_owned(),
+            None => format!("All {total} values"),
+        };
+        match self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
+            true => format!("{values} reached all nodes that stayed up"),
+            false if self.scenario.members().present_count() == 1 => {
+                format!("{values} reached the only node")
+            }
+            false => format!("{values} reached all {nodes}"),
+        }
     }
 }
 
@@ -128,7 +151,7 @@ fn shorten_problem(text: &str) -> String {
 }
 
 /// Capitalizes the first word, unless it is a name such as n0.
-fn as_sentence_start(text: &str) -> String {
+pub(super) fn as_sentence_start(text: &str) -> String {
     let is_word = text.chars().take_while(|c| *c != ' ').all(char::is_alphabetic);
     if is_word { capitalized(text) } else { text.to_owned() }
 }
@@ -139,7 +162,7 @@ fn format_cause(cause: &str) -> String {
 }
 
 /// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually. Otherwise counts all faults by kind: "2 crashes and a partition".
-fn describe_faults(faults: &[(&Fault, Span)]) -> String {
+pub(super) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
     let article = |name: &str| match name {
         name if is_plural(name) => "",

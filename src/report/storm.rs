@@ -2,11 +2,14 @@
 
 use std::fmt::Write as _;
 
+use rumormill_core::internal::describe_fault;
+
+use crate::base::rounded::format_span;
 use crate::base::time::Time;
 use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::Fault;
+use crate::sim::fault::{Fault, FaultKind, Group, Partition};
 use crate::watch::descriptions::{self, format_seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
@@ -73,4 +76,32 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
         lines.push(format!("and {} more (--json lists them)", faults.len() - MAX_LISTED_FAULTS));
     }
     lines
+}
+
+/// Describes a fault with its period: "n0..n11 cut off from 5 s to 9 s".
+pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String {
+    let effect = match &fault.fault {
+        FaultKind::Partition(Partition::Groups(groups)) => match groups.as_slice() {
+            [Group::Nodes(nodes), Group::Rest] | [Group::Rest, Group::Nodes(nodes)] => {
+                format!("{nodes} cut off")
+            }
+            _ => describe_fault(fault),
+        },
+        FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => format!("{nodes} down"),
+        FaultKind::Wipe(nodes) => format!("{nodes} wiped and down"),
+        FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => format!("{nodes} paused"),
+        FaultKind::Link(_) => fault.fault.description().to_owned(),
+        FaultKind::Partition(_)
+        | FaultKind::Cut { .. }
+        | FaultKind::Skew(_)
+        | FaultKind::Join(_)
+        | FaultKind::Busy(_)
+        | FaultKind::Disk(_)
+        | FaultKind::Hold { .. } => describe_fault(fault),
+    };
+    let format = |time: Time| format_span(time.since(Time::ZERO));
+    match fault.period(storm_end) {
+        (begin, Time::MAX) => format!("{effect} from {} on", format(begin)),
+        (begin, end) => format!("{effect} from {} to {}", format(begin), format(end)),
+    }
 }

@@ -85,12 +85,34 @@ pub(crate) struct Screen {
     rows: Vec<Row>,
 }
 
+/// A text with a label before it.
 #[derive(Clone, Debug)]
-struct Row {
+pub(crate) struct Row {
     label: String,
     style: Style,
     text: String,
     layout: RowLayout,
+}
+
+impl Row {
+    /// Returns a row with a dim label and a wrapped text.
+    pub(crate) fn text(label: &str, text: &str) -> Row {
+        Row::marked(Style::Dim, label, text)
+    }
+
+    /// Returns a row that is never wrapped, so that users can copy it: a command or a path.
+    pub(crate) fn command(label: &str, command: &str) -> Row {
+        Row { layout: RowLayout::OneLine, ..Row::text(label, command) }
+    }
+
+    pub(crate) fn warning(text: &str) -> Row {
+        Row::marked(Style::Warning, "warning", text)
+    }
+
+    /// Returns a row whose label has the colour of `style`.
+    pub(crate) fn marked(style: Style, label: &str, text: &str) -> Row {
+        Row { label: printable(label), style, text: text.to_owned(), layout: RowLayout::Wrapped }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -106,6 +128,17 @@ impl Screen {
 
     /// Adds `PASS`, `FAIL` or `UNKNOWN`, and a text that is wrapped beside it.
     pub(crate) fn verdict(&mut self, verdict: Verdict, text: &str) {
+        self.verdict_with_sentence(verdict, "", text, "");
+    }
+
+    /// Like [`Screen::verdict`], with a `remark` such as " (as expected)" after the verdict, and a `sentence` on a line of its own.
+    pub(crate) fn verdict_with_sentence(
+        &mut self,
+        verdict: Verdict,
+        remark: &str,
+        text: &str,
+        sentence: &str,
+    ) {
         let style = match verdict {
             Verdict::Pass => Style::Good,
             Verdict::Unknown => Style::Warning,
@@ -113,7 +146,16 @@ impl Screen {
         };
         let word = verdict.to_string().to_uppercase();
         self.end_rows();
-        self.push_wrapped(&format!("{}  ", self.terminal.paint(style, &word)), word.len() + 2, text);
+        let (word_width, word) = (word.len(), self.terminal.paint(style, &word));
+        match remark {
+            "" => self.push_wrapped(&format!("{word}  "), word_width + 2, text),
+            _ => {
+                self.push_wrapped(&format!("{word} "), word_width + 2, &format!("{}  {text}", remark.trim()))
+            }
+        }
+        if !sentence.is_empty() {
+            self.paragraph(word_width + 2, sentence);
+        }
     }
 
     /// Adds a wrapped text, whose lines are all indented by `indent` columns.
@@ -124,17 +166,21 @@ impl Screen {
 
     /// Adds a row with a dim label and a wrapped text.
     pub(crate) fn row(&mut self, label: &str, text: &str) {
-        self.push_row(label, Style::Dim, text, RowLayout::Wrapped);
+        self.rows.push(Row::text(label, text));
     }
 
     /// Adds a row that is never wrapped, so that users can copy it: a command or a path.
     pub(crate) fn command(&mut self, label: &str, command: &str) {
-        self.push_row(label, Style::Dim, command, RowLayout::OneLine);
+        self.rows.push(Row::command(label, command));
     }
 
     /// Adds a row whose label has the colour of `style`, such as a yellow "warning".
     pub(crate) fn marked_row(&mut self, style: Style, label: &str, text: &str) {
-        self.push_row(label, style, text, RowLayout::Wrapped);
+        self.rows.push(Row::marked(style, label, text));
+    }
+
+    pub(crate) fn add_rows(&mut self, rows: impl IntoIterator<Item = Row>) {
+        self.rows.extend(rows);
     }
 
     /// Adds lines that are already laid out and escaped, such as a diagram or a table.
@@ -156,10 +202,6 @@ impl Screen {
         self.end_rows();
         self.lines.pop_if(|line| line.is_empty());
         self.lines.into_iter().map(|line| line + "\n").collect()
-    }
-
-    fn push_row(&mut self, label: &str, style: Style, text: &str, layout: RowLayout) {
-        self.rows.push(Row { label: printable(label), style, text: text.to_owned(), layout });
     }
 
     fn end_rows(&mut self) {

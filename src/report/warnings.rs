@@ -1,9 +1,39 @@
 //! Groups similar warnings for the text report, because a scenario with a thousand faults may get a thousand warnings of one kind.
 
+use rumormill_core::internal::WarningTopic;
+
 use crate::base::hash::IndexSet;
+use crate::run::Summary;
 
 /// Maximum number of kinds of warnings in the text report. The JSON report has all warnings.
 const MAX_KINDS: usize = 10;
+
+/// Returns the warnings of a run, the most important first.
+pub(super) fn by_importance(summary: &Summary) -> Vec<String> {
+    let mut warnings: Vec<_> = with_topics(summary).collect();
+    warnings.sort_by_key(|(topic, _)| *topic);
+    warnings.into_iter().map(|(_, text)| text.clone()).collect()
+}
+
+/// Returns the warnings about what the nodes did.
+pub(super) fn about_nodes(summary: &Summary) -> Vec<String> {
+    with_topics(summary)
+        .filter(|(topic, _)| *topic == WarningTopic::Nodes)
+        .map(|(_, text)| text.clone())
+        .collect()
+}
+
+fn with_topics(summary: &Summary) -> impl Iterator<Item = (WarningTopic, &String)> {
+    let topics = summary.warning_topics.iter().copied().chain(std::iter::repeat(WarningTopic::Nodes));
+    topics.zip(&summary.warnings)
+}
+
+/// Returns the key that groups similar warnings of different runs: their first words, without numbers, nodes and plurals.
+pub(super) fn kind_across_runs(warning: &str) -> String {
+    const KEY_WORDS: usize = 6;
+    let words = warning.split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
+    words.take(KEY_WORDS).map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ")
+}
 
 /// Returns a line for each kind of warning: the first such warning, and how many more there are.
 pub(super) fn summarize(warnings: &[String]) -> Vec<String> {

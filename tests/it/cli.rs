@@ -78,7 +78,7 @@ fn an_invalid_command_line_exits_with_64() {
         &["serve", "--set", "fanot=3"],
     ];
     for line in lines {
-        let output = workspace.run(*line);
+        let output = workspace.run_verbose(*line);
         assert!(
             output.code == 64 && output.stdout.is_empty() && output.stderr.starts_with("error: "),
             "{line:?}: {output:?}"
@@ -88,7 +88,7 @@ fn an_invalid_command_line_exits_with_64() {
 
 #[test]
 fn a_passing_run_prints_a_report() {
-    let output = small_workspace().run(["run", "s.json"]);
+    let output = small_workspace().run_verbose(["run", "s.json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(output.has_header("PASS", "small: gossip under broadcast, 5 nodes, seed 3\n"), "{output:?}");
     assert_eq!(output.digest().len(), 16, "{output:?}");
@@ -99,18 +99,19 @@ fn a_passing_run_prints_a_report() {
 fn a_failing_run_names_the_lost_values() {
     let broken = SMALL.replace(r#""500ms""#, "null").replace("0.1", "0.9");
     let workspace = Workspace::with("s.json", &broken);
-    let output = workspace.run(["run", "s.json"]);
+    let output = workspace.run_verbose(["run", "s.json"]);
     assert!(output.code == 1 && output.has_header("FAIL", "small"), "{output:?}");
     assert!(output.contains("was acknowledged, but is not in the final read of n"), "{output:?}");
     assert!(output.contains("! expected the verdict pass, but it is fail"), "{output:?}");
     assert!(output.contains("! expected lost = 0, but it is "), "{output:?}");
     assert!(output.contains("last message dropped: n"), "the story of a lost value: {output:?}");
 
-    let output = workspace.run(["run", "s.json", "--set", r#"expect={"verdict": "fail", "lost": ">0"}"#]);
+    let output =
+        workspace.run_verbose(["run", "s.json", "--set", r#"expect={"verdict": "fail", "lost": ">0"}"#]);
     assert!(output.code == 0 && output.has_header("FAIL (as expected)", "small"), "{output:?}");
     assert!(!output.stdout.contains('!'), "nothing is unmet: {output:?}");
 
-    let good = small_workspace().run(["run", "s.json", "--set", "expect.verdict=fail"]);
+    let good = small_workspace().run_verbose(["run", "s.json", "--set", "expect.verdict=fail"]);
     assert!(good.code == 1 && good.has_header("PASS (a failure was expected)", "small"), "{good:?}");
     for part in ["! expected the verdict fail, but it is pass.", "fixed the bug, change `expect` in the file"]
     {
@@ -121,7 +122,7 @@ fn a_failing_run_names_the_lost_values() {
 #[test]
 fn a_missed_bound_exits_with_1() {
     let output = workspace_expecting(r#""msgs_per_op": "<0.5", "stable_latency_max": "<1ns", "ok": ">0""#)
-        .run(["run", "s.json"]);
+        .run_verbose(["run", "s.json"]);
     assert!(
         output.code == 1 && output.has_header("FAIL (2 expectations are not met)", "small"),
         "{output:?}"
@@ -136,15 +137,15 @@ fn a_missed_bound_exits_with_1() {
 fn an_unknown_verdict_exits_with_2_unless_expected() {
     let idle = SMALL.replace(r#""settle""#, r#""operations": [], "settle""#);
     let workspace = Workspace::with("s.json", idle);
-    let output = workspace.run(["run", "s.json"]);
+    let output = workspace.run_verbose(["run", "s.json"]);
     assert!(output.code == 2 && output.has_header("UNKNOWN", "small"), "{output:?}");
-    let output = workspace.run(["run", "s.json", "--set", "expect.verdict=unknown"]);
+    let output = workspace.run_verbose(["run", "s.json", "--set", "expect.verdict=unknown"]);
     assert!(output.code == 0 && output.has_header("UNKNOWN (as expected)", "small"), "{output:?}");
 }
 
 #[test]
 fn a_run_that_does_not_end_fails_with_advice() {
-    let output = small_workspace().run(["run", "s.json", "--set", "max_events=100"]);
+    let output = small_workspace().run_verbose(["run", "s.json", "--set", "max_events=100"]);
     assert!(output.code == 1 && output.has_header("FAIL", "small"), "{output:?}");
     assert!(output.contains("after max_events = 100 events"), "{output:?}");
 }
@@ -152,7 +153,7 @@ fn a_run_that_does_not_end_fails_with_advice() {
 #[test]
 fn an_invalid_scenario_exits_with_65_and_a_position() {
     for command in ["run", "check"] {
-        let output = Workspace::with("s.json", SMALL.replace("seed", "sed")).run([command, "s.json"]);
+        let output = Workspace::with("s.json", SMALL.replace("seed", "sed")).run_verbose([command, "s.json"]);
         assert_eq!((output.code, output.stdout.as_str()), (65, ""), "{output:?}");
         assert!(
             output.stderr.starts_with("error: s.json:3:3: sed: unknown key `sed`; did you mean `seed`?\n"),
@@ -167,12 +168,12 @@ fn a_missing_scenario_exits_with_64_and_a_suggestion() {
     for (name, near) in
         [("quikstart", "quickstart"), ("partition-heal", "partition-heals"), ("my-own", "my-own.json")]
     {
-        let output = workspace.run(["run", name]);
+        let output = workspace.run_verbose(["run", name]);
         assert_eq!((output.code, output.stdout.as_str()), (64, ""), "{output:?}");
         assert!(output.stderr.starts_with(&format!("error: {name}: no such file")), "{output:?}");
         assert!(output.stderr.contains(&format!("did you mean `{near}`?")), "{output:?}");
     }
-    let output = workspace.run(["run", "elephant"]);
+    let output = workspace.run_verbose(["run", "elephant"]);
     assert!(
         output.code == 64
             && !output.stderr.contains("did you mean")
@@ -195,12 +196,12 @@ fn a_folder_instead_of_a_file_exits_with_74() {
 fn an_unwritable_trace_exits_with_74_and_advice() {
     let workspace = small_workspace();
     for (path, is_begun) in [("no/such/folder/t", false), (".", false), ("/dev/full", true)] {
-        let output = workspace.run(["run", "s.json", "--trace", path]);
+        let output = workspace.run_verbose(["run", "s.json", "--trace", path]);
         assert_eq!((output.code, output.has_header("PASS", "small")), (74, is_begun), "{output:?}");
         assert!(output.stderr.starts_with(&format!("error: {path}: ")), "{output:?}");
         assert!(output.stderr.contains("choose another --trace FILE"), "{output:?}");
     }
-    let output = workspace.run(["run", "s.json", "--trace", "s.json"]);
+    let output = workspace.run_verbose(["run", "s.json", "--trace", "s.json"]);
     assert!(
         output.code != 0 && workspace.read("s.json") == SMALL,
         "a trace never takes the scenario's place: {output:?}"
@@ -235,7 +236,7 @@ fn json_is_one_object_with_the_figures_of_maelstrom() {
     assert_eq!(json["workload"]["lost_count"], 0);
     assert_eq!(
         output.digest_in_json(),
-        small_workspace().run(["run", "s.json"]).digest(),
+        small_workspace().run_verbose(["run", "s.json"]).digest(),
         "people and programs are told the same"
     );
 }
@@ -260,7 +261,8 @@ fn a_json_report_explains_the_failure() {
 #[test]
 fn the_digest_depends_on_the_seed_but_not_on_the_trace() {
     let workspace = small_workspace();
-    let digest = |args: &[&str]| workspace.run([&["run", "s.json"], args].concat()).digest().to_owned();
+    let digest =
+        |args: &[&str]| workspace.run_verbose([&["run", "s.json"], args].concat()).digest().to_owned();
     let plain = digest(&[]);
     assert_eq!(digest(&["--seed", "3"]), plain);
     assert_eq!(digest(&["--set", "seed=3"]), plain);
@@ -279,7 +281,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     assert_eq!(workspace.run(["run", "small.json"]).code, 0, "it fails as expected");
     let mended = workspace.read("small.json").replace(r#""loss": 0.9"#, r#""loss": 0"#);
     workspace.write("small.json", mended);
-    let output = workspace.run(["run", "small.json"]);
+    let output = workspace.run_verbose(["run", "small.json"]);
     assert!(output.code == 1 && output.has_header("PASS (a failure was expected)", "small: "), "{output:?}");
     assert_eq!(
         output.stdout.matches("  ! ").count(),
@@ -313,7 +315,7 @@ fn reports_and_tables_fit_the_width_of_a_terminal() {
         &format!("{sweep} --out after --set network.loss=0.1"),
         "compare before after",
     ] {
-        let output = workspace.run(line.split(' '));
+        let output = workspace.run_verbose(line.split(' '));
         assert!(output.stdout.lines().count() > 3, "{line}: {output:?}");
         for row in
             output.stdout.lines().filter(|row| !["replay", "saved"].iter().any(|it| row.starts_with(it)))
@@ -326,7 +328,7 @@ fn reports_and_tables_fit_the_width_of_a_terminal() {
 #[test]
 fn durations_accept_units_where_maelstrom_has_none() {
     let workspace = Workspace::new();
-    let run = |line: &str| workspace.run(line.split(' '));
+    let run = |line: &str| workspace.run_verbose(line.split(' '));
     let digest = |line: &str| run(line).digest().to_owned();
     let plain = digest("test -w broadcast --time-limit 5 --latency 100 --settle 2 --timeout 1");
     assert_eq!(
@@ -376,12 +378,12 @@ fn every_command_has_a_man_page() {
 
 #[test]
 fn an_expected_digest_is_ignored_if_a_setting_is_overridden() {
-    let digest = small_workspace().run(["run", "s.json"]).digest().to_owned();
-    let same = workspace_expecting(&format!(r#""digest": "{digest}""#)).run(["run", "s.json"]);
+    let digest = small_workspace().run_verbose(["run", "s.json"]).digest().to_owned();
+    let same = workspace_expecting(&format!(r#""digest": "{digest}""#)).run_verbose(["run", "s.json"]);
     assert!(same.code == 0 && !same.stdout.contains('!'), "{same:?}");
 
     let other = workspace_expecting(&format!(r#""digest": "0123456789abcdef", "engine": {ENGINE}"#));
-    let output = other.run(["run", "s.json"]);
+    let output = other.run_verbose(["run", "s.json"]);
     assert!(output.code == 1 && output.stdout.starts_with("FAIL (1 expectation is not met)"), "{output:?}");
     let line = output.stdout.lines().find(|line| line.starts_with("  ! ")).unwrap();
     assert!(line.starts_with("  ! expected the digest 0123456789abcdef, but it is"), "{line}");
@@ -393,7 +395,7 @@ fn an_expected_digest_is_ignored_if_a_setting_is_overridden() {
     assert_eq!((&json["as_expected"], json["unmet"].as_array().unwrap().len()), (&false.into(), 1));
     assert_eq!(other.run(["run", "s.json", "--trace", "t"]).code, 1, "a trace overrides nothing");
     for args in [["--seed", "3"], ["--seed", "4"], ["--set", "about=x"]] {
-        let output = other.run(["run", "s.json"].into_iter().chain(args));
+        let output = other.run_verbose(["run", "s.json"].into_iter().chain(args));
         assert!(output.code == 0 && !output.contains("0123456789abcdef"), "{args:?}: {output:?}");
     }
 }
@@ -467,16 +469,20 @@ fn the_printed_replay_command_works() {
     ];
     for count in 0..=sets.len() {
         let args = sets[..count].iter().flat_map(|set| ["--set", set]);
-        let output =
-            workspace.run(["run", "a folder's file.json", "--seed", "9"].into_iter().chain(args.clone()));
-        let again = workspace.shell(output.row("replay"));
+        let output = workspace
+            .run_verbose(["run", "a folder's file.json", "--seed", "9"].into_iter().chain(args.clone()));
+        let again = workspace.shell_verbose(output.row("replay"));
         assert_eq!((again.code, &again.stdout), (output.code, &output.stdout), "{output:?}");
         let json = workspace.run(["run", "a folder's file.json", "--json"].into_iter().chain(args)).json();
-        assert_eq!(workspace.shell(json["replay"].as_str().unwrap()).digest(), json["digest"], "{json}");
+        assert_eq!(
+            workspace.shell_verbose(json["replay"].as_str().unwrap()).digest(),
+            json["digest"],
+            "{json}"
+        );
     }
-    let output = workspace.run(["run", "quickstart"]);
+    let output = workspace.run_verbose(["run", "quickstart"]);
     assert_eq!(
-        workspace.shell(output.row("replay")).digest(),
+        workspace.shell_verbose(output.row("replay")).digest(),
         output.digest(),
         "the file's own seed is written out"
     );
@@ -485,21 +491,22 @@ fn the_printed_replay_command_works() {
 #[test]
 fn the_replay_command_works_for_a_file_named_like_an_option() {
     let workspace = Workspace::with("--seed.json", SMALL);
-    let output = workspace.run(["run", "./--seed.json"]);
+    let output = workspace.run_verbose(["run", "./--seed.json"]);
     assert_eq!(output.code, 0, "{output:?}");
-    assert_eq!(workspace.shell(output.row("replay")).stdout, output.stdout);
+    assert_eq!(workspace.shell_verbose(output.row("replay")).stdout, output.stdout);
 }
 
 #[test]
 fn determinism_is_checked_in_a_new_process() {
     let workspace = small_workspace();
-    let output = workspace.run(["run", "s.json", "--check-determinism", "--set", "protocol.gossip.fanout=3"]);
+    let output =
+        workspace.run_verbose(["run", "s.json", "--check-determinism", "--set", "protocol.gossip.fanout=3"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(
         output.stdout.starts_with("PASS") && output.contains("fresh process: every event the same"),
         "{output:?}"
     );
-    let failing = workspace.run(["run", "s.json", "--check-determinism", "--set", "expect.ok=0"]);
+    let failing = workspace.run_verbose(["run", "s.json", "--check-determinism", "--set", "expect.ok=0"]);
     assert!(failing.code == 1 && failing.contains("every event the same"), "{failing:?}");
     let json = workspace.run(["run", "s.json", "--check-determinism", "--json"]);
     assert_eq!((json.code, json.json()["verdict"].as_str()), (0, Some("pass")));
@@ -582,7 +589,7 @@ fn an_output_file_must_differ_from_all_other_files() {
         ),
         ("test -w broadcast --trace a --save ./a", "--save ./a: this is the output of --trace"),
     ] {
-        let output = workspace.run(line.split(' '));
+        let output = workspace.run_verbose(line.split(' '));
         assert_eq!((output.code, output.stdout.as_str()), (64, ""), "{line}: {output:?}");
         assert!(
             output.stderr.contains(expected) && output.stderr.contains("; choose another file"),
@@ -611,7 +618,8 @@ fn the_largest_seed_cannot_be_part_of_a_range() {
 fn results_are_printed_before_a_failed_save_is_reported() {
     let workspace = small_workspace();
     let failing = ["--time-limit", "5", "--loss", "0.5", "--set", "protocol.gossip.anti_entropy=null"];
-    let test = |more: &[&str]| workspace.run(["test", "-w", "broadcast"].iter().chain(&failing).chain(more));
+    let test =
+        |more: &[&str]| workspace.run_verbose(["test", "-w", "broadcast"].iter().chain(&failing).chain(more));
     for more in [&["--seed", "0", "--save", "/dev/full"][..], &["--seeds", "0..9", "--save", "/dev/full"]] {
         let output = test(more);
         assert!(output.code == 74 && output.contains("FAIL  "), "{more:?}: {output:?}");
@@ -641,7 +649,7 @@ fn a_failed_write_keeps_the_old_file() {
         "run s.json --trace new",
         "sweep s.json --seeds 0..3 --export-json before",
     ] {
-        let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" {line}"));
+        let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" -v {line}"));
         assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
     }
     assert_eq!(workspace.read("before"), "what was there");
@@ -670,7 +678,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
     let text = workspace.read("my-own.json");
     assert!(text.contains(r#""name": "my-own""#), "{text}");
     assert_eq!(workspace.run(["check", "my-own.json"]).code, 0);
-    let ran = workspace.run(["run", "my-own.json"]);
+    let ran = workspace.run_verbose(["run", "my-own.json"]);
     assert!(ran.code == 0 && ran.has_header("PASS", "my-own: "), "{ran:?}");
 
     workspace.write("my-own.json", "mine");
@@ -757,7 +765,7 @@ fn colour_is_used_on_terminals_or_on_request() {
     assert!(painted(&["--color", "always"], None));
     assert!(painted(&["--color", "always"], Some("1")), "what is said now outdoes what is said always");
     assert!(!painted(&["--color", "always", "--json"], None), "programs want no colour");
-    let output = workspace.run(["run", "s.json", "--color", "always"]);
+    let output = workspace.run_verbose(["run", "s.json", "--color", "always"]);
     assert!(output.stdout.starts_with("\x1b[1;32mPASS\x1b[0m  All "), "{output:?}");
 }
 
@@ -777,22 +785,22 @@ fn control_characters_are_escaped() {
         ("a figure", SMALL.replace(r#""lost": 0"#, r#""lo\u001b[31mst": 0"#)),
     ] {
         workspace.write("s.json", text);
-        let output = workspace.run(["run", "s.json"]);
+        let output = workspace.run_verbose(["run", "s.json"]);
         assert!(output.code == 65 && !obeyed(&output), "{what}: {output:?}");
     }
-    let output = workspace.run(["run", "no\x1b[31m.json"]);
+    let output = workspace.run_verbose(["run", "no\x1b[31m.json"]);
     assert!(output.code == 64 && !obeyed(&output), "a file: {output:?}");
     workspace.write("s.json", SMALL);
-    let output = workspace.run(["run", "s.json", "--set", "topology=\x1b[31m"]);
+    let output = workspace.run_verbose(["run", "s.json", "--set", "topology=\x1b[31m"]);
     assert!(output.code == 65 && !obeyed(&output), "an argument: {output:?}");
     let value = SMALL.replace(
         r#""settle""#,
         r#""operations": [{ "at": "1s", "node": "n1", "request": { "type": "broadcast", "message": "\u001b[31m" } }], "settle""#,
     );
     workspace.write("s.json", value);
-    let output = workspace.run(["run", "s.json", "--set", "network.loss=1"]);
+    let output = workspace.run_verbose(["run", "s.json", "--set", "network.loss=1"]);
     assert!(output.code == 1 && !obeyed(&output), "a value: {output:?}");
-    let about = workspace.run(["run", "s.json", "--set", "about=\x1b[31m"]);
+    let about = workspace.run_verbose(["run", "s.json", "--set", "about=\x1b[31m"]);
     assert!(!obeyed(&about), "the replay line: {about:?}");
 }
 
@@ -871,7 +879,7 @@ fn an_output_that_is_not_written_is_reported() {
 #[test]
 fn a_page_blames_message_loss_only_if_values_are_lost() {
     let workspace = small_workspace();
-    workspace.run("run lossy-without-repair --trace t.jsonl".split(' '));
+    workspace.run_verbose("run lossy-without-repair --trace t.jsonl".split(' '));
     let blames_loss = || {
         assert_eq!(workspace.run(["view", "t.jsonl"]).code, 0);
         workspace.read("t.html").contains("after the network lost")

@@ -155,6 +155,7 @@ fn the_fresh_process_gets_every_option_that_changes_the_run() {
         scenario[key] = "invalid".into();
     }
     let workspace = Workspace::with("s.json", scenario.to_string());
-    let output = workspace.run("run s.json --check-determinism --seed 7 --set settle=10s --bytes".split(' '));
+    let output =
+        workspace.run_verbose("run s.json --check-determinism --seed 7 --set settle=10s --bytes".split(' '));
     assert!(output.contains("fresh process: every event the same"), "{output:?}");
 }

@@ -61,13 +61,13 @@ fn warnings_of_one_kind_are_one_line() {
     );
     let output = Workspace::with("s.json", text).run(["run", "s.json"]);
     assert_eq!(output.code, 0, "{output:?}");
-    assert_eq!(output.items("  WARN ").len(), 1, "{}", output.stdout);
+    assert_eq!(output.items("  warning ").len(), 1, "{}", output.stdout);
     assert!(output.contains("(and 299 more like this)"), "{}", output.stdout);
 }
 
-/// Runs the command that a report prints behind `replay`.
+/// Runs the command that a report prints behind `rerun`.
 fn replay(workspace: &Workspace, output: &CommandOutput) -> CommandOutput {
-    workspace.shell(output.row("replay"))
+    workspace.shell(output.row("rerun"))
 }
 
 #[test]

@@ -62,12 +62,12 @@ fn assert_forks_are_like_new_processes(program: &[&'static str]) {
     workspace.write("node.rb", RUBY);
     let program = || ["--virtual", "--bin"].into_iter().chain(program.iter().copied());
     let sweep = ["sweep", "small.json", "--seeds", "0..3", "--jobs", "1", "--out", "runs"];
-    let output = workspace.run(sweep.into_iter().chain(program()));
+    let output = workspace.run_verbose(sweep.into_iter().chain(program()));
     if skip_without(&[TRACING]) {
         return;
     }
     assert_eq!(output.code, 0, "{output:?}");
-    let alone = workspace.run(["run", "small.json", "--seed", "2"].into_iter().chain(program()));
+    let alone = workspace.run_verbose(["run", "small.json", "--seed", "2"].into_iter().chain(program()));
     let runs = workspace.read("runs/runs.jsonl");
     let digests = runs.lines().map(|line| line.split_once(r#""digest":""#).expect("a run has a digest").1);
     let digests: Vec<&str> = digests.map(|rest| &rest[..16]).collect();

@@ -60,7 +60,7 @@ fn completed_seeds_are_counted_and_the_first_failure_is_saved() {
     assert!(stderr.ends_with(" failed\n") && counts.len() == 3 && counts[1] == 100_000_000, "{stderr}");
     // On a busy machine there may have been no time for a run.
     if counts[2] > 0 {
-        assert!(out.contains(&format!(": {} of {} seeds failed\n", counts[2], counts[0])), "{out}{stderr}");
+        assert!(out.starts_with(&format!("FAIL  {} of {} seed", counts[2], counts[0])), "{out}{stderr}");
         assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 1);
     }
 }

@@ -176,8 +176,9 @@ fn slow_program(workload: &str, seconds: &str, more: &[&str]) -> CommandOutput {
     let node = root().join("tests/fixtures/slow_node.py").display().to_string();
     let test = ["test", "-w", workload, "--bin", &node, "--node-count", "2", "--rate", "1000", "--json"];
     let rest = ["--time-limit", "2", "--settle", "1", "--concurrency", "2n"];
-    Workspace::new()
-        .run(test.into_iter().chain(rest).chain(more.iter().copied()).chain(["--", workload, seconds]))
+    Workspace::new().run_verbose(
+        test.into_iter().chain(rest).chain(more.iter().copied()).chain(["--", workload, seconds]),
+    )
 }
 
 #[cfg(unix)]
@@ -233,7 +234,7 @@ fn slow_programs_pass_in_real_time() {
 #[test]
 fn a_rate_of_0_sends_no_requests() {
     let test = ["test", "-w", "echo", "--rate", "0", "--time-limit", "2", "--profile", "maelstrom"];
-    let output = Workspace::new().run(test);
+    let output = Workspace::new().run_verbose(test);
     assert!(
         output.code == 2
             && output.contains("clients sent no requests")
@@ -262,7 +263,7 @@ fn clients_of_lin_kv_wait_as_long_as_in_maelstrom() {
     let workspace = Workspace::new();
     let saved = |words: &str| {
         let words = format!("test --time-limit 1 --latency 200 --save s.json {words}");
-        let ran = workspace.run(words.split(' '));
+        let ran = workspace.run_verbose(words.split(' '));
         assert!([0, 2].contains(&ran.code), "{ran:?}");
         workspace.read("s.json").contains(r#""timeout": "2s""#)
     };

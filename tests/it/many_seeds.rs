@@ -22,7 +22,7 @@ fn json(out: &str) -> Json {
 
 #[test]
 fn only_the_workload_is_required() {
-    let output = Workspace::new().run(["test", "-w", "broadcast"]);
+    let output = Workspace::new().run_verbose(["test", "-w", "broadcast"]);
     assert!(
         output.code == 0 && output.has_header("PASS", "gossip under broadcast, 5 nodes, seed 0"),
         "{output:?}"
@@ -52,7 +52,7 @@ fn keys(out: &str) -> Vec<String> {
 
 #[test]
 fn the_results_map_has_the_keys_of_maelstrom() {
-    let output = Workspace::new().run(["test", "-w", "broadcast", "--time-limit", "5", "--edn"]);
+    let output = Workspace::new().run_verbose(["test", "-w", "broadcast", "--time-limit", "5", "--edn"]);
     let map = &output.stdout[output.stdout.find('{').unwrap()..output.stdout.rfind('}').unwrap() + 1];
     // Printed by Maelstrom 0.2.3 and later, from :stats on, when no value is stale.
     let theirs = "
@@ -94,7 +94,7 @@ fn the_output_does_not_depend_on_the_number_of_jobs() {
     let with = |jobs: &str| {
         let mut args: Vec<&str> = LOSSY.to_vec();
         args.extend(["--seeds", "0..40", "--jobs", jobs]);
-        workspace.run(args)
+        workspace.run_verbose(args)
     };
     let one = with("1");
     assert!(
@@ -139,13 +139,13 @@ fn another_failure_with_the_same_name_gets_its_own_file() {
     let failing =
         ["test", "-w", "broadcast", "--time-limit", "5", "--set", "protocol.gossip.anti_entropy=null"];
     for (loss, name) in [("0.5", ""), ("0.6", "-2"), ("0.5", ""), ("0.7", "-3"), ("0.6", "-2")] {
-        let output = workspace.run(failing.iter().chain(&["--loss", loss]));
+        let output = workspace.run_verbose(failing.iter().chain(&["--loss", loss]));
         assert_eq!(output.row("saved"), format!("failures/broadcast-gossip-seed-0{name}.json"));
         assert!(workspace.read(output.row("saved")).contains(&format!("\"loss\": {loss}")));
     }
     assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 3);
     let long = format!("name={}", "x".repeat(300));
-    let output = workspace.run(failing.iter().chain(&["--loss", "0.5", "--set", &long]));
+    let output = workspace.run_verbose(failing.iter().chain(&["--loss", "0.5", "--set", &long]));
     assert!(output.code == 1 && output.row("saved").len() < 100, "{output:?}");
 }
 
@@ -154,7 +154,7 @@ fn too_low_availability_fails_the_test() {
     let workspace = Workspace::new();
     let crashing =
         ["test", "-w", "broadcast", "--nemesis", "crash", "--nemesis-interval", "2", "--availability"];
-    let total = workspace.run(crashing.into_iter().chain(["total"]));
+    let total = workspace.run_verbose(crashing.into_iter().chain(["total"]));
     assert!(total.code == 1 && total.contains("expected availability = 1"), "{total:?}");
     assert_eq!(workspace.run(crashing.into_iter().chain(["0.1"])).code, 0);
 }
@@ -165,8 +165,7 @@ fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
     if crate::program::skip_without(&["python3"]) {
         return;
     }
-    let test =
-        "$RUMORMILL test -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
+    let test = "$RUMORMILL test --verbose -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
     let program = root().join("contrib/nodes/python/unique_ids.py");
     let program = format!("--virtual --bin python3 '{}'", program.display());
     for node in ["", &program] {

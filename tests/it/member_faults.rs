@@ -104,7 +104,7 @@ fn the_python_example_passes() {
     }
     let node = crate::support::root().join("examples/membership.py");
     let node = node.to_str().unwrap();
-    let ran = Workspace::new().run([
+    let ran = Workspace::new().run_verbose([
         "test",
         "-w",
         "membership",

@@ -22,7 +22,7 @@ fn own_nodes_get_every_command() {
     assert!(
         run.status.success()
             && text(&run).starts_with("PASS  ")
-            && text(&run).contains("ring: ring under broadcast"),
+            && text(&run).contains("ring · ring · broadcast"),
         "{}",
         text(&run)
     );
@@ -52,10 +52,10 @@ fn own_nodes_get_every_command() {
     };
     let honest = check("ring");
     assert_eq!(honest.status.code(), Some(0), "{}", text(&honest));
-    assert!(
-        text(&honest)
-            .contains("determinism     three runs, one of them in a fresh process: every event the same")
-    );
+    assert!(contains(
+        &honest,
+        "determinism three runs, one of them in a fresh process: every event the same"
+    ));
     let drifter = check("drifter");
     assert_eq!(drifter.status.code(), Some(3), "{}", text(&drifter));
     assert!(text(&drifter).starts_with("NOT DETERMINISTIC: event "), "{}", text(&drifter));
@@ -67,7 +67,8 @@ fn own_nodes_get_every_command() {
         test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "0.2"]);
         // A process in its own session that keeps stdout open hides the end of the node, unless it is killed, too.
         let script = "setsid sleep 9 & exit 3";
-        let tested = test.args(["--settle", "0", "--bin", "sh", "--", "-c", script]).output().unwrap();
+        let tested =
+            test.args(["--verbose", "--settle", "0", "--bin", "sh", "--", "-c", script]).output().unwrap();
         assert!(text(&tested).contains("ended (exit status: 3)"), "it guards nodes: {}", text(&tested));
     }
 }
@@ -106,7 +107,12 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
             "--settle",
             "1",
         ]);
-        let tested = test.arg("--bin").arg(&program).args(["--", "serve", "stranded"]).output().unwrap();
+        let tested = test
+            .args(["--verbose", "--bin"])
+            .arg(&program)
+            .args(["--", "serve", "stranded"])
+            .output()
+            .unwrap();
         assert!(tested.status.code() == Some(1) && contains(&tested, why), "{}", text(&tested));
     }
 }
@@ -147,7 +153,7 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
         text(&command.current_dir(&folder).args(arguments.split(' ')).output().unwrap())
     };
     let load = "-w auction --node-count 3 --rate 10 --time-limit 5";
-    let told = run(&format!("test {load} --seeds 0..20 --settle 0.05 --shrink"));
+    let told = run(&format!("test {load} --seeds 0..20 --settle 0.05 --shrink --verbose"));
     for part in ["known_after (ms)", "auction: missed bid", "n2: raised 980985"] {
         assert!(told.contains(part), "{part}: {told}");
     }

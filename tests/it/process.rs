@@ -33,7 +33,7 @@ fn run_faulty(mistake: &str, more: &[&str]) -> CommandOutput {
 fn run_faulty_with(mistake: &str, more: &[&str]) -> CommandOutput {
     let bin = faulty_program().display().to_string();
     let test = ["test", "-w", "echo", "--bin", &bin, "--node-count", "2", "--rate", "10"];
-    Workspace::new().run(test.into_iter().chain(more.iter().copied()).chain(["--", "--sin", mistake]))
+    Workspace::new().run_verbose(test.into_iter().chain(more.iter().copied()).chain(["--", "--sin", mistake]))
 }
 
 #[test]
@@ -76,8 +76,8 @@ fn nodes_receive_their_topology() {
 fn a_suspended_guard_does_not_stop_the_run() {
     let script = format!("{INIT_OK}; kill -STOP $PPID; cat > /dev/null");
     let test = ["test", "-w", "echo", "--node-count", "1", "--time-limit", "0.1", "--timeout", "0.3"];
-    let output =
-        Workspace::new().run(test.into_iter().chain(["--settle", "0", "--bin", "sh", "--", "-c", &script]));
+    let output = Workspace::new()
+        .run_verbose(test.into_iter().chain(["--settle", "0", "--bin", "sh", "--", "-c", &script]));
     assert!(output.code == 2 && output.contains("clients sent no requests"), "{output:?}");
 }
 
@@ -206,7 +206,7 @@ fn a_node_that_closes_stdout_delays_no_others() {
     let bin = faulty_program().display().to_string();
     let test = ["test", "-w", "echo", "--bin", &bin, "--node-count", "12", "--rate", "100", "--settle", "0"];
     let rest = ["--time-limit", "1", "--timeout", "0.5", "--json", "--", "--sin", "silent"];
-    let output = Workspace::new().run(test.into_iter().chain(rest));
+    let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
     let problems = output.json()["problems"].to_string();
     assert!(problems.contains("(and 10 more like this, also by n"), "{output:?}");
     // Only n0 is correct: it gets nine requests, and answers almost all of them in time.
@@ -218,7 +218,7 @@ fn a_node_that_closes_stdin_is_reported() {
     let script = &format!("{INIT_OK}; exec 0<&-; sleep 60");
     let test = ["test", "-w", "echo", "--node-count", "1", "--time-limit", "1", "--rate", "20"];
     let rest = ["--timeout", "0.2", "--settle", "0", "--bin", "bash", "--", "-c", script];
-    let output = Workspace::new().run(test.into_iter().chain(rest));
+    let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
     assert!(output.code != 0 && output.contains("closed its stdin and gets no more messages"), "{output:?}");
 }
 
@@ -380,7 +380,7 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         "--trace",
     ];
     let run = |more: &[&str]| {
-        workspace.run(test.iter().chain(&storm).chain(more).copied());
+        workspace.run_verbose(test.iter().chain(&storm).chain(more).copied());
         std::fs::read_to_string(workspace.path(more[0])).unwrap()
     };
     let real = run(&["real.jsonl", "--bin", RUMORMILL, "--", "serve", "gossip"]);
@@ -412,7 +412,8 @@ fn a_value_lost_with_its_only_node_is_forgiven() {
     let rest = ["--latency", "500", "--", "serve", "gossip"];
     let run = |grace: &str, seed: &str| {
         let options = ["--grace", grace, "--seed", seed];
-        let output = Workspace::new().run(test.iter().chain(&storm).copied().chain(options).chain(rest));
+        let output =
+            Workspace::new().run_verbose(test.iter().chain(&storm).copied().chain(options).chain(rest));
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
         let figure = |name: &str| report["figures"][name].as_u64().unwrap();
         (output.code, figure("lost"), figure("forgiven"))
@@ -453,7 +454,7 @@ fn requests_wait_behind_messages_in_the_profile_maelstrom() {
         ];
         let rest =
             ["--latency", "50", "--topology", "line", "--profile", profile, "--json", "--", "serve", "flood"];
-        let output = Workspace::new().run(test.into_iter().chain(rest));
+        let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
         assert_eq!(output.code, 0, "{output:?}");
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
         report["figures"]["stable_latency_p50_ns"].as_u64().unwrap()
@@ -470,7 +471,7 @@ fn both_profiles_apply_latency_and_partitions() {
         let storm = ["--time-limit", "2", "--settle", "0", "--timeout", "1", "--latency", "100"];
         let cuts = ["--nemesis", "partition", "--nemesis-interval", "0.3", "--trace", "trace.jsonl"];
         let rest = ["--profile", profile, "--", "serve", "gossip"];
-        workspace.run(test.iter().chain(&storm).chain(&cuts).chain(&rest).copied());
+        workspace.run_verbose(test.iter().chain(&storm).chain(&cuts).chain(&rest).copied());
         let trace = workspace.read("trace.jsonl");
         let lines = trace.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
         let under_way = lines
@@ -560,7 +561,7 @@ fn child_processes_end_with_their_node() {
     };
     let test =
         ["test", "-w", "echo", "--node-count", "2", "--time-limit", "1", "--timeout", "0.2", "--settle", "0"];
-    let output = Workspace::new().run(test.into_iter().chain(["--bin", "sh", "--", "-c", &script]));
+    let output = Workspace::new().run_verbose(test.into_iter().chain(["--bin", "sh", "--", "-c", &script]));
     assert!(output.code != 0 && output.contains("did not answer init"), "{output:?}");
     assert_eq!(count_processes(&word), 0, "processes outlive the run");
 }
@@ -644,7 +645,7 @@ fn the_exit_status_of_a_node_is_reported() {
     let check = |(end, expected): (&str, &str)| {
         let script = format!("{INIT_OK}; {end}");
         let rest = ["--settle", "0", "--bin", "bash", "--", "-c", &script];
-        let output = Workspace::new().run(test.into_iter().chain(rest));
+        let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
         assert!(output.code != 0 && output.contains(expected), "{end}: {output:?}");
     };
     std::thread::scope(|scope| ends.into_iter().for_each(|end| _ = scope.spawn(move || check(end))));

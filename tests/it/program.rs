@@ -155,12 +155,28 @@ impl Workspace {
 
     pub(crate) fn command(&self) -> Command {
         let mut command = Command::new(program());
-        command.current_dir(self.0.path()).env_remove("NO_COLOR").env("PATH", search_path()).timeout(TIMEOUT);
+        command.current_dir(self.0.path()).env("PATH", search_path()).timeout(TIMEOUT);
+        command.env_remove("NO_COLOR").env_remove("COLUMNS");
         command
     }
 
     pub(crate) fn run<A: AsRef<std::ffi::OsStr>>(&self, args: impl IntoIterator<Item = A>) -> CommandOutput {
         CommandOutput::new(self.command().args(args).output().expect("the program can be run"))
+    }
+
+    /// Like [`Workspace::run`], with `--verbose`: the report has every figure, and the digest.
+    pub(crate) fn run_verbose<A: AsRef<std::ffi::OsStr>>(
+        &self,
+        args: impl IntoIterator<Item = A>,
+    ) -> CommandOutput {
+        CommandOutput::new(
+            self.command().arg("--verbose").args(args).output().expect("the program can be run"),
+        )
+    }
+
+    /// Runs a command that the program has printed, with `--verbose`.
+    pub(crate) fn shell_verbose(&self, command: &str) -> CommandOutput {
+        self.shell(&command.replacen(' ', " --verbose ", 1))
     }
 
     /// Runs a shell command. `$RUMORMILL` is the path of the program.
@@ -169,6 +185,7 @@ impl Workspace {
         shell
             .args(["-c", line])
             .current_dir(self.0.path())
+            .env_remove("COLUMNS")
             .env("RUMORMILL", program())
             .env("PATH", search_path())
             .timeout(TIMEOUT);
@@ -230,7 +247,10 @@ impl CommandOutput {
 
     /// Returns the content of the row with this label from a text report.
     pub(crate) fn row(&self, label: &str) -> &str {
-        let rest = self.stdout.lines().find_map(|line| line.strip_prefix(label)?.strip_prefix("  "));
+        let rest = self
+            .stdout
+            .lines()
+            .find_map(|line| line.strip_prefix("  ").unwrap_or(line).strip_prefix(label)?.strip_prefix("  "));
         rest.unwrap_or_else(|| panic!("there is a row `{label}`: {self:?}")).trim()
     }
 }

@@ -130,7 +130,7 @@ fn messages_wait_for_bandwidth() {
 fn the_new_scenario_with_regions_passes_and_has_an_effect() {
     let workspace = Workspace::new();
     assert_eq!(workspace.run(["new", "two", "--regions", "2"]).code, 0);
-    let ran = workspace.run(["run", "two.json"]);
+    let ran = workspace.run_verbose(["run", "two.json"]);
     assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
     assert!(ran.stdout.contains("region-1: 67 % of its nodes after"), "{}", ran.stdout);
     assert!(!ran.stdout.contains("WARN"), "{}", ran.stdout);
@@ -155,7 +155,7 @@ fn neighbours_come_from_a_table() {
     // The value of an end of the line takes three hops.
     assert_eq!(report["figures"]["last_hop"], 3, "{report:#}");
     workspace.write("links.csv", "n0,n1\nn1\n");
-    let wrong = workspace.run(["run", "file.json"]);
+    let wrong = workspace.run_verbose(["run", "file.json"]);
     assert!(wrong.code == 65 && wrong.stderr.contains("links.csv:2: `n1` is no pair"), "{}", wrong.stderr);
     // As Excel saves it, with a title in Latin-1.
     workspace
@@ -163,7 +163,7 @@ fn neighbours_come_from_a_table() {
     assert_eq!(workspace.run(["run", "file.json", "--json"]).json()["digest"], report["digest"]);
     for (table, line) in [("", 1), ("from,to\n", 1), ("n0,n1\rn1,n2\rn2,n9", 3)] {
         workspace.write("links.csv", table);
-        let wrong = workspace.run(["run", "file.json"]);
+        let wrong = workspace.run_verbose(["run", "file.json"]);
         assert!(
             wrong.code == 65 && wrong.stderr.contains(&format!("links.csv:{line}: ")),
             "{table:?}: {wrong:?}"
@@ -233,9 +233,9 @@ fn a_failing_run_with_regions_shrinks_to_a_valid_scenario() {
              "edges": [["n0", "n1"], ["n6", "n7"]]"#
     ));
     workspace.write("s.json", text.replace("\"1s\"", "null").replace("\"fanout\": 7", "\"fanout\": 1"));
-    let shrunk = workspace.run(["shrink", "s.json", "--out", "small.json"]);
+    let shrunk = workspace.run_verbose(["shrink", "s.json", "--out", "small.json"]);
     assert!(!shrunk.stderr.contains("panicked"), "{shrunk:?}");
-    let again = workspace.run(["run", "small.json"]);
+    let again = workspace.run_verbose(["run", "small.json"]);
     assert!(again.code == 0 && again.contains("as expected"), "{again:?}");
 }
 
@@ -243,7 +243,7 @@ fn a_failing_run_with_regions_shrinks_to_a_valid_scenario() {
 fn mistakes_in_regions_and_links_are_named() {
     let workspace = Workspace::new();
     workspace.write("s.json", scenario(&format!(", {REGIONS}")));
-    let run = |set: &str| workspace.run(["run", "s.json", "--set", set]);
+    let run = |set: &str| workspace.run_verbose(["run", "s.json", "--set", set]);
     let three = run(r#"regions.pairs=[{"regions":["eu","us","eu"],"round_trip":"80ms"}]"#);
     assert!(three.code == 65 && three.stderr.contains("write a list of 2, not of 3"), "{three:?}");
     let outside = run(r#"regions.nodes.us=["n5..n7"]"#);

@@ -57,7 +57,8 @@ impl Release {
     fn run(&self, command: &str) -> Output {
         let mut program = Command::new(env!("CARGO_BIN_EXE_rumormill"));
         program.current_dir(self.files.path()).env("PATH", search_path());
-        program.args(command.split(' ')).output().unwrap()
+        // Only the verbose report has the digest.
+        program.arg("--verbose").args(command.split(' ')).output().unwrap()
     }
 
     fn read(&self, file: &str) -> String {

@@ -36,7 +36,7 @@ fn a_transcript_has_a_line_per_event_and_a_verdict() {
     let workspace = workspace();
     let output = workspace.run(["replay", "line.json"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
-    let events = workspace.run(["run", "line.json", "--trace", "t"]);
+    let events = workspace.run_verbose(["run", "line.json", "--trace", "t"]);
     let told = output.stdout.lines().take_while(|line| !line.is_empty()).count();
     assert_eq!(
         told,
@@ -120,11 +120,11 @@ fn an_expected_digest_is_compared() {
 #[test]
 fn a_saved_trace_is_compared_event_by_event() {
     let workspace = workspace();
-    workspace.run(["run", "line.json", "--trace", "kept"]);
+    workspace.run_verbose(["run", "line.json", "--trace", "kept"]);
     let output = workspace.run(["replay", "line.json", "--against", "kept"]);
     assert!(output.code == 0 && output.stdout.starts_with("kept: every event the same\n"), "{output:?}");
     let failing = ["replay", "line.json", "--against", "kept", "--set", "expect.verdict=pass"];
-    let output = workspace.run(failing);
+    let output = workspace.run_verbose(failing);
     assert!(
         output.code == 0 && output.contains("\nFAIL  Value 3 "),
         "the verdict is not what was asked: {output:?}"
@@ -153,7 +153,7 @@ fn a_saved_trace_is_compared_event_by_event() {
 #[test]
 fn a_trace_of_another_run_is_refused() {
     let workspace = workspace();
-    workspace.run(["run", "line.json", "--trace", "kept"]);
+    workspace.run_verbose(["run", "line.json", "--trace", "kept"]);
     let kept = workspace.read("kept");
     let altered = |from: &str, to: &str| {
         assert!(kept.contains(from), "{kept}");
@@ -207,7 +207,7 @@ fn a_trace_of_another_run_is_refused() {
     let newer = altered(&format!(r#""engine":{ENGINE}"#), r#""engine":99"#);
     workspace.write("newer", newer);
     let args = ["replay", "line.json", "--against", "newer", "--set", "network.latency.constant=11ms"];
-    let output = workspace.run(args);
+    let output = workspace.run_verbose(args);
     assert!(
         output.code == 1
             && output.contains(&format!("(theirs is from engine 99, ours from engine {ENGINE})")),
@@ -219,7 +219,7 @@ fn a_trace_of_another_run_is_refused() {
 fn an_option_without_effect_is_named() {
     let workspace = Workspace::new();
     let scenario = "quickstart --set nodes=13 --set workload.broadcast.rate=0.2";
-    workspace.run(format!("run {scenario} --trace t.jsonl").split(' '));
+    workspace.run_verbose(format!("run {scenario} --trace t.jsonl").split(' '));
     workspace.run(format!("sweep {scenario} --seeds 0..1 --out swept").split(' '));
     for (command, options) in [
         ("replay t.jsonl", "--bytes"),
@@ -231,8 +231,8 @@ fn an_option_without_effect_is_named() {
         ("check --schema", "--seed=3"),
         ("compare swept swept", "--set=nodes=3 --seeds=0..5 --loss=0.1"),
     ] {
-        let plain = workspace.run(command.split(' '));
-        let output = workspace.run(command.split(' ').chain(options.split(' ')));
+        let plain = workspace.run_verbose(command.split(' '));
+        let output = workspace.run_verbose(command.split(' ').chain(options.split(' ')));
         assert!(output.code == plain.code && output.stdout == plain.stdout, "{command}: {}", output.stderr);
         for option in options.split(' ').filter_map(|option| option.split('=').next()) {
             let note = format!("{option} is not used: ");

@@ -19,7 +19,7 @@ fn five_nodes(more: &str) -> Workspace {
 
 /// Returns the warnings of a run.
 fn warnings(more: &str) -> Vec<String> {
-    let output = five_nodes(more).run(["run", "five.json"]);
+    let output = five_nodes(more).run_verbose(["run", "five.json"]);
     output.items("  WARN ").iter().map(|line| line["  WARN ".len()..].to_owned()).collect()
 }
 
@@ -39,7 +39,7 @@ fn time_to_all_includes_values_that_no_read_missed() {
     assert_eq!(output.code, 0, "Maelstrom's latency keeps within the bound: {output:?}");
     assert!(figure("stable_latency_max_ns") < 400e6 && figure("spread_to_100_ns") < 100e6);
     assert!(figure("time_to_all_p50_ns") < 100e6 && figure("time_to_all_max_ns") > 400e6, "{output:?}");
-    let told = Workspace::new().run(["run", "within-400ms"]).stdout;
+    let told = Workspace::new().run_verbose(["run", "within-400ms"]).stdout;
     assert!(told.contains(" % within 400ms"), "the share is told: {told}");
 }
 
@@ -91,7 +91,7 @@ fn a_storm_without_effect_is_a_warning() {
 #[test]
 fn a_scenario_can_forbid_warnings() {
     let rare = r#", "nemesis": { "kinds": ["crash"], "interval": "1h" }, "expect": { "warnings": 0 }"#;
-    let output = five_nodes(rare).run(["run", "five.json"]);
+    let output = five_nodes(rare).run_verbose(["run", "five.json"]);
     assert!(output.code == 1 && output.contains("expected warnings = 0, but it is 1"), "{output:?}");
 }
 
@@ -103,7 +103,7 @@ fn bounds_on_the_storm_are_not_failures_of_the_protocol() {
     let file = workspace.read("five.json").replacen(r#""network": { "latency": "10ms" },"#, "", 1);
     workspace.write("five.json", file);
     assert_eq!(workspace.run(["run", "five.json"]).code, 0);
-    let calm = workspace.run(["run", "five.json", "--set", "network.loss=0"]);
+    let calm = workspace.run_verbose(["run", "five.json", "--set", "network.loss=0"]);
     assert!(
         calm.code == 1 && calm.contains("the storm: expected dropped_by_loss > 0, but it is 0"),
         "{calm:?}"
@@ -130,7 +130,7 @@ fn a_bound_without_its_unit_is_refused() {
 fn the_transcript_of_a_trace_equals_that_of_its_run() {
     let workspace =
         five_nodes(r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#);
-    workspace.run(["run", "five.json", "--trace", "t.jsonl"]);
+    workspace.run_verbose(["run", "five.json", "--trace", "t.jsonl"]);
     for window in [&[][..], &["--from", "1s", "--until", "1.1s"], &["--node", "n3"]] {
         let told = |file: &str| workspace.run(["replay", file].iter().chain(window)).stdout;
         let (run, trace) = (told("five.json"), told("t.jsonl"));
@@ -151,8 +151,8 @@ fn the_transcript_of_a_trace_equals_that_of_its_run() {
 #[test]
 fn a_trace_can_be_written_to_stdout() {
     let workspace = five_nodes("");
-    workspace.run(["run", "five.json", "--trace", "t.jsonl"]);
-    let output = workspace.run(["run", "five.json", "--trace", "-"]);
+    workspace.run_verbose(["run", "five.json", "--trace", "t.jsonl"]);
+    let output = workspace.run_verbose(["run", "five.json", "--trace", "-"]);
     assert!(
         output.code == 0 && output.stdout == workspace.read("t.jsonl") && output.stderr.starts_with("PASS"),
         "{}",
@@ -190,7 +190,7 @@ fn nemesis_names_have_the_meaning_of_maelstrom() {
         let test =
             ["test", "-w", "echo", "--time-limit", "9", "--nemesis-interval", "1", "--save", "drawn.json"];
         let workspace = Workspace::new();
-        let output = workspace.run(test.into_iter().chain(more.iter().copied()));
+        let output = workspace.run_verbose(test.into_iter().chain(more.iter().copied()));
         assert_eq!(output.code, 0, "{output:?}");
         let text = workspace.read("drawn.json");
         let kinds = ["partition", "kill", "pause", "suspend", "crash"];
@@ -208,8 +208,16 @@ fn numbers_beyond_floating_point_are_judged_and_printed() {
     let value = r#"[{"at":"1s","client":0,"node":"n0","request":{"type":"broadcast","message":1e400}},
                     {"at":"1s","client":1,"node":"n1","request":{"type":"broadcast","message":"\u00e9"}}]"#;
     let set = format!("operations={}", value.replace('\n', " "));
-    let output =
-        Workspace::new().run(["test", "-w", "broadcast", "--time-limit", "2", "--edn", "--set", &set]);
+    let output = Workspace::new().run_verbose([
+        "test",
+        "-w",
+        "broadcast",
+        "--time-limit",
+        "2",
+        "--edn",
+        "--set",
+        &set,
+    ]);
     assert!(output.code == 0 && output.contains(":attempt-count 2"), "{output:?}");
 }
 
@@ -249,14 +257,14 @@ fn a_program_that_is_no_node_is_reported() {
         "--settle",
         "0",
     ];
-    let output = Workspace::new().run(test);
+    let output = Workspace::new().run_verbose(test);
     assert!(output.code == 1 && output.contains("Maelstrom would have aborted"), "{output:?}");
 }
 
 #[test]
 fn the_report_of_one_seed_shows_the_selected_figures() {
     let test = |figures: &str| {
-        Workspace::new().run(["test", "-w", "broadcast", "--time-limit", "2", "--figures", figures])
+        Workspace::new().run_verbose(["test", "-w", "broadcast", "--time-limit", "2", "--figures", figures])
     };
     assert!(test("rmr,time_to_all_max").stdout.contains("\ntime_to_all_max (ms): "));
     assert_eq!(test("bogus").code, 64);
@@ -269,7 +277,7 @@ fn warnings_of_many_runs_are_counted() {
     assert!(sweep.contains("WARN  3 of 3 runs have warnings"), "{sweep}");
     let test =
         ["test", "-w", "broadcast", "--time-limit", "2", "--nemesis", "crash", "--nemesis-interval", "3600"];
-    let many = workspace.run(test.iter().chain(&["--seeds", "0..3"])).stdout;
+    let many = workspace.run_verbose(test.iter().chain(&["--seeds", "0..3"])).stdout;
     assert!(many.contains("WARN in 3 of 3 seeds, first: the nemesis injected no faults"), "{many}");
 }
 
@@ -292,7 +300,7 @@ fn messages_in_flight_at_the_end_are_reported_as_such() {
         "network": { "latency": "100ms" }, "workload": { "broadcast": { "time_limit": "1s" } }, "settle": "0s",
         "operations": [{ "at": "950ms", "node": "n0", "request": { "type": "broadcast", "message": 1 } }] }"#;
     let workspace = Workspace::with("late.json", late);
-    let output = workspace.run(["run", "late.json", "--trace", "late.jsonl"]);
+    let output = workspace.run_verbose(["run", "late.json", "--trace", "late.jsonl"]);
     assert!(
         output.stdout.contains("the run ended before it") && !output.stdout.contains("all arrived"),
         "{output:?}"

@@ -43,7 +43,7 @@ const BROADCAST: (&str, &str) = (
 fn run(workspace: &Workspace, scenario: &str, more: &[&str]) -> CommandOutput {
     workspace.write("scenario.json", scenario);
     let program = ["--virtual", "--bin", "python3", "--", "node.py"];
-    workspace.run(["run", "scenario.json"].into_iter().chain(more.iter().copied()).chain(program))
+    workspace.run_verbose(["run", "scenario.json"].into_iter().chain(more.iter().copied()).chain(program))
 }
 
 /// Returns a scenario with one value for n0, and these other settings.
@@ -277,7 +277,8 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
     let workspace = python_node(&[READ, BROADCAST, ("tell", "node.send(src, type='got_it', number=3)")]);
     workspace.write("scenario.json", one_value_scenario(2, "]"));
     let program = ["--virtual", "--bin", "python3", "--", "node.py"];
-    let output = workspace.run(["shrink", "scenario.json", "--budget", "1h"].into_iter().chain(program));
+    let output =
+        workspace.run_verbose(["shrink", "scenario.json", "--budget", "1h"].into_iter().chain(program));
     assert!(output.stdout.contains("got_it 3") && !output.contains("not shown"), "{output:?}");
 }
 
@@ -297,7 +298,7 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
     let millis = 10 + 2 * line.len() as u64;
     assert_eq!(output.json()["figures"]["time_to_all_max_ns"], millis * 1_000_000, "{output:?}");
     let real = "test -w broadcast --node-count 2 --rate 5 --time-limit 1 --bytes --bin python3 -- node.py";
-    let output = workspace.run(real.split(' '));
+    let output = workspace.run_verbose(real.split(' '));
     assert!(output.contains("of them tell 100 %"), "{output:?}");
 }
 
@@ -349,7 +350,7 @@ fn the_error_of_a_handler_is_shown() {
         let command =
             "test -w g-counter --node-count 1 --rate 5 --time-limit 1 --timeout 200ms --bin python3"
                 .split(' ');
-        let output = workspace.run(command.chain(clock.iter().copied()).chain(["--", "node.py"]));
+        let output = workspace.run_verbose(command.chain(clock.iter().copied()).chain(["--", "node.py"]));
         assert!(output.contains("n0 did not answer its final read"), "{output:?}");
         assert!(output.contains("Traceback (most recent call last):"), "{output:?}");
         assert!(output.contains("NameError: name 'total' is not defined"), "{output:?}");
@@ -374,7 +375,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
     );
     workspace.write(
         "node.js",
-        "require('./gossip_node').run(node => {\n  node.on('echo', msg => node.reply(msg, { type: 'echo_ok', echo: msg.body.echo }));\n  \
+        "require('./gossip_node').run_verbose(node => {\n  node.on('echo', msg => node.reply(msg, { type: 'echo_ok', echo: msg.body.echo }));\n  \
          node.every(300, () => node.send('n1', { type: 'hello', time: +new Date(), chance: Math.random() }));\n});\n",
     );
     for (program, second) in [("python3", 2_114_380_800.3), ("node", 2_114_380_800_300.0)] {
@@ -383,7 +384,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
         }
         let file = if program == "node" { "node.js" } else { "node.py" };
         let command = "test -w echo --node-count 2 --time-limit 1 --virtual --log-net-send --bin";
-        let one = || workspace.run(command.split(' ').chain([program, "--", file]));
+        let one = || workspace.run_verbose(command.split(' ').chain([program, "--", file]));
         let (output, again) = (one(), one());
         assert_eq!((output.code, output.digest()), (0, again.digest()), "{output:?}");
         assert!(output.stderr.contains(&format!("\"time\":{second}")), "{output:?}");

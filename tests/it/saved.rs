@@ -28,7 +28,7 @@ fn encodings(text: &str) -> Vec<(&'static str, Vec<u8>)> {
 }
 
 fn run(workspace: &Workspace, line: &str) -> CommandOutput {
-    workspace.run(line.split(' '))
+    workspace.run_verbose(line.split(' '))
 }
 
 #[test]

@@ -225,7 +225,7 @@ fn an_absent_node_has_no_events() {
     let sets = [r#"absent=["n7", "n9..n12"]"#, "expect={}", "workload.broadcast.time_limit=8s"];
     let sets = sets.iter().flat_map(|set| ["--set", set]);
     let workspace = Workspace::new();
-    let output = workspace.run(["run", "quickstart", "--trace", "t"].into_iter().chain(sets));
+    let output = workspace.run_verbose(["run", "quickstart", "--trace", "t"].into_iter().chain(sets));
     assert!(
         output.has_header("PASS", "quickstart: gossip under broadcast, 20 nodes, seed 7\n"),
         "{output:?}"

@@ -305,7 +305,7 @@ fn transcripts_and_traces_show_requests_to_services() {
         1.090000s  n1 -> c1      ok            read_ok 3
     "#]]
     .assert_eq(&run);
-    workspace.run(["run", "sums.json", "--trace", "trace"]);
+    workspace.run_verbose(["run", "sums.json", "--trace", "trace"]);
     assert_eq!(told("trace"), run);
 }
 

@@ -188,15 +188,21 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
 #[test]
 fn the_command_writes_a_smaller_scenario_that_fails_the_same_way() {
     let workspace = Workspace::new();
-    let output = workspace.run(["shrink", "lossy-without-repair", "--jobs", "1"]);
+    let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--jobs", "1"]);
     assert!(output.code == 0 && output.stdout.starts_with("broadcast: never arrived\n"), "{output:?}");
     for part in ["operations      50 -> 1", "nodes           25 -> 2", "no smaller one fails the same way"] {
         assert!(output.contains(part), "{part}: {output:?}");
     }
-    let ran = workspace.run(["run", "lossy-without-repair.small.json"]);
+    let ran = workspace.run_verbose(["run", "lossy-without-repair.small.json"]);
     assert!(ran.code == 0 && ran.stdout.starts_with("FAIL (as expected)"), "{ran:?}");
-    let again =
-        workspace.run(["shrink", "lossy-without-repair.small.json", "--jobs", "4", "--out", "again.json"]);
+    let again = workspace.run_verbose([
+        "shrink",
+        "lossy-without-repair.small.json",
+        "--jobs",
+        "4",
+        "--out",
+        "again.json",
+    ]);
     assert!(again.contains("operations      1 -> 1"), "{again:?}");
     let read = |name: &str| std::fs::read_to_string(workspace.path(name)).unwrap();
     let but_about = |text: String| text.lines().filter(|line| !line.contains("about")).collect::<String>();
@@ -209,7 +215,7 @@ fn test_shrinks_the_first_failure_on_request() {
     let workspace = Workspace::new();
     let hopeless = ["--set", "protocol.gossip.anti_entropy=null", "--set", "protocol.gossip.fanout=1"];
     let test = ["test", "-w", "broadcast", "--time-limit", "5", "--shrink"];
-    let many = workspace.run(test.into_iter().chain(hopeless).chain(["--seeds", "0..20"]));
+    let many = workspace.run_verbose(test.into_iter().chain(hopeless).chain(["--seeds", "0..20"]));
     assert!(many.code == 1 && many.contains("\nbroadcast: never arrived\n"), "{many:?}");
     assert!(many.contains("replay          ") && many.contains("-seed-0.small.json"), "{many:?}");
     let one = workspace.run(test.into_iter().chain(hopeless).chain(["--seed", "0", "--json"]));
@@ -226,7 +232,7 @@ fn links_do_not_name_removed_nodes() {
         "operations": [{ "at": "1s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }]
     }"#;
     let workspace = Workspace::with("deaf.json", deaf);
-    let output = workspace.run(["shrink", "deaf.json"]);
+    let output = workspace.run_verbose(["shrink", "deaf.json"]);
     assert!(output.code == 0 && output.contains("nodes           3 -> 2"), "{output:?}");
     let links = r#""links": [{ "from": ["n0"], "to": ["n1"], "loss": 1.0 }]"#;
     assert!(workspace.read("deaf.small.json").contains(links), "{}", workspace.read("deaf.small.json"));
@@ -235,7 +241,7 @@ fn links_do_not_name_removed_nodes() {
 #[test]
 fn the_result_is_printed_if_it_cannot_be_written() {
     let workspace = Workspace::new();
-    let output = workspace.run(["shrink", "lossy-without-repair", "--out", "/dev/full"]);
+    let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--out", "/dev/full"]);
     assert!(
         output.code == 74 && output.stderr.starts_with("error: /dev/full: cannot write the scenario: "),
         "{output:?}"
@@ -259,10 +265,10 @@ fn scenarios_that_cannot_be_shrunk_are_refused() {
         (vec!["lossy-without-repair", "--budget", "1"], 64, "250ms"),
         (vec!["nowhere.json"], 64, "no such file"),
     ] {
-        let output = workspace.run(std::iter::once("shrink").chain(args.iter().copied()));
+        let output = workspace.run_verbose(std::iter::once("shrink").chain(args.iter().copied()));
         assert!(output.code == code && output.stderr.contains(expected), "{args:?}: {output:?}");
     }
-    let output = workspace.run(["shrink", "lossy-without-repair", "--budget", "0s"]);
+    let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--budget", "0s"]);
     assert!(output.code == 0 && output.contains("the budget was used up"), "{output:?}");
 }
 
@@ -273,8 +279,8 @@ fn the_last_request_is_removed_if_the_run_fails_without_it() {
         "operations": [{ "at": "0s", "node": "n0", "request": { "type": "members" } }],
         "faults": [{ "at": "0s", "for": "10s", "fault": { "partition": [["n0"], ["rest"]] } }] }"#;
     let workspace = Workspace::with("split.json", scenario);
-    let output = workspace.run(["shrink", "split.json", "--out", "small.json"]);
+    let output = workspace.run_verbose(["shrink", "split.json", "--out", "small.json"]);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(workspace.read("small.json").contains(r#""operations": []"#), "{output:?}");
-    assert_eq!(workspace.run(["run", "small.json"]).digest().len(), 16);
+    assert_eq!(workspace.run_verbose(["run", "small.json"]).digest().len(), 16);
 }

@@ -3,7 +3,7 @@
 use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-const TEST: &str = "\"$RUMORMILL\" test --virtual --sockets";
+const TEST: &str = "\"$RUMORMILL\" test --verbose --virtual --sockets";
 const STORM: &str = "-w broadcast --node-count 3 --time-limit 3 --rate 4 --latency 20 --nemesis partition --nemesis-interval 1";
 
 /// Asserts that the nodes print these lines in a case of tests/fixtures/socket_cases.py.

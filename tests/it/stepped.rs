@@ -28,7 +28,7 @@ const ECHO: &str = r#"
 fn echo(workspace: &Workspace, options: &[&str], mistake: &str) -> CommandOutput {
     let test =
         ["test", "-w", "echo", "--node-count", "1", "--rate", "10", "--time-limit", "2", "--settle", "0"];
-    workspace.run(test.iter().chain(options).copied().chain([
+    workspace.run_verbose(test.iter().chain(options).copied().chain([
         "--virtual",
         "--bin",
         "sh",
@@ -59,7 +59,8 @@ fn a_failure_is_saved_shrunk_and_repeated_with_the_program() {
     assert!(output.contains("ended (exit status: 3); it wrote to stderr: out of ideas"), "{output:?}");
     assert!(output.contains(" -> 3\n"), "three requests are needed: {output:?}");
     let small = "failures/echo-sh-seed-0.small.json";
-    let again = workspace.run(["run", small, "--virtual", "--bin", "sh", "--", "-c", ECHO, "sh", "dies"]);
+    let again =
+        workspace.run_verbose(["run", small, "--virtual", "--bin", "sh", "--", "-c", ECHO, "sh", "dies"]);
     assert!(again.contains("out of ideas") && again.contains(" --bin sh --virtual -- -c "), "{again:?}");
 }
 
@@ -112,7 +113,7 @@ fn a_program_without_support_for_virtual_time_is_traced() {
     let run = || {
         let test = ["test", "-w", "echo", "--node-count", "2", "--rate", "1", "--time-limit", "60", "--json"];
         let program = ["--virtual", "--bin", "bash", "--", "-c", PLAIN];
-        Workspace::new().run(test.iter().chain(&program).copied())
+        Workspace::new().run_verbose(test.iter().chain(&program).copied())
     };
     let runs = [run(), run()];
     if skip_without(&[TRACING]) {
@@ -140,7 +141,7 @@ fn run_replying_with(workload: &str, fields: &str) -> Option<CommandOutput> {
     let test =
         ["test", "-w", workload, "--node-count", "2", "--rate", "5", "--time-limit", "4", "--settle", "0"];
     let program = ["--virtual", "--bin", "bash", "--", "-c", &node];
-    let output = Workspace::new().run(test.iter().chain(&program).copied());
+    let output = Workspace::new().run_verbose(test.iter().chain(&program).copied());
     (!skip_without(&[TRACING])).then_some(output)
 }
 
@@ -236,7 +237,7 @@ fn a_program_can_send_requests_before_it_answers_init() {
 fn output_without_a_newline_is_reported() {
     let test = ["test", "-w", "echo", "--node-count", "1", "--time-limit", "1", "--virtual", "--bin"];
     let program = ["sh", "--", "-c", "read -r line; printf hello; exec sleep 100"];
-    let output = Workspace::new().run(test.into_iter().chain(program));
+    let output = Workspace::new().run_verbose(test.into_iter().chain(program));
     let named = output.code == 1
         && output.contains("never answered init")
         && output.contains("without an end of line: hello");
@@ -301,7 +302,7 @@ fn unusual_messages_of_nodes_are_reported() {
         ("omits", 1, "messages"),
     ] {
         let workspace = Workspace::with("node.py", UNUSUAL);
-        let output = workspace.run([
+        let output = workspace.run_verbose([
             "test",
             "-w",
             "broadcast",
@@ -393,7 +394,7 @@ fn long_lines_are_read_completely() {
     let workspace = Workspace::with("node.py", UNUSUAL);
     workspace.write("long.json", scenario);
     let run = ["run", "long.json", "--virtual", "--bin", "python3", "--", "node.py", "as_all_do"];
-    let runs = [workspace.run(run), workspace.run(run)];
+    let runs = [workspace.run_verbose(run), workspace.run_verbose(run)];
     if skip_without(&[TRACING]) {
         return;
     }
@@ -453,7 +454,7 @@ fn a_forked_process_behaves_like_a_new_one() {
     let many = |own, more: &[&'static str]| {
         let test = ["test", "-w", "broadcast", "--node-count", "3", "--rate", "4", "--time-limit", "6"];
         let trouble = ["--nemesis", "partition,crash", "--nemesis-interval", "2", "--seeds", "0..2"];
-        workspace.run(test.into_iter().chain(trouble).chain(more.iter().copied()).chain(program(own)))
+        workspace.run_verbose(test.into_iter().chain(trouble).chain(more.iter().copied()).chain(program(own)))
     };
     let output = many("nothing", &["--shrink", "--budget", "1h"]);
     if skip_without(&[TRACING]) {
@@ -465,7 +466,7 @@ fn a_forked_process_behaves_like_a_new_one() {
     };
     // Most processes of the many runs were forked, but none of these.
     let small = "failures/broadcast-python3-seed-0.small.json";
-    let alone = workspace.run(["run", small].into_iter().chain(program("nothing")));
+    let alone = workspace.run_verbose(["run", small].into_iter().chain(program("nothing")));
     assert!(alone.code == 0 && digest(&alone).is_some(), "{alone:?}");
     assert_eq!(digest(&output), digest(&alone), "{output:?} {alone:?}");
     // Output that all forked processes have in common is not mistaken for constant output.
@@ -485,7 +486,7 @@ fn forked_processes_survive_the_replacement_of_their_parent() {
     let test = ["test", "-w", "broadcast", "--node-count", "3", "--topology", "total", "--time-limit", "20"];
     // Without the packages of this machine, which may open files before the node does.
     let program = ["--virtual", "--bin", "python3", "--", "-S", "node.py", "as_all_do"];
-    let output = workspace.run(test.into_iter().chain(program));
+    let output = workspace.run_verbose(test.into_iter().chain(program));
     // The node does not send values to others, but all nodes run to the end.
     assert!(skip_without(&[TRACING]) || !output.contains("ended (signal"), "{output:?}");
     assert!(skip_without(&[TRACING]) || output.contains("was acknowledged, but"), "{output:?}");

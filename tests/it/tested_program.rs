@@ -44,7 +44,7 @@ fn workspace() -> Workspace {
 }
 
 fn run(workspace: &Workspace, words: &str) -> CommandOutput {
-    workspace.run(words.split_whitespace())
+    workspace.run_verbose(words.split_whitespace())
 }
 
 #[test]

@@ -19,7 +19,7 @@ fn one_thread_gives_the_same_result_as_many() {
         &["why", "lossy-without-repair", "--samples", "4", "--grid", "2", "--jobs", "8"],
         &["shrink", "lossy-without-repair", "--jobs", "8", "--out", "small.json"],
     ] {
-        let (run_without_threads, many) = (run_without_threads(args), Workspace::new().run(args));
+        let (run_without_threads, many) = (run_without_threads(args), Workspace::new().run_verbose(args));
         assert_eq!(
             (run_without_threads.code, &run_without_threads.stdout),
             (many.code, &many.stdout),
@@ -53,7 +53,7 @@ fn run_traced(limit_of_files: u32, options: &str, program: &str) -> Option<Comma
         return None;
     }
     let output = Workspace::new().shell(&format!(
-        "ulimit -n {limit_of_files}; exec \"$RUMORMILL\" test --virtual --settle 1 {options} --bin python3 -- \"{FIXTURES}\"/{program}"
+        "ulimit -n {limit_of_files}; exec \"$RUMORMILL\" test --verbose --virtual --settle 1 {options} --bin python3 -- \"{FIXTURES}\"/{program}"
     ));
     (!skip_without(&[TRACING])).then_some(output)
 }
@@ -107,7 +107,7 @@ fn forbidden_system_calls_are_reported() {
         return;
     }
     let workspace = Workspace::with("node.py", ANSWERS_ADDRESS);
-    let test = "\"$RUMORMILL\" test -w echo --virtual --node-count 1 --rate 5 --time-limit 1 --settle 0 --bin python3 -- node.py";
+    let test = "\"$RUMORMILL\" test --verbose -w echo --virtual --node-count 1 --rate 5 --time-limit 1 --settle 0 --bin python3 -- node.py";
     let output = workspace.shell(test);
     if skip_without(&[TRACING]) {
         return;

@@ -7,7 +7,7 @@ const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 /// Tests a Python program of tests/fixtures under `broadcast`, with two nodes, and with these further options.
 fn broadcast(options: &str, program: &str) -> CommandOutput {
     Workspace::new().shell(&format!(
-        "exec \"$RUMORMILL\" test -w broadcast --node-count 2 --topology total --latency 5 --rate 5 --time-limit 1 --virtual \
+        "exec \"$RUMORMILL\" test --verbose -w broadcast --node-count 2 --topology total --latency 5 --rate 5 --time-limit 1 --virtual \
          {options} --bin python3 -- \"{FIXTURES}\"/{program}"
     ))
 }
@@ -37,7 +37,7 @@ fn virtual_time_ignores_cpu_time() {
 /// Returns the command that tests a source of tests/fixtures/id_sources.py.
 fn ids_command(options: &str, source: &str) -> String {
     format!(
-        "\"$RUMORMILL\" test -w unique-ids --node-count 2 --rate 3 --virtual {options} --bin python3 -- \"{FIXTURES}\"/id_sources.py {source}"
+        "\"$RUMORMILL\" test --verbose -w unique-ids --node-count 2 --rate 3 --virtual {options} --bin python3 -- \"{FIXTURES}\"/id_sources.py {source}"
     )
 }
 
@@ -84,7 +84,7 @@ fn run_bursts(pause: &str, bursts: &str) -> CommandOutput {
         (1..10).map(operation).collect::<Vec<_>>().join(", ")
     );
     Workspace::with("s.json", scenario).shell(&format!(
-        "\"$RUMORMILL\" run s.json --virtual --bin python3 -- \"{FIXTURES}\"/bursts.py {bursts}"
+        "\"$RUMORMILL\" run --verbose s.json --virtual --bin python3 -- \"{FIXTURES}\"/bursts.py {bursts}"
     ))
 }
 
@@ -133,7 +133,7 @@ fn the_random_device_of_cpp_and_the_time_stamp_counter_are_virtual() {
         }"#;
     let workspace = Workspace::with("node.cpp", source);
     assert_eq!(workspace.shell("c++ -mrdrnd node.cpp").code, 0);
-    let test = "\"$RUMORMILL\" test -w echo --node-count 1 --time-limit 1 --virtual --log-stderr --bin ./a.out --seed";
+    let test = "\"$RUMORMILL\" test --verbose -w echo --node-count 1 --time-limit 1 --virtual --log-stderr --bin ./a.out --seed";
     let [first, again, other] = [1, 1, 2].map(|seed| workspace.shell(&format!("{test} {seed}")));
     assert!(first.stderr == again.stderr && first.stderr != other.stderr, "{first:?} {again:?} {other:?}");
     assert!(first.contains("contains the instruction RDRAND"), "{first:?}");

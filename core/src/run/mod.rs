@@ -25,7 +25,7 @@ mod stats;
 pub mod strategy;
 mod summary;
 pub(crate) mod type_erasure;
-mod warnings;
+pub(crate) mod warnings;
 #[doc(hidden)]
 pub mod why;
 

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::Stats;
 use super::figures::push_common_metrics;
+use super::warnings::WarningTopic;
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -53,6 +54,9 @@ pub struct Summary {
     pub stories: Vec<String>,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
     pub warnings: Vec<String>,
+    /// The topic of each warning. It is filled in by the last step of a run.
+    #[doc(hidden)]
+    pub warning_topics: Vec<WarningTopic>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
@@ -296,6 +300,7 @@ impl WorkloadResult {
             evidence_table: EvidenceTable::default(),
             stories: Vec::new(),
             warnings,
+            warning_topics: Vec::new(),
             metrics,
             times,
             reached: Vec::new(),

@@ -20,6 +20,17 @@ use crate::sim::fault::{Busy, DiskFault, Fault, FaultKind, Nemesis, NemesisKind}
 use crate::sim::network::Latency;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
+/// What a warning is about, the most important first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WarningTopic {
+    /// The verdict leaves out some operations, nodes or rules.
+    LeftOut,
+    /// The nodes or their settings are questionable. Such a warning may also explain a failure.
+    Nodes,
+    /// A fault had no effect, or the network is not as intended.
+    Faults,
+}
+
 /// A warning about the faults, the network or the results of a run. `Display` writes its message.
 enum Warning<'a> {
     IneffectiveFault { index: usize, name: &'static str, cause: NoEffectCause },
@@ -30,6 +41,21 @@ enum Warning<'a> {
     FewResults { invoked: u64, answered: u64, dropped: u64 },
     NoRegion(NodeId),
     EndlessMessages(Idle),
+}
+
+impl Warning<'_> {
+    fn topic(&self) -> WarningTopic {
+        match self {
+            Warning::FewResults { .. } => WarningTopic::LeftOut,
+            Warning::EndlessMessages(_) => WarningTopic::Nodes,
+            Warning::IneffectiveFault { .. }
+            | Warning::NoNemesisFaults { .. }
+            | Warning::NoFaultsOfKind { .. }
+            | Warning::IneffectiveKind { .. }
+            | Warning::MissedDeviation { .. }
+            | Warning::NoRegion(_) => WarningTopic::Faults,
+        }
+    }
 }
 
 impl fmt::Display for Warning<'_> {
@@ -123,7 +149,9 @@ impl Summary {
     ///
     /// This is the last step of every engine, so it also fails a run in which nodes did not answer the final request.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
+        self.warning_topics.resize(self.warnings.len(), WarningTopic::Nodes);
         newer_warnings += self.check_coverage(scenario);
+        self.warning_topics.resize(self.warnings.len(), WarningTopic::LeftOut);
         let members = scenario.members();
         self.measure_idle(members.present_count());
         let peer_messages = self.counters.sent.saturating_sub(self.counters.services);
@@ -161,6 +189,7 @@ impl Summary {
             warnings.push(warning);
         }
         self.warnings.extend(warnings.iter().map(Warning::to_string));
+        self.warning_topics.extend(warnings.iter().map(Warning::topic));
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
         self.metrics.push((ALL_WARNINGS, Metric::Count(total)));

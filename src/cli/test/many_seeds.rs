@@ -4,32 +4,30 @@ use std::fmt::Write as _;
 use std::io::Write;
 use std::ops::Range;
 use std::path::Path;
+use std::time::Duration;
 
 use serde_json::json;
 
-use super::{Args, replay_command, shrink_if_requested};
+use super::failure::FollowUp;
+use super::{Args, VirtualTest, replay_command};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::cli::interrupt::Interrupt;
-use crate::cli::load::{self, LoadedScenario};
+use crate::cli::load;
 use crate::cli::page::{Annotations, rerun_for_page};
-use crate::cli::progress::ProgressBar;
+use crate::cli::progress::{ProgressBar, now};
 use crate::cli::save::FailingRun;
+use crate::cli::shrink::draw_sequence_diagram;
 use crate::cli::{CliResult, Failure, format_row, print};
-use crate::registry::Protocols;
+use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
+use crate::report::terminal::Terminal;
 use crate::report::{Overridden, Report};
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Column, Quantiles, distributions, in_json};
 use crate::sweep::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats, sweep};
 
-pub(super) fn test(
-    built_in: &Protocols,
-    args: &Args,
-    loaded: &LoadedScenario<'_>,
-    seeds: Range<u64>,
-    interrupt: &Interrupt,
-    out: &mut dyn Write,
-) -> CliResult {
+pub(super) fn test(test: &VirtualTest<'_>, seeds: Range<u64>, out: &mut dyn Write) -> CliResult {
+    let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;
     let (protocol, base) = (loaded.protocol(), &loaded.scenario);
     let columns = &load::table_columns(&args.figures, loaded, &[])?;
     let figures = &required_figures(base, columns);
@@ -38,30 +36,52 @@ pub(super) fn test(
         let scenario = with_seed(seed);
         let summary = protocol.run_for(&scenario, figures);
         let report = Report::new(&scenario, &summary, Overridden::Yes, "");
-        Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
+        let outcome = SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns);
+        Ok(Some(SeedRun::new(outcome, SeedDetails::new(&summary), summary)))
     };
     let requested_runs = seeds.end - seeds.start;
-    let stats = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
-    let first_failing = stats.first.as_ref().map(|(seed, _)| with_seed(*seed));
-    let mut failing = first_failing.as_ref().map(|scenario| FailingRun::new(protocol, scenario));
-    let save_result = failing.as_mut().map(|failing| failing.save(interrupt)).transpose();
-    let path = save_result.as_ref().ok().and_then(Option::as_deref);
-    print_summary(args.json, base, &stats, columns, requested_runs, path, out)?;
-    if let Err(interrupted) = check_complete(&stats, requested_runs) {
-        return save_result.and(Err(interrupted));
-    }
-    if let (Some(failing), Some(path)) = (&mut failing, path) {
-        if !args.json {
-            print(out, &failing.check_repeatability(interrupt)?.describe())?;
+    let (tally, example) = run_seeds(seeds.clone(), args.jobs, interrupt, &run_seed)?;
+    let (stats, report) =
+        (&tally.stats, SeedsReport { scenario: base, tally: &tally, columns, requested_runs });
+    let scenario = with_seed(example.as_ref().map_or(seeds.start, |(seed, _)| *seed));
+    let mut failing = stats.first.as_ref().map(|_| FailingRun::new(protocol, &scenario));
+    let complete = check_complete(stats, requested_runs);
+    let example = example.filter(|_| !args.json && !terminal.is_verbose());
+    let example =
+        example.as_ref().map(|(_, summary)| (summary, Report::new(&scenario, summary, Overridden::Yes, "")));
+    let follow_up = match (&example, &mut failing) {
+        (Some((summary, first_failure)), Some(failing)) if complete.is_ok() => {
+            let diagram = |_| draw_sequence_diagram(protocol, &scenario, summary);
+            let findings = Findings { seeds: Some(report), diagram: Some(&diagram), ..Findings::default() };
+            let follow_up = test.explain_failure(failing, first_failure, findings, out)?;
+            print(out, &format_requested_figures(args, terminal, report))?;
+            Some(follow_up)
         }
-        shrink_if_requested(built_in, args, failing, path, interrupt, out)?;
+        (example, failing) => {
+            let saved = failing.as_mut().map(|failing| failing.save(interrupt)).transpose();
+            let path = saved.as_ref().ok().and_then(Option::as_deref);
+            match example {
+                Some((_, example)) => test.report_without_follow_up(example, report, path, out)?,
+                None => print(out, &format_summary(args, terminal, report, path, now() - test.started_at))?,
+            }
+            print(out, &format_requested_figures(args, terminal, report))?;
+            match (failing, saved) {
+                (_, Err(error)) => Some(FollowUp { status: Err(error), has_small_page: false }),
+                (Some(failing), Ok(Some(path))) if complete.is_ok() => {
+                    Some(test.follow_up_in_full(failing, &path, out)?)
+                }
+                (_, Ok(_)) => None,
+            }
+        }
+    };
+    let FollowUp { status, has_small_page } =
+        follow_up.unwrap_or(FollowUp { status: Ok(()), has_small_page: false });
+    if complete.is_ok() && !has_small_page && !interrupt.is_set() {
+        // The page shows the first failure, or else the first unknown verdict, or else the first seed.
+        let replay = replay_command(scenario.seed);
+        rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
-    // The page shows the first failure, or else the first unknown verdict, or else the first seed.
-    let unknown = stats.first_unknown.as_ref().map(|(seed, _)| with_seed(*seed));
-    let scenario = first_failing.or(unknown).unwrap_or_else(|| with_seed(seeds.start));
-    let replay = replay_command(scenario.seed);
-    rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
-    save_result.map(|_| stats.exit_code())
+    status.and(complete).map(|()| stats.exit_code())
 }
 
 /// Returns the names of all figures that the outcome of a seed depends on.
@@ -74,38 +94,80 @@ fn required_figures<'a>(scenario: &'a Scenario, columns: &'a [Column]) -> Vec<&'
     names
 }
 
-/// Runs seeds in parallel, and counts their outcomes. A seed for which `run_seed` returns `None` was interrupted, and is not counted.
-pub(super) fn run_seeds(
+/// The result of one seed. `T` is what the report needs to explain the run.
+pub(super) struct SeedRun<T> {
+    outcome: SeedOutcome,
+    details: SeedDetails,
+    /// `None` if the run passes.
+    run: Option<Box<T>>,
+}
+
+impl<T> SeedRun<T> {
+    pub(super) fn new(outcome: SeedOutcome, details: SeedDetails, run: T) -> SeedRun<T> {
+        SeedRun { run: outcome.reason.is_some().then(|| Box::new(run)), outcome, details }
+    }
+}
+
+/// Runs one seed. Returns `None` if a signal interrupted the run.
+type RunSeed<'a, T> = &'a (dyn Fn(u64) -> Result<Option<SeedRun<T>>, Failure> + Sync);
+
+/// Runs seeds in parallel, and counts their outcomes. Also returns the seed and the run of the first failure, or else of the first
+/// unknown verdict.
+pub(super) fn run_seeds<T: Send>(
     seeds: Range<u64>,
     jobs: Option<usize>,
     interrupt: &Interrupt,
-    run_seed: &(dyn Fn(u64) -> Result<Option<SeedOutcome>, Failure> + Sync),
-) -> Result<SeedStats, Failure> {
-    let (mut stats, mut bar) = (SeedStats::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
+    run_seed: RunSeed<'_, T>,
+) -> Result<(SeedTally, Option<(u64, T)>), Failure> {
+    let (mut tally, mut bar) = (SeedTally::default(), ProgressBar::new("seeds", seeds.end - seeds.start, 0));
+    let mut example = None;
     let jobs = jobs.unwrap_or_else(crate::base::thread_pool::core_count);
-    sweep(seeds, jobs, interrupt.flag(), run_seed, |outcome| {
-        outcome.iter().for_each(|outcome| stats.add(outcome));
-        bar.show(stats.runs, Some(stats.failures));
+    sweep(seeds, jobs, interrupt.flag(), run_seed, |result| {
+        if let Some(SeedRun { outcome, details, run }) = result {
+            let is_first_failure = !outcome.is_unknown && tally.stats.first.is_none();
+            if let Some(run) = run.filter(|_| is_first_failure || example.is_none()) {
+                example = Some((outcome.seed, *run));
+            }
+            tally.add(&outcome, &details);
+        }
+        bar.show(tally.stats.runs, Some(tally.stats.failures));
         Ok(())
     })?;
-    Ok(stats)
+    Ok((tally, example))
 }
 
-/// Prints the summary, unless no seed was run.
-pub(super) fn print_summary(
-    as_json: bool,
-    scenario: &Scenario,
-    stats: &SeedStats,
-    columns: &[Column],
-    requested_runs: u64,
+/// Formats the summary of all seeds: as JSON, with all figures, or as the short report of a pass. Returns "" if no seed was run.
+pub(super) fn format_summary(
+    args: &Args,
+    terminal: Terminal,
+    report: SeedsReport<'_>,
     saved_path: Option<&Path>,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    match (stats.runs, as_json) {
-        (0, _) => Ok(()),
-        (_, true) => print(out, &format_json(scenario, stats, columns, requested_runs)),
-        (_, false) => print(out, &format_summary(scenario, stats, columns, requested_runs, saved_path)),
+    elapsed: Duration,
+) -> String {
+    if report.tally.stats.runs == 0 {
+        String::new()
+    } else if args.json {
+        format_json(report)
+    } else if terminal.is_verbose() {
+        format_in_full(report, saved_path)
+    } else {
+        report.pass_text(terminal, elapsed)
     }
+}
+
+/// Returns the table that `--figures` adds to a short report, or "".
+pub(super) fn format_requested_figures(args: &Args, terminal: Terminal, report: SeedsReport<'_>) -> String {
+    if args.figures.is_empty() || args.json || terminal.is_verbose() {
+        String::new()
+    } else {
+        format_table(report)
+    }
+}
+
+/// Returns the distribution of each figure over the seeds after an empty line, or "" if there is none.
+fn format_table(SeedsReport { tally: SeedTally { stats, .. }, columns, .. }: SeedsReport<'_>) -> String {
+    let table = distributions(columns, &stats.values, &format!("over {}", format_count(stats.runs, "seed")));
+    if table.is_empty() { table } else { format!("\n{table}") }
 }
 
 /// Returns an error if not all requested seeds were run.
@@ -129,14 +191,9 @@ fn format_conclusion(stats: &SeedStats, requested_runs: u64) -> String {
     }
 }
 
-/// Returns the summary as text.
-fn format_summary(
-    scenario: &Scenario,
-    stats: &SeedStats,
-    columns: &[Column],
-    requested_runs: u64,
-    saved_path: Option<&Path>,
-) -> String {
+/// Returns the summary with all figures.
+fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String {
+    let (SeedsReport { scenario, requested_runs, .. }, stats) = (report, &report.tally.stats);
     let verdict = stats.verdicts().headline(requested_runs);
     let workload = &scenario.workload;
     let nodes = format_count(scenario.members().present_count().into(), "node");
@@ -148,7 +205,7 @@ fn format_summary(
     );
     let heading = [format!("{verdict}  {}", format_conclusion(stats, requested_runs)), totals_line];
     let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
-    if let (count, Some(warning)) = &stats.warned {
+    for (count, warning) in report.tally.warnings() {
         let line = format!("WARN in {count} of {} seeds, first: {}", stats.runs, printable(warning));
         _ = writeln!(text, "{}\n", wrapped(&line, 5));
     }
@@ -178,11 +235,11 @@ fn format_summary(
         row("first unknown", format!("seed {seed}: {}", printable(reason)));
         text += &format_row("replay", &replay_command(*seed));
     }
-    let table = distributions(columns, &stats.values, &format!("over {}", format_count(stats.runs, "seed")));
-    if table.is_empty() { text } else { format!("{text}\n{table}") }
+    text + &format_table(report)
 }
 
-fn format_json(scenario: &Scenario, stats: &SeedStats, columns: &[Column], requested_runs: u64) -> String {
+fn format_json(report: SeedsReport<'_>) -> String {
+    let (SeedsReport { scenario, columns, requested_runs, .. }, stats) = (report, &report.tally.stats);
     let Rate { estimate, low, high } = stats.failure_rate();
     let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
     let mut json = json!({

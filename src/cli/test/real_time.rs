@@ -2,16 +2,19 @@
 
 use std::io::Write;
 use std::ops::Range;
+use std::time::Instant;
 
 use rumormill_core::internal::ProblemKind;
 
-use super::{Args, many_seeds, replay_command};
+use super::many_seeds::{self, SeedRun};
+use super::{Args, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::RunPage;
 use crate::cli::program::spawn_failure;
+use crate::cli::progress::now;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
 use crate::process::is_caused_by_slowness;
@@ -20,7 +23,9 @@ use crate::process::{
     Program, RealTimeResult, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts,
     with_stories,
 };
-use crate::report::{ColourMode, Overridden, Report};
+use crate::report::short::{Findings, SeedDetails, SeedsReport};
+use crate::report::terminal::{Row, Terminal};
+use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::Observer;
@@ -42,6 +47,7 @@ struct RealTimeTest<'a> {
     loaded: &'a LoadedScenario<'a>,
     nodes: Vec<NodeId>,
     interrupt: Interrupt,
+    terminal: Terminal,
 }
 
 struct RecordedRun {
@@ -50,12 +56,12 @@ struct RecordedRun {
 }
 
 /// Runs the program in real time. `--seeds` runs many seeds in parallel and prints a summary. Otherwise the seeds run one after the
-/// other, each with a full report, until one fails.
+/// other, each with its report, until one fails.
 pub(super) fn test(
     args: &Args,
     loaded: &LoadedScenario<'_>,
     seeds: Range<u64>,
-    colours: ColourMode,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     args.bin.check_nodes()?;
@@ -81,16 +87,16 @@ pub(super) fn test(
     document.get::<()>(&protocol_key).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
     let nodes = args.bin.nodes(args.node_count);
-    let test = RealTimeTest { args, loaded, nodes, interrupt };
+    let test = RealTimeTest { args, loaded, nodes, interrupt, terminal };
     if args.seeds.is_some() {
         return test.test_many_seeds(seeds, out);
     }
     // A single seed gives a range of length 1, except `u64::MAX`, whose range is empty because the end saturates.
     if seeds.end - seeds.start <= 1 {
-        return test.test_one_seed(seeds.start, None, colours, out);
+        return test.test_one_seed(seeds.start, None, out);
     }
     for seed in seeds {
-        let code = test.test_one_seed(seed, Some(seed), colours, out)?;
+        let code = test.test_one_seed(seed, Some(seed), out)?;
         if code != 0 {
             return Ok(code);
         }
@@ -158,17 +164,12 @@ impl RealTimeTest<'_> {
         Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording }))
     }
 
-    /// Runs one seed, and prints the full report. With a `log_seed`, the nodes log to the subfolder `seed-N` of `--logs`.
-    fn test_one_seed(
-        &self,
-        seed: u64,
-        log_seed: Option<u64>,
-        colours: ColourMode,
-        out: &mut dyn Write,
-    ) -> CliResult {
+    /// Runs one seed, and prints its report. With a `log_seed`, the nodes log to the subfolder `seed-N` of `--logs`.
+    fn test_one_seed(&self, seed: u64, log_seed: Option<u64>, out: &mut dyn Write) -> CliResult {
         let Args { html, trace, .. } = self.args;
         let (trace, scenario) = (trace.as_deref(), &self.scenario(seed));
         let program = self.args.bin.program(log_seed)?;
+        let started_at = now();
         let mut tracer = tracing::begin_trace(trace, scenario)?;
         let result = self.run(seed, &program, &mut tracer)?;
         let out = &mut *tracing::choose_report_writer(trace, out);
@@ -184,7 +185,9 @@ impl RealTimeTest<'_> {
         }
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
-        print(out, &self.args.format_report(&report, colours))?;
+        let text = self.args.format_report(&report, self.terminal, started_at);
+        print(out, &text.unwrap_or_else(|| self.explain_failure(&report, None, started_at)))?;
+        print(out, &self.args.format_edn(&report))?;
         let report_summary = report.to_summary();
         let trace_result = tracing::end_trace(tracer, trace, Some((summary.ended, &report_summary)));
         let page_result = RunPage::new(scenario, &recording, &report_summary).write(html);
@@ -214,13 +217,43 @@ impl RealTimeTest<'_> {
                 return Ok(None);
             };
             let report = Report::new(&scenario, &summary, Overridden::Yes, "");
-            Ok(Some(SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns)))
+            let outcome = SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns);
+            Ok(Some(SeedRun::new(outcome, SeedDetails::new(&summary), summary)))
         };
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
-        let counts = many_seeds::run_seeds(seeds, Some(jobs), &self.interrupt, &run_seed)?;
-        many_seeds::print_summary(self.args.json, &base, &counts, columns, requested, None, out)?;
-        many_seeds::check_complete(&counts, requested).map(|()| counts.exit_code())
+        let started_at = now();
+        let (tally, example) = many_seeds::run_seeds(seeds, Some(jobs), &self.interrupt, &run_seed)?;
+        let report = SeedsReport { scenario: &base, tally: &tally, columns, requested_runs: requested };
+        let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
+            Some((seed, summary)) => {
+                let scenario = self.scenario(seed);
+                self.explain_failure(
+                    &Report::new(&scenario, &summary, Overridden::Yes, ""),
+                    Some(report),
+                    started_at,
+                )
+            }
+            None => many_seeds::format_summary(self.args, self.terminal, report, None, now() - started_at),
+        };
+        print(out, &(text + &many_seeds::format_requested_figures(self.args, self.terminal, report)))?;
+        many_seeds::check_complete(&tally.stats, requested).map(|()| tally.stats.exit_code())
+    }
+
+    /// Returns the short report of a run that does not pass.
+    fn explain_failure(
+        &self,
+        report: &Report<'_>,
+        seeds: Option<SeedsReport<'_>>,
+        started_at: Instant,
+    ) -> String {
+        let next = match report.has_crash() {
+            true => "add --log-stderr for all that the nodes write",
+            false => "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk",
+        };
+        let commands = vec![Row::command("rerun", &replay_command(report.seed())), Row::text("next", next)];
+        let findings = Findings { seeds, commands, elapsed: now() - started_at, ..Findings::default() };
+        report.failure_text(self.terminal, &findings)
     }
 }

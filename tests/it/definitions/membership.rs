@@ -351,6 +351,6 @@ fn the_report_says_that_a_late_node_was_listed_before_it_joined() {
         "name": "join", "nodes": 10, "protocol": { "heartbeat": { "timeout": "60s" } },
         "workload": { "membership": { "time_limit": "40s" } }, "faults": [{ "at": "20s", "fault": { "join": ["n9"] } }]
     });
-    let output = Workspace::with("join.json", scenario.to_string()).run(["run", "join.json"]);
+    let output = Workspace::with("join.json", scenario.to_string()).run_verbose(["run", "join.json"]);
     assert!(output.stdout.contains("already listed before: 1"), "{output:?}");
 }

@@ -210,7 +210,7 @@ run(setup)
         let workspace = Workspace::with("gossip_node.py", std::fs::read(library).unwrap());
         workspace.write("node.py", PROGRAM.replace("ENCODED", encoded).replace("DECODED", decoded));
         let options = "test -w g-set --virtual --node-count 3 --rate 5 --time-limit 5 --latency 20 --json --bin python3 -- node.py";
-        let output = workspace.run(options.split(' '));
+        let output = workspace.run_verbose(options.split(' '));
         assert_eq!(output.code, 0, "{output:?}");
         let figures = &output.json()["figures"];
         assert_eq!(figures["reach"], 1.0, "the final reads show all values");

@@ -126,7 +126,7 @@ fn all_kinds_in_the_help_are_accepted() {
 fn shrink_reports_if_a_smaller_scenario_needs_fewer_deviations() {
     let workspace = Workspace::with("weak.json", WEAK);
     let kept = explore(&workspace, "--kinds lose").row("written").to_owned();
-    let small = workspace.run(["shrink", &kept]);
+    let small = workspace.run_verbose(["shrink", &kept]);
     assert_eq!(small.row("deviations"), "2 -> 1 (fewer are enough in a smaller scenario)", "{small:?}");
 }
 
@@ -217,14 +217,14 @@ fn an_unused_deviation_is_reported_and_removed_by_shrink() {
     let text = workspace.read(&kept);
     assert!(text.contains(lost), "{text}");
     workspace.write("edited.json", text.replace(lost, &format!("{lost}, {never}")));
-    let output = workspace.run(["run", "edited.json"]);
+    let output = workspace.run_verbose(["run", "edited.json"]);
     assert!(
         output.contains(
             "deviations[1] had no effect: its message or input did not occur (lose n1 -> n2 at 1.500s)"
         ),
         "{output:?}"
     );
-    let small = workspace.run(["shrink", "edited.json"]);
+    let small = workspace.run_verbose(["shrink", "edited.json"]);
     assert!(small.code == 0 && !workspace.read("edited.small.json").contains("1.5s"), "{small:?}");
 }
 

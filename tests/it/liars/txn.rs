@@ -156,7 +156,7 @@ fn the_report_of_a_pass_says_what_a_model_leaves_out() {
     let workspace = crate::program::Workspace::new();
     let report = |model: &str| {
         workspace.shell(&format!(
-            "$RUMORMILL test -w txn-rw-register -p txn-rw-register --time-limit 2 --consistency-models {model}"
+            "$RUMORMILL test --verbose -w txn-rw-register -p txn-rw-register --time-limit 2 --consistency-models {model}"
         ))
     };
     assert!(report("read-atomic").in_one_line().contains("reads that show only a part of a transaction"));

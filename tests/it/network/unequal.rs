@@ -354,7 +354,7 @@ fn shrinking_keeps_only_the_keys_that_cause_a_failure() {
     merge(&mut scenario, &json!({ "network": { "longest": "100kB" } }));
     let workspace = Workspace::new();
     workspace.write("x.json", scenario.to_string());
-    let report = workspace.run("shrink x.json --out small.json".split(' ')).stdout;
+    let report = workspace.run_verbose("shrink x.json --out small.json".split(' ')).stdout;
     assert!(report.contains("exceeded network.longest"), "{report}");
     let small: Value = serde_json::from_str(&workspace.read("small.json")).unwrap();
     assert_eq!(small["network"], json!({ "longest": "100kB" }));
@@ -393,7 +393,7 @@ fn many_seeds_on_one_random_graph_say_so() {
         (format!("{sweep} --set topology={random} --set topology_seed=run"), false),
         (format!("test -w broadcast --seeds 0..2 --time-limit 2 --topology {random}"), true),
     ] {
-        let report = workspace.run(command.split(' ')).stdout;
+        let report = workspace.run_verbose(command.split(' ')).stdout;
         assert!(report.contains("failure rate"), "{command}");
         assert_eq!(report.contains("share one random graph"), is_shared, "{command}\n{report}");
     }
@@ -439,7 +439,7 @@ fn programs_get_real_texts_whose_copies_are_counted() {
     let program = crate::support::root().join("examples/forwards_once.py");
     std::fs::copy(program, workspace.path("node.py")).unwrap();
     let command = "test -w broadcast --bin ./node.py --virtual --topology total --node-count 4 --latency 10 --time-limit 3 --json";
-    let output = workspace.run(format!("{command} --size 10kB --set expect.rmr=3").split(' '));
+    let output = workspace.run_verbose(format!("{command} --size 10kB --set expect.rmr=3").split(' '));
     let report: Value = serde_json::from_str(&output.stdout).unwrap();
     let figure = |name: &str| report["figures"][name].as_f64().unwrap();
     // Each of the 4 nodes sends a value to 3 others, and 3 of these 12 copies are new.
@@ -448,6 +448,6 @@ fn programs_get_real_texts_whose_copies_are_counted() {
         (120_000.0..122_000.0).contains(&figure("bytes_per_value")) && report["as_expected"] == true,
         "{report}"
     );
-    let too_large = workspace.run(format!("{command} --size 2MB").split(' ')).stderr;
+    let too_large = workspace.run_verbose(format!("{command} --size 2MB").split(' ')).stderr;
     assert!(too_large.contains("--size") && too_large.contains("at most 1MB"), "{too_large}");
 }

@@ -42,7 +42,7 @@ fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
         ["--timeout", "0.2", "--time-limit", "4", "--settle", "0", "--trace", "t.jsonl", "--set", &faults];
     let program = ["--bin", "python3", "--", "node.py"];
     let output: CommandOutput =
-        workspace.run(test.into_iter().chain(rest).chain(more.iter().copied()).chain(program));
+        workspace.run_verbose(test.into_iter().chain(rest).chain(more.iter().copied()).chain(program));
     if more.contains(&"--virtual") && skip_without(&[crate::program::TRACING]) {
         return None;
     }

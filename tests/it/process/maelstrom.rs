@@ -15,7 +15,7 @@ const LOGS_MESSAGES: &str = r#"
 
 fn test(args: &[&str], program: &[&str]) -> CommandOutput {
     let quick = ["test", "--time-limit", "1", "--settle", "0", "--timeout", "0.5"];
-    Workspace::new().run(quick.iter().chain(args).chain(&["--bin"]).chain(program).copied())
+    Workspace::new().run_verbose(quick.iter().chain(args).chain(&["--bin"]).chain(program).copied())
 }
 
 /// Returns the messages that nodes received, in order.
@@ -182,7 +182,7 @@ fn failures_on_an_overloaded_machine_are_unknown() {
     let test =
         ["test", "-w", "echo", "--node-count", "1", "--rate", "20", "--time-limit", "1", "--settle", "0"];
     let is_unknown = |_| {
-        let output = workspace.run(test.into_iter().chain(["--bin", "python3", "node.py"]));
+        let output = workspace.run_verbose(test.into_iter().chain(["--bin", "python3", "node.py"]));
         output.code == 2 && output.contains("this machine was too busy for a reliable verdict")
     };
     // The busy processes may begin too late for a run of one second.
@@ -198,7 +198,9 @@ fn run_unusual_node(way: &str, workload: &str) -> Vec<CommandOutput> {
     let test = ["test", "-w", workload, "--node-count", "2", "--concurrency", "4", "--rate", "20"];
     let rest = ["--time-limit", "1", "--settle", "0", "--bin", "python3"];
     let run = |more: &[&'static str]| {
-        workspace.run(test.into_iter().chain(rest).chain(more.iter().copied()).chain(["--", "node.py", way]))
+        workspace.run_verbose(
+            test.into_iter().chain(rest).chain(more.iter().copied()).chain(["--", "node.py", way]),
+        )
     };
     if skip_without(&[crate::program::TRACING]) {
         vec![run(&[])]
@@ -285,7 +287,7 @@ fn a_lost_value_is_explained_in_real_time_too() {
     let run = ["test", "-w", "broadcast", "--node-count", "3", "--time-limit", "1", "--settle", "0.5"];
     let cut = ["--nemesis", "partition", "--nemesis-interval", "20", "--rate", "20", "--bin", RUMORMILL];
     let node = ["--", "serve", "gossip", "--set", "anti_entropy=null"];
-    let output = Workspace::new().run(run.iter().chain(&cut).chain(&node).copied());
+    let output = Workspace::new().run_verbose(run.iter().chain(&cut).chain(&node).copied());
     assert_eq!(output.code, 1, "{output:?}");
     assert!(output.contains("  last message dropped: n"), "{output:?}");
     assert!(output.contains("the link was cut by faults[0], a partition"), "{output:?}");

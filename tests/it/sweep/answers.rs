@@ -25,9 +25,9 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
         );
     }
     for command in [
-        "run quickstart",
-        "run small.json --seed 1",
-        "test -w lin-kv --time-limit 5",
+        "run quickstart --verbose",
+        "run small.json --seed 1 --verbose",
+        "test -w lin-kv --time-limit 5 --verbose",
         "sweep small.json --seeds 0..8 --vary network.loss=0,0.5",
         "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 --vary protocol.gossip.fanout=1,4",
         "compare gossip:fanout=4,anti_entropy=1000000000000ns flood --nodes 5 --time-limit 2s",
@@ -92,7 +92,7 @@ fn bytes_are_shown_and_failures_on_the_page_keep_their_settings() {
 fn the_short_form_of_a_protocol_equals_its_json() {
     let workspace = workspace();
     let (short, json) = ("gossip:anti_entropy=2s,fanout=1", r#"{"gossip":{"anti_entropy":"2s","fanout":1}}"#);
-    let digest = |command: String| run(&workspace, &command).row("digest").to_owned();
+    let digest = |command: String| run(&workspace, &format!("{command} --verbose")).row("digest").to_owned();
     assert_eq!(
         digest(format!("run small.json --set protocol={short}")),
         digest(format!("run small.json --set protocol={json}"))

@@ -1,0 +1,282 @@
+//! The short report of a run that fails, misses an expectation or has no verdict.
+//!
+//! The cause comes first: what a program wrote to stderr, or a diagram of the evidence. A terminal shows the end of a report, so the
+//! verdict is repeated there with its sentence, above the commands.
+
+use std::time::Duration;
+
+use super::pass::warning_rows;
+use super::{SeedsReport, describe_cost, describe_subject, format_figure};
+use crate::base::figure::{Figure, Unit};
+use crate::base::hash::IndexSet;
+use crate::base::text::{format_count, printable, truncate_chars};
+use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
+use crate::report::{FIXED_BUG_ADVICE, Report, describe_missed_bounds, sentence, warnings};
+use crate::run::Summary;
+use crate::scenario::Scenario;
+use crate::workload::{Metric, Problem, Verdict};
+
+/// The length that the report of a small run aims at, in lines. Its diagram can show the whole failure, so it gets more room.
+const SMALL_RUN_LINES: usize = 29;
+/// The length that the report of a large run aims at, in lines.
+const LARGE_RUN_LINES: usize = 23;
+/// Minimum height of a diagram, in lines, however long the rest of the report is.
+const MIN_DIAGRAM_LINES: usize = 8;
+/// Maximum number of requests of a small run.
+const MAX_SMALL_RUN_REQUESTS: usize = 12;
+/// Maximum length of the text of a problem, in characters.
+const MAX_PROBLEM_CHARS: usize = 600;
+/// Maximum number of steps of a cycle that are listed. Shrunk cycles have two to four.
+const MAX_STEPS: usize = 8;
+/// Maximum number of warnings, of missed expectations, and of other kinds of problems.
+const MAX_ITEMS: usize = 3;
+
+/// Draws the diagram of a run in at most this many lines. Returns "" if there is nothing to draw.
+pub(crate) type Diagram<'a> = &'a dyn Fn(usize) -> String;
+
+/// What a command knows about a failure, besides the report of the run.
+#[derive(Default)]
+pub(crate) struct Findings<'a> {
+    /// The result of all seeds, if the run is the first of them that does not pass.
+    pub(crate) seeds: Option<SeedsReport<'a>>,
+    /// The original run, if the run is the result of shrinking.
+    pub(crate) shrunk_from: Option<(&'a Scenario, &'a Summary)>,
+    pub(crate) diagram: Option<Diagram<'a>>,
+    /// What further runs have shown, such as that the program is not deterministic.
+    pub(crate) remarks: Vec<Row>,
+    /// The last rows: files, and commands to go on with.
+    pub(crate) commands: Vec<Row>,
+    /// The real time that the command has taken.
+    pub(crate) elapsed: Duration,
+}
+
+/// Returns a few words for the reason why a run does not pass, such as "value lost".
+pub(super) fn name_problem(summary: &Summary) -> String {
+    match (summary.problems.first(), summary.verdict) {
+        (_, Verdict::Pass) => "expectation missed".to_owned(),
+        (Some(problem), _) => problem.title().to_owned(),
+        (None, _) => String::new(),
+    }
+}
+
+impl Report<'_> {
+    /// Returns whether the run is so small that shrinking would not make it easier to understand.
+    fn is_small_run(&self) -> bool {
+        self.scenario.operations.as_ref().is_some_and(|requests| requests.len() <= MAX_SMALL_RUN_REQUESTS)
+    }
+
+    /// Returns whether the run fails or misses a bound, and is not small yet.
+    pub(crate) fn is_worth_shrinking(&self) -> bool {
+        self.summary.verdict != Verdict::Unknown
+            && self.summary.fingerprint(self.scenario).is_some()
+            && !self.is_small_run()
+    }
+
+    /// Returns whether a program has exited, or did not start.
+    pub(crate) fn has_crash(&self) -> bool {
+        self.summary.aborts
+    }
+
+    pub(crate) fn seed(&self) -> u64 {
+        self.scenario.seed
+    }
+
+    /// Returns the short report of a run that is not a [plain pass](Report::is_plain_pass).
+    pub(crate) fn failure_text(&self, terminal: Terminal, findings: &Findings<'_>) -> String {
+        let is_small = self.is_small_run() || findings.shrunk_from.is_some();
+        let excerpt = self.format_stderr(terminal);
+        // A missed bound has no evidence. The stderr of a crashed program says more than a part of a large run.
+        let is_drawn = match self.summary.verdict {
+            Verdict::Fail => is_small || excerpt.is_empty(),
+            Verdict::Pass | Verdict::Unknown => findings.shrunk_from.is_some(),
+        };
+        let diagram = findings.diagram.filter(|_| is_drawn).map_or_else(String::new, |draw| {
+            // The diagram has the same height in every terminal. One line stands for it while the rest is measured.
+            let other_lines = self.lay_out(Terminal::PIPE, findings, "|", &excerpt).lines().count() - 1;
+            let total = if is_small { SMALL_RUN_LINES } else { LARGE_RUN_LINES };
+            draw(total.saturating_sub(other_lines).max(MIN_DIAGRAM_LINES))
+        });
+        self.lay_out(terminal, findings, &diagram, &excerpt)
+    }
+
+    fn lay_out(&self, terminal: Terminal, findings: &Findings<'_>, diagram: &str, excerpt: &str) -> String {
+        let mut screen = Screen::new(terminal);
+        let verdict = self.displayed_verdict();
+        // Shrinking writes the failure into `expect`, but the user did not expect it.
+        let remark = if findings.shrunk_from.is_some() { String::new() } else { self.verdict_remark() };
+        let seeds = findings.seeds.filter(|seeds| seeds.requested_runs > 1);
+        let seed = if seeds.is_some() { String::new() } else { format!("seed {}", self.scenario.seed) };
+        let count = seeds.map_or_else(String::new, |seeds| seeds.describe_count());
+        let name =
+            if self.summary.verdict == Verdict::Fail { name_problem(self.summary) } else { String::new() };
+        let heading = join_facts([count, name, describe_subject(self.scenario), seed]);
+        let (origin, sentence) = (self.describe_origin(findings), self.describe_first_problem());
+        if diagram.is_empty() && excerpt.is_empty() {
+            screen.verdict_with_sentence(
+                verdict,
+                &remark,
+                &heading,
+                format!("{origin} {sentence}").trim_start(),
+            );
+        } else {
+            screen.verdict_with_sentence(verdict, &remark, &heading, &origin);
+            for part in [diagram, excerpt] {
+                screen.blank();
+                screen.verbatim(part);
+            }
+            screen.blank();
+            screen.verdict(verdict, &sentence);
+        }
+        screen.blank();
+        for step in self.steps_of_first_problem().iter().take(MAX_STEPS) {
+            screen.row("because", &step.text);
+        }
+        for text in self.missed_expectations(findings) {
+            screen.marked_row(Style::Bad, "expected", &text);
+        }
+        screen.add_rows(self.other_problems_row());
+        screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
+        screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
+        screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
+        screen.add_rows(self.digest_row());
+        screen.add_rows(findings.remarks.iter().chain(&findings.commands).cloned());
+        let cost = describe_cost(terminal, findings.elapsed);
+        screen.add_rows((!cost.is_empty()).then(|| Row::text("took", &cost)));
+        screen.finish()
+    }
+
+    /// Says which run the report is about: the first of many seeds, or what is left of a large run. It also counts lost values.
+    fn describe_origin(&self, findings: &Findings<'_>) -> String {
+        let (scenario, summary) = findings.shrunk_from.unwrap_or((self.scenario, self.summary));
+        let count = |name| summary.metric(name).and_then(Metric::as_f64).unwrap_or_default();
+        let is_about_values = summary.problems.first().is_some_and(|problem| problem.value.is_some());
+        let mut sentences = Vec::new();
+        if is_about_values && count("lost") > 1.0 {
+            let (lost, total) = (count("lost"), count("acknowledged"));
+            sentences.push(format!("{lost} of {total} acknowledged values are missing on some node."));
+        }
+        if findings.shrunk_from.is_some() {
+            let [before, after] = [scenario, self.scenario].map(count_parts);
+            let parts = || before.iter().zip(&after).filter(|((count, _), _)| *count > 0);
+            let describe = |(count, noun): &(usize, &str)| match count {
+                0 => format!("no {noun}"),
+                _ => format_count(*count as u64, noun),
+            };
+            let from: Vec<_> = parts().map(|(before, _)| describe(before)).collect();
+            let to: Vec<_> = parts().map(|(_, after)| describe(after)).collect();
+            sentences.push(match from == to {
+                true => format!("The run still has {}.", to.join(", ")),
+                false => format!("Shrunk from {} to {}.", from.join(", "), to.join(", ")),
+            });
+        }
+        let seed =
+            findings.seeds.map_or_else(String::new, |_| format!("This is seed {}.", self.scenario.seed));
+        format!("{seed} {}", sentences.join(" ")).trim().to_owned()
+    }
+
+    /// Returns the sentence that goes with the verdict.
+    fn describe_first_problem(&self) -> String {
+        let Summary { problems, verdict, .. } = self.summary;
+        let Some(first) = problems.first() else {
+            return match verdict {
+                Verdict::Pass => format!("{}.", self.describe_outcome()),
+                Verdict::Unknown => format!("This run proves nothing: {}.", self.why_nothing_to_judge()),
+                Verdict::Fail => "The judge of the workload fails this run, and names no problem.".to_owned(),
+            };
+        };
+        let text = truncate_chars(first.text.trim_end_matches('.'), MAX_PROBLEM_CHARS);
+        let repeats = problems.iter().skip(1).filter(|problem| problem.kind == first.kind).count();
+        let repeats = repeats - self.steps_of_first_problem().len();
+        let more = if repeats > 0 && first.value.is_none() {
+            format!(" (and {repeats} more like this)")
+        } else {
+            String::new()
+        };
+        match verdict {
+            Verdict::Unknown => format!("This run proves nothing: {text}{more}."),
+            Verdict::Pass | Verdict::Fail => format!("{}{more}.", sentence::as_sentence_start(&text)),
+        }
+    }
+
+    /// Returns the steps of a cycle of transactions. The judge lists them as problems of the same kind after the cycle itself.
+    fn steps_of_first_problem(&self) -> &[Problem] {
+        let problems = &self.summary.problems;
+        let same_kind = problems.chunk_by(|a, b| a.kind == b.kind).next();
+        same_kind
+            .filter(|_| self.summary.metric("anomalies").is_some())
+            .map_or(&[], |problems| &problems[1..])
+    }
+
+    /// Returns whether the first problem has disturbed the run so much that the other findings only follow from it.
+    fn has_only_consequences(&self) -> bool {
+        self.summary.aborts || self.summary.mutes || self.summary.stopped_at_failure()
+    }
+
+    /// Returns a row that names the problems of other kinds than the first.
+    fn other_problems_row(&self) -> Option<Row> {
+        let (first, others) =
+            self.summary.problems.split_first().filter(|_| !self.has_only_consequences())?;
+        let mut names: IndexSet<&str> = others.iter().map(Problem::title).collect();
+        names.shift_remove(first.title());
+        names.truncate(MAX_ITEMS);
+        (!names.is_empty())
+            .then(|| Row::text("also", &format!("{} (--verbose lists all problems)", join_facts(names))))
+    }
+
+    /// Describes each expectation that the scenario states and the run misses, in words that continue "expected".
+    fn missed_expectations(&self, findings: &Findings<'_>) -> Vec<String> {
+        let (expect, verdict) = (&self.scenario.expect, self.summary.verdict);
+        let mut texts = Vec::new();
+        if let Some(expected) =
+            expect.verdict.filter(|expected| *expected != verdict && findings.seeds.is_none())
+        {
+            let advice =
+                if (expected, verdict) == (Verdict::Fail, Verdict::Pass) { FIXED_BUG_ADVICE } else { "" };
+            texts.push(format!("the verdict {expected}, but it is {verdict}{advice}"));
+        }
+        if !self.summary.passes_unexpectedly(self.scenario) && !self.has_only_consequences() {
+            let format = |name: &str, metric: Metric| {
+                let unit = Figure::find(self.summary.metrics.iter().map(|(figure, _)| figure), name)
+                    .map(|figure| figure.unit);
+                match (metric, unit) {
+                    (Metric::Span(span), _) => format_figure(Unit::Span, span.as_nanos() as f64),
+                    // A share is shown as the bound has it, from 0 to 1.
+                    (Metric::Number(number), Some(Unit::Number)) => format_figure(Unit::Number, number),
+                    _ => metric.to_string(),
+                }
+            };
+            texts.extend(describe_missed_bounds(&expect.bounds, self.summary, &format));
+            let of_faults = describe_missed_bounds(&expect.storm, self.summary, &format);
+            texts.extend(of_faults.into_iter().map(|text| format!("{text} (in `expect.storm`)")));
+        }
+        if texts.len() > MAX_ITEMS + 1 {
+            let hidden = texts.drain(MAX_ITEMS..).count();
+            texts.push(format!("{hidden} more bounds to hold (--verbose lists them)"));
+        }
+        texts.extend(self.digest_mismatch.clone());
+        texts
+    }
+
+    /// Returns the warnings that may help to understand the result. That a pass would have proved little does not explain a failure.
+    fn relevant_warnings(&self) -> Vec<String> {
+        warnings::summarize(&match self.summary.verdict {
+            Verdict::Fail => warnings::about_nodes(self.summary),
+            Verdict::Pass | Verdict::Unknown => warnings::by_importance(self.summary),
+        })
+    }
+
+    /// Formats what the programs wrote to stderr before they ended. Returns "" if there is nothing.
+    fn format_stderr(&self, _: Terminal) -> String {
+        let story = self.summary.stories.first().filter(|_| self.summary.aborts);
+        story.iter().flat_map(|story| story.lines()).map(|line| format!("  {}\n", printable(line))).collect()
+    }
+}
+
+/// Returns the size of a scenario in which all random choices are written out, as (count, noun).
+fn count_parts(scenario: &Scenario) -> [(usize, &'static str); 3] {
+    [
+        (scenario.operations.as_ref().map_or(0, Vec::len), "request"),
+        (scenario.faults.len() + scenario.deviations.len(), "fault"),
+        (scenario.members().present_count() as usize, "node"),
+    ]
+}
