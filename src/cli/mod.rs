@@ -162,6 +162,10 @@ struct Args {
     /// Print every figure, not only the verdict and its cause.
     #[arg(short, long, global = true, help_heading = "All commands")]
     verbose: bool,
+    /// Print the number of ptrace stops to stderr, as JSON. For benchmarks.
+    #[cfg(unix)]
+    #[arg(long, global = true, hide = true)]
+    count_stops: bool,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -293,6 +297,10 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
+    #[cfg(unix)]
+    if args.count_stops {
+        print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
+    }
     let result = result.and_then(|code| {
         program::resource_failure().map_or(Ok(()), Err)?;
         ignore_closed_pipe(out.flush()).map_err(|error| Failure::stdout(&error))?;

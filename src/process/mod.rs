@@ -65,10 +65,10 @@ pub(crate) use guard::Launch;
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
 pub(crate) use violations::is_caused_by_slowness;
-pub(crate) use virtual_time::StartError;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(crate) use virtual_time::trap_socket_calls;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
+pub(crate) use virtual_time::{STOP_COUNTS, StartError};
 
 use child::{NodeOutput, RealTimeProcess};
 use open_requests::OpenRequests;

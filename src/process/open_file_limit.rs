@@ -30,6 +30,11 @@ pub(super) fn raise_to_hard_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
 }
 
+/// Returns the share of the descriptors for nodes that is set aside for files which only make traced programs faster.
+pub(super) fn spare_files() -> u64 {
+    raise_to_hard_limit() / 16
+}
+
 /// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit. `None` if it was not raised.
 pub(super) fn original_limit() -> Option<u64> {
     *ORIGINAL_LIMIT.get()?

@@ -35,6 +35,7 @@ mod lockstep;
 mod probe;
 mod run_state;
 mod stepped_process;
+mod stop_counts;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod traced;
@@ -69,6 +70,7 @@ use worker::Worker;
 
 pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
+pub(crate) use stop_counts::STOP_COUNTS;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) use traced::trap_environment_calls;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -136,7 +136,7 @@ impl ExternalProtocol {
         let pool = self.pool;
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count());
         let template_files = TEMPLATES_PER_NODE * run_files;
-        let limit = open_file_limit::raise_to_hard_limit();
+        let limit = open_file_limit::raise_to_hard_limit() - open_file_limit::spare_files();
         // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
         // such as the initial pid from their template.
         let (spawn_mode, available_files) = match observer {

@@ -19,6 +19,7 @@ mod calls;
 mod elf;
 mod environment;
 mod filter;
+mod forecast;
 mod fork_server;
 mod futex;
 mod memory;
@@ -32,6 +33,7 @@ mod time;
 mod tracee;
 mod tracer;
 mod watchdog;
+mod watches;
 
 pub(in crate::process) use filter::trap_environment_calls;
 pub(crate) use filter::trap_socket_calls;

@@ -10,6 +10,9 @@ use super::signals::Recipient;
 use super::time::ClockKind;
 
 mod timers;
+mod waits;
+
+pub(super) use waits::{Awaited, Interest};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Syscall {
@@ -106,8 +109,30 @@ const NO_FORK_CALLS: &[i64] = &[
 ];
 
 /// Calls that are trapped whatever their arguments are.
-pub(super) const ALWAYS_TRAPPED: [&[i64]; 7] =
-    [READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, SHARED_FD_CALLS, NO_FORK_CALLS];
+pub(super) const ALWAYS_TRAPPED: &[&[i64]] = &[
+    READ_CALLS,
+    POLL_CALLS,
+    WAIT_CALLS,
+    EMULATED_CALLS,
+    SIGNAL_CALLS,
+    SHARED_FD_CALLS,
+    NO_FORK_CALLS,
+    REPLACE_FD_CALLS,
+];
+
+/// Calls other than close(2) that close descriptors.
+const REPLACE_FD_CALLS: &[i64] = &[libc::SYS_dup2, libc::SYS_dup3, libc::SYS_close_range];
+
+/// The highest descriptor for which close(2) is trapped. Some programs close every possible descriptor, which may be a million.
+pub(super) const MAX_WATCHED_FD: u32 = 4_095;
+
+/// The calls, with their second argument, that ask for signals about a file: F_SETOWN, F_SETOWN_EX, F_SETLEASE, F_NOTIFY, FIOSETOWN and
+/// SIOCSPGRP.
+#[rustfmt::skip]
+pub(super) const FILE_SIGNAL_REQUESTS: &[(i64, u64)] = &[
+    (libc::SYS_fcntl, 8), (libc::SYS_fcntl, 15), (libc::SYS_fcntl, 1_024), (libc::SYS_fcntl, 1_026),
+    (libc::SYS_ioctl, 0x8901), (libc::SYS_ioctl, 0x8902),
+];
 
 /// PIPE_BUF: the maximum size of an atomic write to a pipe. Only longer writes are trapped.
 pub(super) const ATOMIC_WRITE_BYTES: u64 = 4_096;
@@ -215,6 +240,8 @@ impl Syscall {
         match (self.number, self.arguments) {
             (libc::SYS_write, [_, _, length, ..]) => length > ATOMIC_WRITE_BYTES,
             (libc::SYS_mmap, [_, _, protection, ..]) => protection == CODE_PROTECTION,
+            (libc::SYS_close, [fd, ..]) => fd as u32 <= MAX_WATCHED_FD,
+            _ if self.requests_file_signals() => true,
             (number, [pid, ..]) => {
                 ALWAYS_TRAPPED.iter().any(|calls| calls.contains(&number))
                     || (PID_CALLS.contains(&number) && u64::from(pid as u32) >= FIRST_VIRTUAL_PID)

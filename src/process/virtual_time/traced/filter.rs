@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use nix::libc::{SYS_mmap, SYS_write};
+use nix::libc::{SYS_close, SYS_mmap, SYS_write};
 use nix::sys::personality::{self, Persona};
 use rustix::process::{TimeStampCounterReadability, set_time_stamp_counter_readability};
 use seccompiler::SeccompCmpArgLen::{Dword, Qword};
@@ -13,7 +13,9 @@ use seccompiler::{
     apply_filter,
 };
 
-use super::calls::{ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, PID_CALLS};
+use super::calls::{
+    ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, FILE_SIGNAL_REQUESTS, MAX_WATCHED_FD, PID_CALLS,
+};
 use super::environment::FIRST_VIRTUAL_PID;
 use super::sockets::SOCKET_CALLS;
 use crate::process::process_tree::{find_field, read_proc};
@@ -43,6 +45,10 @@ fn install_environment_filter() -> Result<(), seccompiler::Error> {
     }
     rules.insert(SYS_write, trap_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
     rules.insert(SYS_mmap, trap_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);
+    rules.insert(SYS_close, trap_if(0, Dword, SeccompCmpOp::Le, MAX_WATCHED_FD.into())?);
+    for (number, request) in FILE_SIGNAL_REQUESTS {
+        rules.entry(*number).or_default().extend(trap_if(1, Dword, SeccompCmpOp::Eq, *request)?);
+    }
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
     install_trap_filter(rules)
 }

@@ -1,7 +1,7 @@
-//! Decides which thread of a node runs next. This module keeps the queues; it makes no system call.
+//! Decides which thread of a node runs next. This module keeps the queues; it neither stops nor resumes a thread.
 //!
 //! Ready threads run in FIFO order. When none is left, blocked threads retry their calls, oldest first, unless nothing has happened since
-//! their last attempt.
+//! their last attempt. A [watched](super::watches) thread is left out while its retry would block, which does not change the order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -9,6 +9,7 @@ use super::calls::Syscall;
 use super::futex::Futexes;
 use super::polling::PollHistory;
 use super::tracee::Tracee;
+use super::watches::Watches;
 use crate::base::hash::IndexMap;
 
 /// A thread's sequence number in order of creation. Unlike the kernel's thread id, it is the same in every run.
@@ -21,11 +22,16 @@ pub(super) struct Scheduler {
     pub(super) now: u64,
     pub(super) threads: IndexMap<ThreadId, Thread>,
     pub(super) futexes: Futexes,
+    pub(super) watches: Watches,
     next_id: ThreadId,
     ready: VecDeque<(ThreadId, Action)>,
     deadlines: BTreeSet<(u64, ThreadId)>,
     /// Threads that wait with [`WaitKind::Blocked`], with the epoch of their last attempt.
     blocked: BTreeMap<ThreadId, u64>,
+    /// Like `blocked`, for watched threads. They are kept apart, so that picking the next thread takes no longer with many of them.
+    set_aside: BTreeMap<ThreadId, u64>,
+    /// The epoch in which the watched files were last polled.
+    polled_epoch: u64,
     /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
     epoch: u64,
     /// The original deadline of each polling thread whose sleep was extended.
@@ -43,6 +49,8 @@ pub(super) struct Thread {
     pub(super) pending: Option<PendingCall>,
     /// Whether the thread stops at its next system call even if the filter does not trap it.
     pub(super) stops_at_next_call: bool,
+    /// Whether the watchdog has found the thread blocked in its current call, so that no forecast for that call can be trusted.
+    pub(super) has_blocked_in_kernel: bool,
     pub(super) polls: PollHistory,
     /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(super) wait: Option<(WaitKind, Option<u64>)>,
@@ -57,6 +65,13 @@ pub(super) struct PendingCall {
     pub(super) bytes_done: u64,
     /// Whether the thread has already waited for this call.
     pub(super) has_waited: bool,
+}
+
+impl PendingCall {
+    /// Returns whether the call has a timeout of zero.
+    pub(super) fn is_poll(&self) -> bool {
+        self.deadline == Some(0) && !self.has_waited
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,6 +98,8 @@ pub(super) enum Action {
     Return(i64),
     /// The kernel carries out the system call, unless it would block.
     Attempt,
+    /// The thread tries its blocked call again, or receives a signal that interrupts the call.
+    Retry,
     /// The system call times out.
     TimeOut,
     /// Another thread runs, because this one waits, has yielded or has ended.
@@ -93,7 +110,15 @@ impl Scheduler {
     /// Registers a new thread, and appends it to the ready queue.
     pub(super) fn add(&mut self, tracee: Tracee, pid: i32) {
         let polls = PollHistory::default();
-        let thread = Thread { tracee, pid, pending: None, stops_at_next_call: false, polls, wait: None };
+        let thread = Thread {
+            tracee,
+            pid,
+            pending: None,
+            stops_at_next_call: false,
+            has_blocked_in_kernel: false,
+            polls,
+            wait: None,
+        };
         self.threads.insert(self.next_id, thread);
         self.ready.push_back((self.next_id, Action::Continue));
         self.next_id += 1;
@@ -101,7 +126,10 @@ impl Scheduler {
 
     pub(super) fn remove(&mut self, id: ThreadId) {
         self.end_wait(id);
-        self.threads.swap_remove(&id);
+        self.watches.remove(id);
+        if let Some(thread) = self.threads.swap_remove(&id).filter(|thread| thread.tracee.0 == thread.pid) {
+            self.watches.forget_process(thread.pid);
+        }
         self.ready.retain(|(ready_id, _)| *ready_id != id);
         self.retry_blocked();
     }
@@ -125,6 +153,7 @@ impl Scheduler {
     /// Pops the next ready thread with its action. If none is ready, picks a blocked thread that is due for a retry.
     pub(super) fn take_next(&mut self) -> Option<(ThreadId, Action)> {
         if self.ready.is_empty() {
+            self.poll_watches();
             self.wake_for_retry(|_| true);
         }
         self.ready.pop_front()
@@ -136,20 +165,68 @@ impl Scheduler {
             |id: &ThreadId| self.threads[id].pending.is_some_and(|pending| is_wanted_call(&pending.call));
         let due = self.blocked.iter().find(|(id, epoch)| **epoch < self.epoch && has_wanted_call(id));
         let Some((id, _)) = due else { return false };
-        self.wake(*id, Action::Continue);
+        self.wake(*id, Action::Retry);
         true
     }
 
     /// Makes a thread yield to all ready threads and to all blocked threads that are due for a retry. It later resumes with `action`.
     pub(super) fn yield_to_others(&mut self, id: ThreadId, action: Action) -> Action {
-        while self.wake_for_retry(|_| true) {}
+        self.poll_watches();
+        // Any thread that runs first may unblock a watched thread before the turn of that thread.
+        if self.has_ready() || self.blocked.values().any(|epoch| *epoch < self.epoch) {
+            self.blocked.extend(std::mem::take(&mut self.set_aside));
+            let due = self.blocked.iter().filter(|(_, epoch)| **epoch < self.epoch);
+            for due_id in due.map(|(id, _)| *id).collect::<Vec<_>>() {
+                self.wake(due_id, Action::Retry);
+            }
+        }
         self.ready.push_back((id, action));
         Action::Switch
     }
 
-    pub(super) fn wake(&mut self, id: ThreadId, action: Action) {
+    /// Makes a thread ready. A thread that is blocked in a call can continue only with a retry, because it may be held at the call's entry.
+    pub(super) fn wake(&mut self, id: ThreadId, mut action: Action) {
+        let is_blocked = matches!(self.thread(id).wait, Some((WaitKind::Blocked, _)));
+        if is_blocked && matches!(action, Action::Continue | Action::Attempt) {
+            action = Action::Retry;
+        }
+        if action != Action::Retry {
+            self.watches.remove(id);
+        }
         self.end_wait(id);
         self.ready.push_back((id, action));
+    }
+
+    /// Leaves a blocked thread out of the retries for as long as it is watched.
+    pub(super) fn set_aside(&mut self, id: ThreadId) {
+        // Each retry of a polling thread extends its sleep anew, so it keeps its turns.
+        if self.watches.contains(id) && !self.thread(id).polls.is_polling() {
+            self.set_aside.extend(self.blocked.remove_entry(&id));
+        }
+    }
+
+    /// Lets threads whose watch has ended take part in the retries again.
+    pub(super) fn bring_back(&mut self, ids: &[ThreadId]) {
+        self.blocked.extend(ids.iter().filter_map(|id| self.set_aside.remove_entry(id)));
+    }
+
+    /// Ends the watches of the threads whose files are ready, unless nothing has happened since the last call.
+    pub(super) fn poll_watches(&mut self) {
+        if std::mem::replace(&mut self.polled_epoch, self.epoch) < self.epoch {
+            let ready = self.watches.take_ready();
+            self.bring_back(&ready);
+        }
+    }
+
+    pub(super) fn end_all_watches(&mut self) {
+        self.watches = Watches::default();
+        self.blocked.extend(std::mem::take(&mut self.set_aside));
+    }
+
+    /// Records that a signal may be pending. It may interrupt any watched thread, so all of them get their turns again.
+    pub(super) fn on_signal(&mut self) {
+        self.watches.on_signal();
+        self.blocked.extend(std::mem::take(&mut self.set_aside));
     }
 
     /// Suspends a thread in its pending system call. If the call is retried, only its first wait counts for the detection of polling.
@@ -193,7 +270,7 @@ impl Scheduler {
         }
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
-            WaitKind::Blocked => _ = self.blocked.remove(&id),
+            WaitKind::Blocked => _ = self.blocked.remove(&id).or_else(|| self.set_aside.remove(&id)),
             WaitKind::Throttled | WaitKind::Process(_) => {}
         }
     }

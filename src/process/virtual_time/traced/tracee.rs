@@ -6,6 +6,7 @@ use std::io;
 use std::mem::offset_of;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
+use std::sync::atomic::Ordering;
 
 use nix::libc::{self, user_regs_struct};
 use nix::sys::ptrace::{self, Options};
@@ -14,7 +15,8 @@ use nix::unistd::Pid;
 use rustix::io::retry_on_intr;
 use rustix::process::{WaitOptions, waitpid};
 
-use super::calls::Syscall;
+use super::calls::{Awaited, Syscall};
+use crate::process::virtual_time::stop_counts::STOP_COUNTS;
 
 /// A traced thread, by the kernel's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +55,7 @@ pub(super) const RESTART_AFTER_HANDLER: i64 = -512;
 /// ERESTARTNOINTR: the kernel always restarts the interrupted call.
 pub(super) const RESTART_ALWAYS: i64 = -513;
 /// ERESTARTNOHAND: the kernel restarts the interrupted call, unless any signal handler runs.
-const RESTART_WITHOUT_HANDLER: i64 = -514;
+pub(super) const RESTART_WITHOUT_HANDLER: i64 = -514;
 /// ERESTART_RESTARTBLOCK: the kernel continues the interrupted call with its original deadline in real time.
 const RESTART_WITH_REAL_DEADLINE: i64 = -516;
 const INTERRUPTED: i64 = -libc::EINTR as i64;
@@ -75,6 +77,12 @@ pub(super) fn would_block(registers: &user_regs_struct) -> bool {
     registers.orig_rax.cast_signed() >= 0 && codes.contains(&registers.rax.cast_signed())
 }
 
+/// Returns the result with which the kernel marks a call that a signal has interrupted (signal(7)).
+pub(super) fn restart_code(call: &Syscall) -> i64 {
+    let is_poll = matches!(call.awaited(), Awaited::Epoll | Awaited::Poll | Awaited::Select);
+    if is_poll || call.has_timeout() { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }
+}
+
 impl Tracee {
     /// Starts to trace a process that SIGSTOP has stopped. It stays stopped until it is resumed.
     pub(super) fn seize(pid: i32) -> io::Result<Tracee> {
@@ -92,6 +100,7 @@ impl Tracee {
     /// Waits for the next stop.
     pub(super) fn wait(self) -> TraceStop {
         let result = retry_on_intr(|| waitpid(rustix::process::Pid::from_raw(self.0), WaitOptions::empty()));
+        STOP_COUNTS.stops.fetch_add(1, Ordering::Relaxed);
         let Ok(Some((_, status))) = result else {
             return TraceStop::Exited(ExitStatus::from_raw(libc::SIGKILL));
         };
@@ -165,11 +174,12 @@ impl Tracee {
         }
     }
 
-    /// Skips the thread's system call for now, and marks it as interrupted, so that the kernel restarts it when the thread resumes.
-    pub(super) fn postpone_call(self) {
+    /// Skips the thread's system call for now, and marks it as interrupted with `code`, so that the kernel restarts it when the thread
+    /// resumes. Does nothing if the call has begun.
+    pub(super) fn postpone_call(self, code: i64) {
         let Some(registers) = self.registers().filter(is_at_entry) else { return };
         self.set_result(0);
-        self.stop_outside_call(user_regs_struct { rax: RESTART_AFTER_HANDLER.cast_unsigned(), ..registers });
+        self.stop_outside_call(user_regs_struct { rax: code.cast_unsigned(), ..registers });
     }
 
     /// Moves the thread from a syscall stop to a PTRACE_INTERRUPT stop, then sets its registers. From there the kernel can restart a call.
@@ -192,9 +202,7 @@ impl Tracee {
     pub(super) fn inject(self, call: &Syscall) -> io::Result<i64> {
         let mut saved_registers = ptrace::getregs(self.pid())?;
         if is_at_entry(&saved_registers) {
-            let has_timeout = Syscall::from_registers(&saved_registers).has_timeout();
-            let restart_code = if has_timeout { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER };
-            saved_registers.rax = restart_code.cast_unsigned();
+            saved_registers.rax = restart_code(&Syscall::from_registers(&saved_registers)).cast_unsigned();
         }
         self.execute(call, rewind_to_syscall(saved_registers), saved_registers)
     }

@@ -25,6 +25,7 @@ use crate::process::virtual_time::processor::pin_thread;
 mod blocking;
 mod deadlines;
 mod events;
+mod readiness;
 mod syscalls;
 
 /// The tracer of a node's process and its descendants.
@@ -45,6 +46,10 @@ pub(super) struct Ptracer {
     compute_started_at: Option<Duration>,
     /// Whether a signal may be pending for a waiting thread.
     may_have_signals: bool,
+    /// What the node has done that limits the use of watches.
+    watch_limits: readiness::WatchLimits,
+    /// The watchdog's count of stops when the current turn began, or when its call last made progress.
+    stops_at_progress: u64,
     /// Whether a seccomp filter stops the threads. Otherwise they are stopped at every system call.
     has_filter: bool,
     watchdog: Watchdog,
@@ -100,6 +105,8 @@ impl Ptracer {
             calls_in_turn: 0,
             compute_started_at: None,
             may_have_signals: false,
+            watch_limits: readiness::WatchLimits::default(),
+            stops_at_progress: 0,
             has_filter: true,
             watchdog,
             sockets: None,
@@ -147,6 +154,8 @@ impl Ptracer {
     /// Picks the next thread to run, with its action. Returns `None` if no thread can continue.
     fn next_turn(&mut self) -> Option<(ThreadId, Action)> {
         (self.calls_in_turn, self.compute_started_at) = (0, None);
+        self.stops_at_progress = self.watchdog.wait_count;
+        self.note_signals();
         if self.may_have_signals && !self.scheduler.has_ready() {
             self.wake_signalled();
         }
@@ -157,17 +166,20 @@ impl Ptracer {
 
     /// Carries out an action, and returns the next one for the same thread.
     fn perform(&mut self, id: ThreadId, action: Action) -> Action {
+        self.note_signals();
         match action {
             Action::Continue => self.resume(id, 0),
             Action::Deliver(signal) => self.resume(id, signal),
             // Complete the pending system call with an emulated result.
             Action::Return(result) => {
                 let thread = self.scheduler.thread(id);
-                (thread.pending, thread.stops_at_next_call) = (None, false);
+                (thread.pending, thread.stops_at_next_call, thread.has_blocked_in_kernel) =
+                    (None, false, false);
                 thread.tracee.set_result(result);
                 self.resume(id, 0)
             }
             Action::Attempt => self.attempt_call(id),
+            Action::Retry => self.retry_call(id),
             Action::TimeOut => self.time_out(id),
             Action::Switch => Action::Switch,
         }
@@ -234,6 +246,7 @@ impl Ptracer {
 
     /// Kills and reaps all processes.
     pub(super) fn kill(&mut self) {
+        self.scheduler.end_all_watches();
         for pid in std::mem::take(&mut self.processes).into_keys() {
             _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
             // The main thread can be reaped only after all others.

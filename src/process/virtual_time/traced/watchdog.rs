@@ -27,7 +27,8 @@ static WATCHED_WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 pub(super) struct Watchdog {
     /// The waitpid(2) call in progress, packed as `wait_count << 32 | thread id`, or 0 if there is none.
     current_wait: Arc<AtomicU64>,
-    wait_count: u64,
+    /// Number of calls of `wait` so far.
+    pub(super) wait_count: u64,
 }
 
 struct WatchedWait {

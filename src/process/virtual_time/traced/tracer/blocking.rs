@@ -2,12 +2,12 @@
 //!
 //! The tracer asks the kernel to interrupt the thread, and only then lets the call begin. A call that can complete does so. A call that
 //! would block returns as if a signal had arrived, and the kernel restarts it when the thread is resumed. So no thread ever sleeps in the
-//! kernel, no real timeout expires, and the tracer need not know what a call waits for.
+//! kernel, no real timeout expires, and the tracer need not know what a call waits for. Where it does know, it saves stops (`readiness`).
 
 use nix::libc::{self, EAGAIN};
 
 use super::super::calls::Syscall;
-use super::super::scheduler::{Action, PendingCall, ThreadId, WaitKind};
+use super::super::scheduler::{Action, PendingCall, ThreadId};
 use super::super::tracee::{RESTART_AFTER_HANDLER, RESTART_ALWAYS, TraceStop, would_block};
 use super::Ptracer;
 
@@ -46,6 +46,9 @@ impl Ptracer {
     /// Lets the kernel attempt a thread's pending call, without blocking. The thread must be stopped at the entry of that call.
     /// The call ends in one of four ways: as an empty poll, blocked, partly transferred, or complete.
     pub(super) fn attempt_call(&mut self, id: ThreadId) -> Action {
+        if let Some(action) = self.follow_forecast(id) {
+            return action;
+        }
         let thread = self.scheduler.thread(id);
         let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
         // With an interrupt pending, the call completes or returns at once instead of blocking.
@@ -57,18 +60,15 @@ impl Ptracer {
         };
         let (call, result) = (Syscall::from_registers(&registers), registers.rax.cast_signed());
         let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
-        let is_poll = pending.deadline == Some(0) && !pending.has_waited;
-        if is_poll && (is_blocked || result == 0) {
-            tracee.set_result(call.complete_as_timed_out(&self.environment(id).memory));
-            self.scheduler.thread(id).pending = None;
-            return self.count_poll(id);
+        if pending.is_poll() && (is_blocked || result == 0) {
+            return self.end_empty_poll(id, &call);
         }
         self.write_remaining_time(id, &pending);
         let thread = self.scheduler.thread(id);
         if is_blocked {
             thread.stops_at_next_call = !call.is_trapped();
             tracee.prepare_restart(&registers);
-            return self.scheduler.wait_in_call(id, WaitKind::Blocked);
+            return self.wait_after_attempt(id, &call);
         }
         if let Some(remaining_call) = call.remaining_transfer(result) {
             // The interrupt may have cut the transfer short, so continue with the rest of the buffer.
@@ -79,6 +79,7 @@ impl Ptracer {
             registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
             tracee.set_registers(registers);
             self.scheduler.retry_blocked();
+            self.stops_at_progress = self.watchdog.wait_count;
             return Action::Continue;
         }
         self.end_call(id, result);
@@ -90,10 +91,18 @@ impl Ptracer {
         if found_nothing { self.count_poll(id) } else { Action::Continue }
     }
 
+    /// Ends a call with a timeout of zero that has found nothing.
+    pub(super) fn end_empty_poll(&mut self, id: ThreadId, call: &Syscall) -> Action {
+        let result = call.complete_as_timed_out(&self.environment(id).memory);
+        self.scheduler.thread(id).tracee.set_result(result);
+        self.end_call(id, 0);
+        self.count_poll(id)
+    }
+
     /// Clears a thread's pending call. After a transfer in several parts, the program gets its original arguments and the total byte count.
     pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
-        thread.stops_at_next_call = false;
+        (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
         if let Some(pending) = thread.pending.take()
             && pending.bytes_done > 0
         {
@@ -124,7 +133,7 @@ impl Ptracer {
     }
 
     /// Writes the remaining virtual time to the program, for calls that report it, such as nanosleep(2) and select(2).
-    fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
+    pub(super) fn write_remaining_time(&mut self, id: ThreadId, pending: &PendingCall) {
         let Some((address, unit_nanos)) = pending.call.remaining_time_address() else { return };
         let Some(deadline) = pending.deadline else { return };
         let environment = self.environment(id);

@@ -130,6 +130,7 @@ impl Ptracer {
         let thread = self.scheduler.thread(id);
         let Some(registers) = thread.tracee.registers() else { return Action::Continue };
         if would_block(&registers) {
+            thread.has_blocked_in_kernel = true;
             thread.stops_at_next_call = !Syscall::from_registers(&registers).is_trapped();
             thread.tracee.prepare_restart(&registers);
             return Action::Continue;

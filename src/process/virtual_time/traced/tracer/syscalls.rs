@@ -35,6 +35,9 @@ impl Ptracer {
     fn dispatch_call(&mut self, id: ThreadId, mut call: Syscall) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pid, is_retry) = (thread.tracee, thread.pid, thread.pending.is_some());
+        if self.note_descriptor_call(pid, &call) {
+            return Action::Continue;
+        }
         if let Some((futex, operation)) = FutexOp::decode(pid, &call) {
             return self.handle_futex(id, call, futex, operation);
         }
@@ -113,8 +116,7 @@ impl Ptracer {
             }
             Ok(SocketOutcome::Blocks(timeout)) => {
                 self.begin_socket_call(id, call, timeout);
-                tracee.postpone_call();
-                self.scheduler.wait_in_call(id, WaitKind::Blocked)
+                self.wait_for_socket(id, &call)
             }
             Err(error) => {
                 let errno = error.raw_os_error().unwrap_or(EFAULT);

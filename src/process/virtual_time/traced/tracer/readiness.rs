@@ -1,0 +1,157 @@
+//! Saves the ptrace stops of calls that may block. An attempt (`blocking`) takes two stops, and so does each retry.
+//!
+//! - A call that is [certain to complete](super::super::forecast) just runs.
+//! - A thread whose call is certain to block is held at the call's entry. So an input for a blocking reader takes one stop in all.
+//! - A blocked thread is not resumed while its [watched files](super::super::watches) are not ready.
+//!
+//! Each of these has the same effect on the program and on the scheduler as the attempt that it replaces.
+
+use std::sync::atomic::Ordering;
+
+use nix::libc::{self, EAGAIN};
+
+use super::super::calls::{Awaited, Syscall};
+use super::super::forecast::{Forecast, blocks_until_ready, forecast};
+use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::signals::Signals;
+use super::super::tracee::{is_at_entry, restart_code};
+use super::super::watches::AwaitedFiles;
+use super::Ptracer;
+use crate::process::virtual_time::stop_counts::STOP_COUNTS;
+
+/// Features of Linux that a node has used, and that the tracer cannot observe through copies of files.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct WatchLimits {
+    /// A signalfd is ready only for the process that has the signal. If another process polls an epoll instance that contains a ready
+    /// signalfd, the event is even lost. So polls have no forecast, and each signal ends all watches.
+    has_signalfd: bool,
+    /// A file may cause a signal at any time, which only a retry delivers. So no thread is held or watched.
+    has_file_signals: bool,
+}
+
+impl Ptracer {
+    /// Handles a thread's pending call without an attempt, if its outcome is certain. The thread is stopped at the call's entry.
+    pub(super) fn follow_forecast(&mut self, id: ThreadId) -> Option<Action> {
+        let thread = self.scheduler.thread(id);
+        let (tracee, pid) = (thread.tracee, thread.pid);
+        let pending =
+            thread.pending.filter(|pending| pending.bytes_done == 0 && !thread.has_blocked_in_kernel)?;
+        let call = pending.call;
+        if self.watch_limits.has_signalfd && !matches!(call.awaited(), Awaited::Data | Awaited::Room) {
+            return None;
+        }
+        let files = self.copy_awaited_files(id, &call)?;
+        Some(match forecast(&call, &self.processes[&pid].memory, &files)? {
+            Forecast::Completes => {
+                self.end_call(id, 0);
+                Action::Continue
+            }
+            Forecast::Returned(result) => {
+                if !pending.is_poll() {
+                    self.write_remaining_time(id, &pending);
+                }
+                Action::Return(result)
+            }
+            Forecast::Blocks if pending.is_poll() => self.end_empty_poll(id, &call),
+            Forecast::Blocks => self.wait_for_files(id, &call, Some(files)),
+            Forecast::FindsNothing => {
+                tracee.set_result((-EAGAIN).into());
+                self.end_call(id, 0);
+                self.count_poll(id)
+            }
+        })
+    }
+
+    /// Suspends a thread whose attempt of `call` has blocked.
+    pub(super) fn wait_after_attempt(&mut self, id: ThreadId, call: &Syscall) -> Action {
+        // The call may have unblocked a signal that was already pending.
+        if call.has_signal_mask(&self.environment(id).memory) {
+            self.may_have_signals |= Signals::read(self.scheduler.thread(id).tracee.0).would_interrupt();
+        }
+        let files = self.copy_awaited_files(id, call).filter(|files| blocks_until_ready(call, files));
+        self.wait_for_files(id, call, files)
+    }
+
+    /// Suspends a thread at the entry of a call on a simulated socket that has to wait.
+    pub(super) fn wait_for_socket(&mut self, id: ThreadId, call: &Syscall) -> Action {
+        let waits_for_input = matches!(call.awaited(), Awaited::Data | Awaited::Connection);
+        let files = if waits_for_input { self.copy_awaited_files(id, call) } else { None };
+        self.wait_for_files(id, call, files)
+    }
+
+    fn copy_awaited_files(&mut self, id: ThreadId, call: &Syscall) -> Option<AwaitedFiles> {
+        if self.watch_limits.has_file_signals {
+            return None;
+        }
+        let pid = self.scheduler.thread(id).pid;
+        let interests = call.interests(&self.processes[&pid].memory)?;
+        self.scheduler.watches.copy_files(pid, interests)
+    }
+
+    /// Suspends a thread in its pending call. Without `files`, the thread retries the call after every event.
+    fn wait_for_files(&mut self, id: ThreadId, call: &Syscall, files: Option<AwaitedFiles>) -> Action {
+        let thread = self.scheduler.thread(id);
+        let pid = thread.pid;
+        if thread.pending.is_some_and(|pending| pending.has_waited) {
+            STOP_COUNTS
+                .futile_stops
+                .fetch_add(self.watchdog.wait_count - self.stops_at_progress, Ordering::Relaxed);
+        }
+        if let Some(files) = files {
+            self.scheduler.watches.add(id, pid, files);
+            if call.awaited() == Awaited::Signal || self.watch_limits.has_signalfd {
+                self.scheduler.watches.end_at_signal(id);
+            }
+        }
+        self.keep_waiting(id)
+    }
+
+    fn keep_waiting(&mut self, id: ThreadId) -> Action {
+        let action = self.scheduler.wait_in_call(id, WaitKind::Blocked);
+        self.scheduler.set_aside(id);
+        action
+    }
+
+    /// Gives a blocked thread its turn: it retries its call, receives a signal, or keeps waiting.
+    pub(super) fn retry_call(&mut self, id: ThreadId) -> Action {
+        self.scheduler.poll_watches();
+        let tracee = self.scheduler.thread(id).tracee;
+        let may_have_signals = self.may_have_signals || self.watch_limits.has_file_signals;
+        let is_signalled = may_have_signals && Signals::read(tracee.0).would_interrupt();
+        if self.scheduler.watches.contains(id) && !is_signalled {
+            return self.keep_waiting(id);
+        }
+        self.scheduler.watches.remove(id);
+        let held_call =
+            tracee.registers().filter(is_at_entry).map(|registers| Syscall::from_registers(&registers));
+        match held_call {
+            Some(call) if !is_signalled => self.handle_call(id, call),
+            Some(call) => {
+                tracee.postpone_call(restart_code(&call));
+                Action::Continue
+            }
+            None => Action::Continue,
+        }
+    }
+
+    /// Tells the scheduler if a signal may be pending.
+    pub(super) fn note_signals(&mut self) {
+        if self.may_have_signals {
+            self.scheduler.on_signal();
+        }
+    }
+
+    /// Ends the watches that a call makes unreliable. Returns whether the call closes descriptors, and so needs no other handling.
+    pub(super) fn note_descriptor_call(&mut self, pid: i32, call: &Syscall) -> bool {
+        let opens_signalfd = matches!(call.number, libc::SYS_signalfd | libc::SYS_signalfd4);
+        if opens_signalfd || call.requests_file_signals() {
+            self.watch_limits.has_signalfd |= opens_signalfd;
+            self.watch_limits.has_file_signals |= !opens_signalfd;
+            self.scheduler.end_all_watches();
+        }
+        let Some(fds) = call.closed_fds() else { return false };
+        let threads = self.scheduler.watches.take_closed(pid, &fds);
+        self.scheduler.bring_back(&threads);
+        true
+    }
+}
