@@ -21,6 +21,7 @@ mod edn;
 mod json;
 mod load;
 mod map;
+pub(crate) mod node_logs;
 pub(crate) mod sentence;
 pub(crate) mod short;
 mod storm;

@@ -3,16 +3,20 @@
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
-pub use crate::node::log::{LogQueue, MAX_QUEUED_LINES, describe_left_out};
+pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
+pub use crate::run::summary::programs::{
+    MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents, format_stderr_tail,
+};
 pub use crate::run::type_erasure::run_with_guard;
 pub use crate::run::warnings::WarningTopic;
 use crate::scenario::document::Document;
 pub use crate::scenario::saved_program::SavedProgram;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
+pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::trace_reader::comparison::is_log;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::remarks::Remark;
@@ -20,6 +24,11 @@ pub use crate::workload::remarks::Remark;
 /// Returns the names of the kinds of operations of which none was ok.
 pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {
     stats.kinds_without_success()
+}
+
+/// Returns the queue to which a handler's notes go, if they are read.
+pub fn log_queue<N: crate::node::Node>(ctx: &crate::node::Context<'_, N>) -> Option<LogQueue> {
+    ctx.outbox.notes.0.clone()
 }
 
 /// Returns a copy of a document with this JSON at an existing path. Errors in the new value point to the old one.

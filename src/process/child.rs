@@ -1,4 +1,4 @@
-//! A node's process: the threads for its pipes, its log file, its signals, and its termination.
+//! A node's process: the threads for its pipes, its signals, and its termination.
 //!
 //! This module does not parse the lines, and never blocks the runner. If a process's stdin queue is full, further lines are refused.
 //! The output of all nodes goes to one bounded channel. While the channel is full, processes block on writes to stdout.
@@ -10,14 +10,18 @@ use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use rumormill_core::internal::LineKind;
+
 use super::guard;
 use super::line::MAX_EXCERPT_BYTES;
 use super::process_handle::ProcessHandle;
 use super::rate_limit::{LineAction, OutputRateLimiter};
 use super::semaphore::{Permit, Semaphore};
-use super::stderr::{copy_stderr, looks_like_error, open_log};
+use super::stderr::{Destination, copy_stderr, looks_like_error};
 use crate::base::id::NodeId;
+use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
+use crate::report::node_logs::LogSettings;
 
 /// The program that runs as a node, and how to run it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +36,22 @@ pub struct Program {
     pub guard: Guard,
     /// Which of the program's messages the runner prints to its own stderr.
     pub wire: Wire,
+}
+
+impl Program {
+    /// Returns what `logs` and `wire` ask for.
+    pub(crate) fn log_settings(&self) -> LogSettings {
+        let kinds = [
+            (self.logs == Logs::Stderr).then_some(LineKind::Log),
+            self.wire.sent.then_some(LineKind::Sent),
+            self.wire.received.then_some(LineKind::Received),
+        ];
+        let folder = match &self.logs {
+            Logs::Folder(folder) | Logs::FolderForEachSeed(folder) => Some(folder.clone()),
+            Logs::Nowhere | Logs::Stderr => None,
+        };
+        LogSettings { printed: kinds.into_iter().flatten().collect(), folder, prefix: String::new() }
+    }
 }
 
 /// Selects the messages that the runner prints to its own stderr during the run (`--log-net-send` and `--log-net-recv`).
@@ -59,7 +79,7 @@ pub enum Guard {
 pub enum Logs {
     /// The nodes' stderr is discarded.
     Nowhere,
-    /// The nodes' stderr goes to the runner's stderr, with the node's name before each line.
+    /// The nodes' stderr goes to the runner's stderr, with the time and the node's name before each line.
     Stderr,
     /// The nodes' stderr goes to one file for each node in this folder: `n0.log` and so on.
     Folder(PathBuf),
@@ -136,14 +156,15 @@ pub(super) enum StdinError {
 }
 
 impl RealTimeProcess {
-    /// Starts a program for a node. The process's outputs are sent to the channel `sender`.
+    /// Starts a program for a node. The process's outputs are sent to the channel `sender`. `clock` gives the times of its lines on stderr.
     pub(super) fn spawn(
         program: &Program,
-        node: NodeId,
         incarnation: u32,
         sender: &SyncSender<NodeOutput>,
+        destination: Destination,
+        clock: impl Fn() -> Time + Send + 'static,
     ) -> io::Result<RealTimeProcess> {
-        let log = open_log(&program.logs, node, incarnation)?;
+        let node = destination.node;
         let (handle, (stdin, stdout, stderr)) = ProcessHandle::spawn(program, &[])?;
         let (stdin_queue, receiver) = sync_channel(MAX_UNREAD_LINES);
         let (sender, budget) = (sender.clone(), Semaphore::default());
@@ -156,7 +177,7 @@ impl RealTimeProcess {
             RealTimeProcess { handle, stdin_queue, stdin_budget: Semaphore::default(), stderr_thread: None };
         spawn_io_thread(move || write_stdin(stdin, receiver))?;
         spawn_io_thread(move || read_stdout(stdout, emit))?;
-        process.stderr_thread = Some(spawn_io_thread(move || copy_stderr(stderr, node, log))?);
+        process.stderr_thread = Some(spawn_io_thread(move || copy_stderr(stderr, destination, clock))?);
         Ok(process)
     }
 

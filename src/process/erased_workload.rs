@@ -186,19 +186,6 @@ pub fn with_stories(mut summary: Summary, recording: &Recording, members: &Membe
     summary
 }
 
-/// Returns the stderr excerpts for the report. The `stderr_tails` of nodes that exited are always included. The non-fatal `errors` are
-/// included only if the run did not pass.
-pub(crate) fn stderr_excerpts(
-    verdict: Verdict,
-    mut stderr_tails: Vec<String>,
-    errors: Vec<String>,
-) -> Vec<String> {
-    if verdict != Verdict::Pass {
-        stderr_tails.extend(errors);
-    }
-    stderr_tails
-}
-
 /// Converts a history entry from JSON bodies to the workload's request and response types.
 fn parse_entry<W: Workload>(entry: Entry<Body, Body>) -> EntryOf<W> {
     let Entry { client, node, request, phase, invoked, completed, outcome } = entry;

@@ -1,21 +1,24 @@
 //! The runner's side of the node processes: spawns them, writes to them, handles their output, and reports protocol violations.
 
-use std::io::{self, Write as _};
+use std::io;
 use std::time::Duration;
 
+use rumormill_core::internal::{LineKind, MAX_STDERR_CHARS, ProgramFailure};
+
 use super::child::{EXIT_TIMEOUT, MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
+use super::failures::{LastInput, to_process_end};
 use super::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
 use super::process_tree::{CpuUsage, ProcessTimeout};
 use super::rate_limit::MAX_LINES_PER_SECOND;
 use super::semaphore::{MAX_QUEUED_BYTES, Permit};
 use super::startup::StartupStage;
-use super::stderr::{exit_cause, format_stderr_tail};
+use super::stderr::{Destination, exit_cause, log_message};
 use super::violations::ViolationKind;
-use super::{NodeHost, Runner, read_clock};
+use super::{NodeHost, Runner, read_clock, time_since};
 use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
+use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
-use crate::sim::TraceEvent;
+use crate::sim::{Observer as _, TraceEvent};
 
 /// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.
 const NEWLINE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -31,9 +34,6 @@ const CPU_SAMPLE_INTERVAL: Span = Span::from_millis(250);
 /// Measured: five Python nodes that kept up on two busy cores waited for 1/10 of the run. Nodes that fell behind waited for over 1/2.
 const OVERLOAD_DIVISOR: u128 = 4;
 
-/// Maximum length of a stderr line in a report, in characters.
-pub(super) const MAX_STDERR_CHARS: usize = 500;
-
 /// Services identify callers by a number. This offset keeps the numbers of clients apart from those of nodes.
 const CLIENT_CALLER_ID_OFFSET: u32 = 1 << 31;
 
@@ -45,13 +45,6 @@ pub(super) enum WriteOutcome {
     Refused,
 }
 
-/// Prints a message to stderr, for `--log-net-send` and `--log-net-recv`.
-pub(super) fn log_message(now: Time, direction: &str, node: NodeId, line: &[u8]) {
-    let text = printable(String::from_utf8_lossy(line).trim_end());
-    // Ignore errors: stderr may be closed.
-    _ = writeln!(io::stderr(), "{now} {direction} {node}: {text}");
-}
-
 impl Runner<'_> {
     pub(super) fn host(&self, node: NodeId) -> &NodeHost {
         &self.hosts[node.index()]
@@ -59,7 +52,7 @@ impl Runner<'_> {
 
     /// Records a protocol violation. `text` is a sentence without its subject, such as "closed its stdin".
     pub(super) fn report_violation(&mut self, node: NodeId, kind: ViolationKind, text: String) {
-        let is_starting = self.run_started_at.is_none() && self.host(node).stage < StartupStage::Ready;
+        let is_starting = self.run_started_at.get().is_none() && self.host(node).stage < StartupStage::Ready;
         let kind = if is_starting { kind.during_startup() } else { kind };
         self.violations.add(node, self.now(), kind, text);
     }
@@ -67,11 +60,17 @@ impl Runner<'_> {
     /// Starts a new process for a node, and resets the state left from its previous process.
     pub(super) fn spawn(&mut self, node: NodeId) -> io::Result<()> {
         let incarnation = self.host(node).incarnation;
-        let process = RealTimeProcess::spawn(self.program, node, incarnation, &self.output_sender)?;
+        let queue = self.observer.wants_logs().then(|| self.observer.log.clone());
+        let destination = Destination { node, now: self.now(), queue, sink: self.log_sink.clone() };
+        let run_started_at = self.run_started_at.clone();
+        let clock = move || time_since(&run_started_at);
+        let process =
+            RealTimeProcess::spawn(self.program, incarnation, &self.output_sender, destination, clock)?;
         let host = &mut self.hosts[node.index()];
         (host.process, host.stage) = (Some(process), StartupStage::AwaitsInit);
         (host.partial_line, host.stdin_closed_at, host.stdout_closed_at) = (None, None, None);
         host.cpu_samples.clear();
+        host.last_input = LastInput::default();
         self.record(TraceEvent::Start(node, incarnation));
         self.counters.restarts += u64::from(incarnation > 0);
         Ok(())
@@ -82,10 +81,10 @@ impl Runner<'_> {
         let line = format_line(self.next_line_id, &src, node, "", body).into_bytes();
         self.next_line_id += 1;
         self.sample_cpu(node);
-        let Some(process) = &self.host(node).process else { return WriteOutcome::Refused };
-        if self.program.wire.received {
-            log_message(self.now(), "recv", node, &line);
-        }
+        let (now, host) = (self.now(), &mut self.hosts[node.index()]);
+        let Some(process) = &host.process else { return WriteOutcome::Refused };
+        log_message(self.log_sink.as_deref(), now, LineKind::Received, node, &line);
+        host.last_input.set(&line);
         match process.write_line(line) {
             Ok(()) => return WriteOutcome::Queued,
             // The node has also closed its stdout, so it is exiting. `reap_closed_processes` reports the exit.
@@ -169,7 +168,10 @@ impl Runner<'_> {
                     let cause = truncate_chars(cause.trim(), MAX_STDERR_CHARS);
                     format!("the node wrote to stderr (--log-stderr shows all): {cause}")
                 });
-            self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &stderr_tail));
+            let (at, last_input) = (self.now(), self.host(node).last_input.to_text());
+            let end = to_process_end(status);
+            self.incidents.failures.push(ProgramFailure { node, at, end, stderr: stderr_tail, last_input });
+            self.observer.report_logs(at);
             self.report_violation(
                 node,
                 ViolationKind::Ended,
@@ -269,9 +271,7 @@ impl Runner<'_> {
 
     /// Parses and validates a line that a node has printed, and routes the message to a client, a node or a service.
     fn handle_line(&mut self, node: NodeId, line: &[u8], permit: Permit) {
-        if self.program.wire.sent {
-            log_message(self.now(), "send", node, line);
-        }
+        log_message(self.log_sink.as_deref(), self.now(), LineKind::Sent, node, line);
         let ParsedMessage { src, dest, body, warnings } = match parse_line(line, node, &self.members) {
             Ok(message) => message,
             Err((kind, text)) => return self.report_violation(node, kind, text),
@@ -283,7 +283,7 @@ impl Runner<'_> {
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),
             (Address::Node(_), Address::Node(dst)) => {
-                if self.run_started_at.is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
+                if self.run_started_at.get().is_none() && self.host(dst).stage == StartupStage::AwaitsInit {
                     let text = format!(
                         "sends to {dst}, which has not answered init yet; send nothing to peers before `topology` or the first request"
                     );

@@ -13,8 +13,10 @@ use std::collections::BinaryHeap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use rumormill_core::internal::{LogSink, ProgramError, ProgramFailure, ProgramIncidents};
 use rustix::process::Signal;
 
 use crate::base::hash::IndexMap;
@@ -22,6 +24,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::service::Services;
+use crate::report::node_logs::LogSettings;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
 use crate::sim::deliverer::Deliverers;
@@ -36,11 +39,13 @@ mod child;
 mod client_requests;
 mod erased_workload;
 mod external_node;
+mod failures;
 mod faults;
 mod guard;
 mod host;
 mod java;
 mod line;
+mod observer;
 mod open_file_limit;
 mod open_requests;
 mod process_handle;
@@ -57,7 +62,6 @@ mod virtual_time;
 
 pub use crate::sim::size_and_absent;
 pub use child::{Guard, Logs, Program, Wire};
-pub(crate) use erased_workload::stderr_excerpts;
 pub use erased_workload::{ErasedWorkload, erase_workload, with_stories};
 pub use external_node::{Body, ExternalNode};
 pub(crate) use guard::Launch;
@@ -71,11 +75,12 @@ pub use virtual_time::{ProgramPool, UnsupportedProgram};
 pub(crate) use virtual_time::{STOP_COUNTS, StartError};
 
 use child::{NodeOutput, RealTimeProcess};
+use failures::LastInput;
+use observer::RealTimeObserver;
 use open_requests::OpenRequests;
 use process_tree::CpuUsage;
 use routing::{InFlight, NodeInput};
 use startup::StartupStage;
-use stderr::NodeErrors;
 use violations::ViolationLog;
 
 // Names in earlier releases.
@@ -156,17 +161,19 @@ pub fn run<'a>(
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<RealTimeResult> {
-    run_with_errors(setup, judge, program, interrupt, observer).map(|(result, _)| result)
+    run_with_incidents(setup, judge, program, &program.log_settings(), interrupt, observer)
+        .map(|(result, _)| result)
 }
 
-/// Like [`run`], but also returns the non-fatal errors from the nodes' stderr, such as the stack trace of a failed handler.
-pub(crate) fn run_with_errors<'a>(
+/// Like [`run`], but logs what `logs` asks for, and also returns the failures and errors of the processes.
+pub(crate) fn run_with_incidents<'a>(
     setup: Setup<ExternalNode>,
     judge: &'a dyn ErasedWorkload,
     program: &'a Program,
+    logs: &LogSettings,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<(RealTimeResult, Vec<String>)> {
+) -> io::Result<(RealTimeResult, ProgramIncidents)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
@@ -190,13 +197,14 @@ pub(crate) fn run_with_errors<'a>(
         end: setup.end,
         timeout: setup.timeout,
         hosts: (0..node_count).map(|_| NodeHost::default()).collect(),
+        log_sink: logs.open(&setup.members),
         members: setup.members,
         program,
         output_sender,
         output_receiver,
         seed: setup.seed,
         startup_started_at: read_clock(),
-        run_started_at: None,
+        run_started_at: Arc::default(),
         queue: BinaryHeap::new(),
         last_sequence_number: 0,
         in_flight: IndexMap::default(),
@@ -206,12 +214,12 @@ pub(crate) fn run_with_errors<'a>(
         open_requests: OpenRequests::default(),
         services: Services::default(),
         service_rng: Key::new(setup.seed, "services").stream(),
-        stderr_tails: Vec::new(),
+        incidents: ProgramIncidents::default(),
         violations: ViolationLog::default(),
         wipes: Vec::new(),
         crashes: Vec::new(),
         backlogs: Backlogs::default(),
-        observer,
+        observer: RealTimeObserver::new(observer),
     };
     runner.start_nodes(interrupt)?;
     // If no node has started, the run fails with the problems reported so far. Clients' requests would add no information.
@@ -252,6 +260,7 @@ struct NodeHost {
     cpu_samples: Vec<(Time, CpuUsage)>,
     /// When the process closed its stdout. The process usually exits soon after.
     stdout_closed_at: Option<Instant>,
+    last_input: LastInput,
 }
 
 /// The state of a run: processes, network, clients, faults and services.
@@ -267,8 +276,8 @@ struct Runner<'a> {
     seed: u64,
     /// When the nodes began to start.
     startup_started_at: Instant,
-    /// When the run began. `None` while the nodes start.
-    run_started_at: Option<Instant>,
+    /// When the run began. Unset while the nodes start. The threads that read stderr share it.
+    run_started_at: Arc<OnceLock<Instant>>,
     network: Network,
     deliverers: Option<Deliverers>,
     clients: Clients<Body, Body>,
@@ -291,12 +300,13 @@ struct Runner<'a> {
     next_line_id: u64,
     counters: Counters,
     open_requests: OpenRequests,
-    stderr_tails: Vec<String>,
+    incidents: ProgramIncidents,
     violations: ViolationLog,
     wipes: Vec<(NodeId, Time)>,
     crashes: Vec<(NodeId, Time)>,
     backlogs: Backlogs<NodeInput>,
-    observer: Option<&'a mut dyn Observer>,
+    observer: RealTimeObserver<'a>,
+    log_sink: Option<Arc<dyn LogSink>>,
 }
 
 #[expect(clippy::disallowed_methods, reason = "real processes need the real clock")]
@@ -304,11 +314,16 @@ fn read_clock() -> Instant {
     Instant::now()
 }
 
+/// Returns the real time since a run began, or 0 if it has not.
+fn time_since(run_started_at: &OnceLock<Instant>) -> Time {
+    let elapsed = run_started_at.get().map_or(0, |start| (read_clock() - *start).as_nanos());
+    Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
+}
+
 impl Runner<'_> {
     /// Returns the real time since the run began, or 0 during startup.
     fn now(&self) -> Time {
-        let elapsed = self.run_started_at.map_or(0, |start| (read_clock() - start).as_nanos());
-        Time::from_nanos(u64::try_from(elapsed).unwrap_or(u64::MAX))
+        time_since(&self.run_started_at)
     }
 
     fn record(&mut self, event: TraceEvent<'_>) {
@@ -364,7 +379,9 @@ impl Runner<'_> {
             self.reap_closed_processes();
         }
         // The only possible error is a timeout: the runner keeps a sender, so the channel stays open.
-        let Ok(output) = self.output_receiver.recv_timeout(timeout) else { return Ok(()) };
+        let output = self.output_receiver.recv_timeout(timeout);
+        self.observer.report_logs(self.now());
+        let Ok(output) = output else { return Ok(()) };
         self.handle_output(output)?;
         // Handle the other queued outputs, too. Stop after a short time, because a scheduled event may be due.
         let started_at = read_clock();
@@ -375,8 +392,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Kills all nodes. Returns the result of the run, and the non-fatal errors from the nodes' stderr.
-    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, Vec<String>) {
+    /// Kills all nodes. Returns the result of the run, and the failures and errors of the processes.
+    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, ProgramIncidents) {
         let now = self.now();
         self.report_undelivered_messages(now);
         while self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
@@ -387,12 +404,12 @@ impl Runner<'_> {
         let too_busy = self.overload_warning(now);
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
         self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
-        let mut errors = NodeErrors::default();
-        for (index, host) in std::mem::take(&mut self.hosts).into_iter().enumerate() {
-            if let Some(lines) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
-                errors.add(&format!("the end of n{index}'s stderr"), lines);
+        for (node, host) in (0..).map(NodeId).zip(std::mem::take(&mut self.hosts)) {
+            if let Some(stderr) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
+                self.incidents.add_error(ProgramError { node, at: None, stderr });
             }
         }
+        self.observer.report_logs(now);
         let Clients { late, stand_ins, .. } = self.clients;
         let counters = Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters };
         let history = self.clients.history().to_vec();
@@ -404,10 +421,10 @@ impl Runner<'_> {
             seen: observed,
             problems: self.violations.problems(),
             warnings: self.violations.warnings(),
-            last_words: self.stderr_tails,
+            last_words: self.incidents.failures.iter().filter_map(ProgramFailure::excerpt).collect(),
             too_busy,
             interrupted: was_interrupted,
         };
-        (result, errors.texts())
+        (result, self.incidents)
     }
 }

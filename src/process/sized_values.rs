@@ -126,6 +126,10 @@ impl CopyCounter {
 }
 
 impl Observer for CopyCounter {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Invoke(operation, _, _, request, _) => {

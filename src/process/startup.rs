@@ -76,7 +76,7 @@ impl Runner<'_> {
             shuffled_nodes.iter().for_each(|node| self.send_topology(*node));
             self.wait_for_answers(&shuffled_nodes, StartupRound::Topology, interrupt)?;
         }
-        self.run_started_at = Some(read_clock());
+        self.run_started_at.get_or_init(read_clock);
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
@@ -139,7 +139,7 @@ impl Runner<'_> {
 
     /// Returns how long the startup took, or how long it has taken so far.
     pub(super) fn startup_duration(&self) -> Span {
-        let startup_ended_at = self.run_started_at.unwrap_or_else(read_clock);
+        let startup_ended_at = self.run_started_at.get().copied().unwrap_or_else(read_clock);
         Span::from_nanos((startup_ended_at - self.startup_started_at).as_nanos() as u64)
     }
 
@@ -182,7 +182,7 @@ impl Runner<'_> {
         });
         self.hosts[node.index()].stage = stage;
         // A node that restarts during the run gets `topology` at once.
-        if stage == StartupStage::AwaitsTopology && self.run_started_at.is_some() {
+        if stage == StartupStage::AwaitsTopology && self.run_started_at.get().is_some() {
             self.send_topology(node);
         }
     }

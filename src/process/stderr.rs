@@ -1,40 +1,18 @@
-//! What a node's process writes to stderr: the log files, the last lines for reports, and the line that names an error.
+//! What a node's process writes to stderr: its lines for the logs of the run, the last lines for reports, and the line that names an error.
+//!
+//! Stderr is a pipe that is read in the same way whether or not anything is logged, so a program cannot tell the difference.
 
-use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::Read;
+use std::sync::Arc;
 
-use super::Logs;
-use super::host::MAX_STDERR_CHARS;
+use rumormill_core::internal::{
+    CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, clean_log_line, decode_log_line,
+    describe_left_out,
+};
+
 use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
-
-/// The destination of one node's stderr.
-#[derive(Debug)]
-pub(super) enum LogSink {
-    Nowhere,
-    Stderr,
-    File(File),
-}
-
-/// Opens the log of a node. The node's first incarnation creates the file anew, and later incarnations append to it.
-pub(super) fn open_log(logs: &Logs, node: NodeId, incarnation: u32) -> io::Result<LogSink> {
-    Ok(match logs {
-        Logs::Nowhere => LogSink::Nowhere,
-        Logs::Stderr => LogSink::Stderr,
-        Logs::Folder(folder) | Logs::FolderForEachSeed(folder) => {
-            std::fs::create_dir_all(folder)?;
-            let path = folder.join(format!("{node}.log"));
-            let file = match incarnation {
-                0 => File::create(&path),
-                _ => File::options().append(true).create(true).open(&path),
-            };
-            let with_path = |error| {
-                io::Error::other(format!("the log file {} cannot be written: {error}", path.display()))
-            };
-            LogSink::File(file.map_err(with_path)?)
-        }
-    })
-}
+use crate::base::text::printable;
+use crate::base::time::Time;
 
 /// Maximum number of bytes of a stderr line that are handled at once. Longer lines are handled in parts.
 const MAX_CHUNK_BYTES: usize = 1 << 13;
@@ -42,44 +20,102 @@ const MAX_CHUNK_BYTES: usize = 1 << 13;
 /// Number of stderr lines that are kept for the report. Maelstrom keeps as many.
 const TAIL_LINES: usize = 32;
 
-/// Reads stderr to its end and writes it to the log, so that the process never blocks on stderr.
-///
-/// Returns the last non-empty lines. Long lines are truncated at the front.
-pub(super) fn copy_stderr(mut stderr: impl Read, node: NodeId, log: LogSink) -> Vec<String> {
+/// Maximum number of stderr bytes that are kept while the process is not assigned to a node. Beyond it, the older half is left out.
+const MAX_UNASSIGNED_BYTES: usize = 1 << 20;
+
+/// Where the stderr of a process goes.
+#[derive(Clone, Debug)]
+pub(super) struct Destination {
+    pub(super) node: NodeId,
+    /// The time of the lines that are read next.
+    pub(super) now: Time,
+    /// The queue to the observers of the run, if they read logs.
+    pub(super) queue: Option<LogQueue>,
+    /// The log that the options `--log*` ask for.
+    pub(super) sink: Option<Arc<dyn LogSink>>,
+}
+
+impl Destination {
+    fn line_sink(&self) -> Option<&dyn LogSink> {
+        self.sink.as_deref().filter(|sink| sink.wants(LineKind::Log))
+    }
+
+    fn write_line(&self, text: &str) {
+        let text = clean_log_line(text);
+        if text.is_empty() {
+            return;
+        }
+        if let Some(queue) = &self.queue {
+            queue.push(self.now, self.node, &text);
+        }
+        if let Some(sink) = self.line_sink() {
+            sink.write_line(self.now, self.node, LineKind::Log, &text);
+        }
+    }
+}
+
+/// Writes a message that a program sends or receives to the log, if the log wants it.
+pub(super) fn log_message(sink: Option<&dyn LogSink>, now: Time, kind: LineKind, node: NodeId, line: &[u8]) {
+    if let Some(sink) = sink.filter(|sink| sink.wants(kind)) {
+        sink.write_line(now, node, kind, &printable(decode_log_line(line).trim_end()));
+    }
+}
+
+/// Reads stderr to its end, so that the process never blocks on it. `clock` gives the time of each line. Returns the last non-empty lines.
+pub(super) fn copy_stderr(
+    mut stderr: impl Read,
+    destination: Destination,
+    clock: impl Fn() -> Time,
+) -> Vec<String> {
     let (mut stderr_log, mut chunk) = (StderrLog::default(), [0; MAX_CHUNK_BYTES]);
-    stderr_log.assign_to(node, log);
+    stderr_log.assign_to(destination);
     while let Ok(count @ 1..) = stderr.read(&mut chunk) {
+        if let Some(destination) = &mut stderr_log.destination {
+            destination.now = clock();
+        }
         stderr_log.add(&chunk[..count]);
     }
     stderr_log.flush();
     stderr_log.last_lines()
 }
 
-/// Stderr of a process: written to a log, with the last lines kept in memory.
-#[derive(Debug, Default)]
+/// Stderr of a process: passed on line by line, with the last lines kept in memory. A fork gets a clone of that of its template.
+#[derive(Clone, Debug, Default)]
 pub(super) struct StderrLog {
-    /// The node and its log. `None` while the process is not assigned to a node.
-    log: Option<(NodeId, LogSink)>,
-    /// Output of a process that was spawned ahead of use and has no log yet, at most [`MAX_UNASSIGNED_BYTES`] bytes.
+    /// `None` while the process is not assigned to a node.
+    destination: Option<Destination>,
+    /// What a process wrote before it was assigned to a node.
     unassigned_text: Vec<u8>,
-    /// Text of the current line that has not been written yet.
+    /// Number of lines that are missing before `unassigned_text`.
+    unassigned_left_out: u64,
+    /// The beginning of the line that goes to the destination next.
+    open_line: Vec<u8>,
+    /// Text of the current line that is not in `tail` yet.
     partial_line: Vec<u8>,
     tail: Vec<Vec<u8>>,
     /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked_lines: usize,
-    /// Whether the last chunk that was written to the log ended in the middle of a line.
+    /// Whether the last line of `tail` is incomplete.
     is_mid_line: bool,
 }
 
-/// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
-const MAX_UNASSIGNED_BYTES: usize = 1 << 16;
-
 impl StderrLog {
-    /// Assigns the process to a node, and writes the text that the process has already printed to the node's log.
-    pub(super) fn assign_to(&mut self, node: NodeId, log: LogSink) {
-        self.log = Some((node, log));
-        let unassigned_text = std::mem::take(&mut self.unassigned_text);
-        unassigned_text.split_inclusive(|byte| *byte == b'\n').for_each(|chunk| self.write(chunk));
+    /// Sets the destination, and passes on the text that the process wrote before it had one.
+    pub(super) fn assign_to(&mut self, destination: Destination) {
+        let left_out = std::mem::take(&mut self.unassigned_left_out);
+        if left_out > 0 {
+            destination.write_line(&describe_left_out(left_out));
+        }
+        self.destination = Some(destination);
+        if !self.unassigned_text.is_empty() {
+            let text = std::mem::take(&mut self.unassigned_text);
+            self.pass_on(&text);
+        }
+    }
+
+    /// Returns what the process has written, if it is not assigned to a node.
+    pub(super) fn unassigned_text(&self) -> &[u8] {
+        &self.unassigned_text
     }
 
     /// Detaches the log from its node, and discards the buffered text.
@@ -90,112 +126,105 @@ impl StderrLog {
 
     /// Adds text that has been read from stderr.
     pub(super) fn add(&mut self, text: &[u8]) {
+        self.pass_on(text);
         for piece in text.split_inclusive(|byte| *byte == b'\n') {
             self.partial_line.extend_from_slice(piece);
             if self.partial_line.ends_with(b"\n") || self.partial_line.len() >= MAX_CHUNK_BYTES {
-                self.flush();
+                self.extend_tail();
             }
         }
     }
 
-    /// Writes the current line to the log and adds it to `tail`, even if the line is incomplete.
+    /// Ends the handling of an input in virtual time. A line without its newline is passed on, because its rest would have a later time.
+    pub(super) fn end_step(&mut self) {
+        self.end_line();
+        if let Some(destination) = &mut self.destination {
+            // Observers get no line between two inputs, because its time would be in the past.
+            destination.queue = None;
+        }
+    }
+
+    /// Treats the current line as complete.
     pub(super) fn flush(&mut self) {
+        self.end_line();
+        self.extend_tail();
+    }
+
+    /// Passes text to the destination, or keeps it until there is one.
+    fn pass_on(&mut self, text: &[u8]) {
+        let Some(destination) = &self.destination else { return self.keep_unassigned(text) };
+        match destination.line_sink() {
+            Some(sink) => sink.write_bytes(destination.node, text),
+            None if destination.queue.is_none() => return,
+            None => {}
+        }
+        for piece in text.split_inclusive(|byte| *byte == b'\n') {
+            let content = piece.strip_suffix(b"\n").unwrap_or(piece);
+            // One byte beyond the limit shows that the line is too long.
+            let free_bytes = MAX_LINE_BYTES + 1 - self.open_line.len();
+            self.open_line.extend_from_slice(&content[..content.len().min(free_bytes)]);
+            if content.len() < piece.len() {
+                self.end_line();
+            }
+        }
+    }
+
+    fn keep_unassigned(&mut self, text: &[u8]) {
+        self.unassigned_text.extend_from_slice(text);
+        if self.unassigned_text.len() > MAX_UNASSIGNED_BYTES {
+            let middle = self.unassigned_text.len() - MAX_UNASSIGNED_BYTES / 2;
+            let line_end = self.unassigned_text[middle..].iter().position(|byte| *byte == b'\n');
+            let left_out = self.unassigned_text.drain(..=middle + line_end.unwrap_or(0));
+            self.unassigned_left_out += left_out.filter(|byte| *byte == b'\n').count() as u64;
+        }
+    }
+
+    fn end_line(&mut self) {
+        let Some(destination) = self.destination.as_ref().filter(|_| !self.open_line.is_empty()) else {
+            return;
+        };
+        let mark = if self.open_line.len() > MAX_LINE_BYTES { CUT_MARK } else { "" };
+        destination.write_line(&(decode_log_line(&self.open_line) + mark));
+        self.open_line.clear();
+    }
+
+    /// Adds the current line to `tail`, even if the line is incomplete. Long lines are truncated at the front.
+    fn extend_tail(&mut self) {
         let chunk = std::mem::take(&mut self.partial_line);
         if chunk.is_empty() {
             return;
         }
-        self.write(&chunk);
+        let was_mid_line = std::mem::replace(&mut self.is_mid_line, !chunk.ends_with(b"\n"));
         match self.tail.last_mut() {
-            Some(line) if self.is_mid_line => {
+            Some(line) if was_mid_line => {
                 line.extend_from_slice(&chunk);
                 line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
             _ if chunk.trim_ascii().is_empty() => {}
             _ => {
-                self.tail.push(chunk.clone());
+                self.tail.push(chunk);
                 self.unchecked_lines += 1;
                 self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
             }
         }
-        self.is_mid_line = !chunk.ends_with(b"\n");
-    }
-
-    /// Writes a chunk to the log, or buffers it while the process is not assigned to a node.
-    fn write(&mut self, chunk: &[u8]) {
-        // Errors are ignored: a log that cannot be written does not end a run.
-        _ = match &mut self.log {
-            None => {
-                let free_bytes = MAX_UNASSIGNED_BYTES - self.unassigned_text.len();
-                self.unassigned_text.extend_from_slice(&chunk[..chunk.len().min(free_bytes)]);
-                Ok(())
-            }
-            Some((_, LogSink::Nowhere)) => Ok(()),
-            Some((_, LogSink::File(file))) => file.write_all(chunk),
-            Some((node, LogSink::Stderr)) => {
-                let text = printable(String::from_utf8_lossy(chunk).trim_end());
-                writeln!(io::stderr(), "{node}: {text}")
-            }
-        };
     }
 
     /// Returns the lines that the program has written since the last call, if any of these lines looks like an error.
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
         let count = std::mem::take(&mut self.unchecked_lines);
-        if count == 0 {
-            return None;
-        }
-        let lines = self.last_lines();
-        let lines = &lines[lines.len().saturating_sub(count)..];
-        lines.iter().any(|line| looks_like_error(line)).then(|| lines.to_vec())
+        let lines = &self.tail[self.tail.len().saturating_sub(count)..];
+        lines.iter().any(|line| looks_like_error(&String::from_utf8_lossy(line))).then(|| to_texts(lines))
     }
 
     /// Returns the last non-empty lines of stderr.
     pub(super) fn last_lines(&self) -> Vec<String> {
-        self.tail.iter().map(|line| String::from_utf8_lossy(line.trim_ascii_end()).into_owned()).collect()
+        to_texts(&self.tail)
     }
 }
 
-/// Formats the last lines on stderr for the report. `owner` is a possessive, such as "n0's" or "its".
-///
-/// Returns `None` for fewer than two lines, because the report already quotes one line next to the exit status.
-pub(super) fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
-    (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
+fn to_texts(lines: &[Vec<u8>]) -> Vec<String> {
+    lines.iter().map(|line| clean_log_line(&decode_log_line(line))).collect()
 }
-
-/// Formats lines of stderr for the report, below a heading.
-pub(super) fn format_excerpt(heading: &str, lines: &[String]) -> String {
-    let lines: Vec<_> = lines.iter().map(|line| truncate_chars(line, MAX_STDERR_CHARS)).collect();
-    format!("{heading}:\n  {}", lines.join("\n  "))
-}
-
-/// Non-fatal errors from the nodes' stderr, as `(heading, lines)`. Errors with the same last line are kept only once.
-#[derive(Debug, Default)]
-pub(super) struct NodeErrors(Vec<(String, Vec<String>)>);
-
-impl NodeErrors {
-    /// Adds the lines of an error. `heading` says which node wrote them.
-    pub(super) fn add(&mut self, heading: &str, mut lines: Vec<String>) {
-        // A node may repeat an error for each message. Keep only the last occurrence.
-        if let Some((last_line, earlier_lines)) = lines.split_last()
-            && let Some(previous_occurrence) = earlier_lines.iter().rposition(|line| line == last_line)
-        {
-            lines.drain(..=previous_occurrence);
-        }
-        // The number of errors is limited, because a node may write a different one for each message.
-        let is_new = self.0.iter().all(|(_, known_lines)| known_lines.last() != lines.last());
-        if is_new && self.0.len() < MAX_ERRORS {
-            self.0.push((heading.to_owned(), lines));
-        }
-    }
-
-    /// Returns the errors as texts for the report.
-    pub(super) fn texts(&self) -> Vec<String> {
-        self.0.iter().map(|(heading, lines)| format_excerpt(heading, lines)).collect()
-    }
-}
-
-/// Maximum number of different errors of nodes that are kept.
-const MAX_ERRORS: usize = 3;
 
 /// Returns whether a line of stderr looks like the cause of an error. Indented lines do not count: they belong to stack traces.
 pub(super) fn looks_like_error(line: &str) -> bool {

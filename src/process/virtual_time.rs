@@ -22,10 +22,10 @@ use super::erased_workload::ErasedWorkload;
 use super::guard::Launch;
 use super::open_file_limit;
 use super::semaphore::Semaphore;
-use super::{Logs, Program, Wire, lock};
-use crate::base::hash::IndexSet;
+use super::{Logs, Program, lock};
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
+use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
 
 mod caveat;
@@ -160,8 +160,8 @@ pub struct ProgramPool {
     shortage: OnceLock<io::Error>,
     /// Whether a run has met a [restriction of the system](caveat::Caveat::is_system_restriction).
     is_restricted: AtomicBool,
-    /// Seeds that have been run. Only the first run of a seed writes logs.
-    logged_seeds: Mutex<IndexSet<u64>>,
+    /// What a lockstep program writes to stderr before its first input. A reused process repeats it, so that it logs like a new one.
+    startup_stderr: OnceLock<Vec<u8>>,
 }
 
 /// How the program shows that it has handled an input.
@@ -244,7 +244,7 @@ impl ProgramPool {
             file_semaphore: Semaphore::default(),
             shortage: OnceLock::new(),
             is_restricted: AtomicBool::new(false),
-            logged_seeds: Mutex::default(),
+            startup_stderr: OnceLock::new(),
         };
         // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
         if may_speak_lockstep {
@@ -271,7 +271,10 @@ impl ProgramPool {
         let mode = match lockstep_probe.offer_lockstep(members)? {
             Some(can_reset) => {
                 *traced_probe = None;
-                self.return_to_pool(lockstep_probe, can_reset);
+                if can_reset && let Some(text) = lockstep_probe.find_startup_stderr(members) {
+                    _ = self.startup_stderr.set(text);
+                    self.return_to_pool(lockstep_probe, can_reset);
+                }
                 StepMode::Lockstep { can_reset }
             }
             None => {
@@ -281,18 +284,6 @@ impl ProgramPool {
             }
         };
         Ok(self.mode.get_or_init(|| mode))
-    }
-
-    /// Returns the program with its log settings for a run with this seed. Repeated runs of a seed write no logs.
-    fn program_for_seed(&self, seed: u64) -> Program {
-        let is_first_run = lock(&self.logged_seeds).insert(seed);
-        match &self.program.logs {
-            Logs::FolderForEachSeed(folder) if is_first_run => {
-                Program { logs: Logs::Folder(folder.join(format!("seed-{seed}"))), ..self.program.clone() }
-            }
-            _ if is_first_run => self.program.clone(),
-            _ => Program { logs: Logs::Nowhere, wire: Wire::default(), ..self.program.clone() },
-        }
     }
 
     /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
@@ -334,7 +325,10 @@ impl ProgramPool {
         judge: &'static dyn ErasedWorkload,
     ) -> &'static dyn Protocol {
         // Leaked once for each program on the command line, and used until the simulator exits.
-        Box::leak(Box::new(ExternalProtocol { pool: self, protocol, judge }))
+        let protocol = Box::leak(Box::new(ExternalProtocol { pool: self, protocol, judge }));
+        let has_many_seeds = matches!(self.program.logs, Logs::FolderForEachSeed(_));
+        let runs = if has_many_seeds { LoggedRuns::ManySeeds } else { LoggedRuns::OneSeed };
+        self.program.log_settings().attach(protocol, runs)
     }
 
     rumormill_core::former_name!(in_place_of => as_protocol(self: &'static Self, protocol: &'static dyn Protocol, judge: &'static dyn ErasedWorkload) -> &'static dyn Protocol);
@@ -373,6 +367,7 @@ impl ProgramPool {
         // Read the remaining output first, so that stderr goes to the log of the node that last used this process.
         if can_reset && lockstep.process.read_output().is_ok() {
             lockstep.process.stderr_log.reset();
+            lockstep.process.stderr_log.add(self.startup_stderr.get().map_or(&[], Vec::as_slice));
             lock(&self.idle_processes).push(lockstep);
         }
     }

@@ -21,7 +21,7 @@ pub struct Context<'a, N: Node> {
     config: &'a N::Config,
     env: HandlerEnv<'a>,
     stream: Option<Stream>,
-    pub(super) outbox: &'a mut Outbox<N>,
+    pub(crate) outbox: &'a mut Outbox<N>,
 }
 
 impl<'a, N: Node> Context<'a, N> {

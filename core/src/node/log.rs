@@ -12,7 +12,7 @@ use crate::base::text::{format_count, log_line};
 use crate::base::time::Time;
 
 /// Maximum number of lines that wait for the host. Beyond it, the oldest lines are left out.
-pub const MAX_QUEUED_LINES: usize = 10_000;
+const MAX_QUEUED_LINES: usize = 10_000;
 
 /// A line of a node's log: a [note](super::Context::note), or a line that a program wrote to stderr.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,7 @@
 //! The interface through which commands run a node type. It has no type parameters, so commands are compiled only once.
 
+use std::sync::Arc;
+
 use super::{RepeatedRuns, Summary};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
@@ -7,6 +9,7 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
 use crate::sim::{Observer, WhenBusy};
+use crate::watch::log_sink::{LogObserver, LogSink};
 
 /// A type-erased node type, together with the workload that it serves.
 ///
@@ -43,6 +46,18 @@ pub trait Protocol: Sync {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary;
+
+    /// Like [`run`](Protocol::run), and writes what the nodes log, send and receive to `log`.
+    #[doc(hidden)]
+    fn run_with_log(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+        log: &Arc<dyn LogSink>,
+    ) -> Summary {
+        self.run(scenario, reseed, Some(&mut LogObserver::new(&**log, observer)))
+    }
 
     /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then
     /// [`Digest::NONE`](crate::sim::Digest::NONE). That is faster, because no event is hashed.

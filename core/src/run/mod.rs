@@ -23,7 +23,7 @@ mod snapshot_cache;
 mod stats;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
-mod summary;
+pub(crate) mod summary;
 pub(crate) mod type_erasure;
 pub(crate) mod warnings;
 #[doc(hidden)]

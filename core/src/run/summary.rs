@@ -26,6 +26,7 @@ use crate::workload::{
 
 mod evidence;
 mod final_answers;
+pub(crate) mod programs;
 
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
@@ -52,6 +53,9 @@ pub struct Summary {
     pub evidence_table: EvidenceTable,
     /// For each of the first few lost values, a text that tells what happened to it.
     pub stories: Vec<String>,
+    /// The failures and errors of external programs.
+    #[doc(hidden)]
+    pub programs: programs::ProgramIncidents,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
     pub warnings: Vec<String>,
     /// The topic of each warning. It is filled in by the last step of a run.
@@ -299,6 +303,7 @@ impl WorkloadResult {
             problems,
             evidence_table: EvidenceTable::default(),
             stories: Vec::new(),
+            programs: programs::ProgramIncidents::default(),
             warnings,
             warning_topics: Vec::new(),
             metrics,

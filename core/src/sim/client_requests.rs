@@ -103,6 +103,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let operation = call.number() as usize;
         let (client, node) = self.endpoints_of(operation);
+        if let Some(observer) = &mut self.observer {
+            observer.report_response(self.now, node, client, answer.as_ref().map(|body| body as _));
+        }
         let due = self.network.client_due(client.0, node, RpcDirection::Response, self.now);
         let due = due + self.pipes.delay(node, self.now);
         let slot = self.responses.insert((operation, answer));

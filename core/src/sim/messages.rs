@@ -68,6 +68,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     fn send_adjusted(&mut self, envelope: Envelope, planned: Delivery, message: N::Message) {
         let Envelope { src, dst, .. } = envelope;
+        if let Some(observer) = &mut self.observer {
+            observer.report_send(self.now, src, &dst, &message);
+        }
         let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
         let mut delivery = match queued {
             None => planned,

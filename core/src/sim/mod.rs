@@ -130,7 +130,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     // Messages between nodes, in the order in which `messages.rs` uses the fields.
     serialization_check: SerializationCheck,
     network: Network,
-    /// Whether sending takes the slow path, because there is a fault injector, or a limit on bandwidth or message size.
+    /// Whether sending takes the slow path, because there is a fault injector, a limit on bandwidth or message size, or an observer of sends.
     adjusts_deliveries: bool,
     send_queues: Option<Box<SendQueues>>,
     in_flight: Slab<(Envelope, N::Message)>,
@@ -248,6 +248,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if observer.wants_logs() {
             self.write_notes_to(&log);
         }
+        self.adjusts_deliveries |= observer.wants_sends();
         self.observer = Some(AttachedObserver { observer, log });
         self
     }

@@ -1,8 +1,14 @@
 //! The interface through which tools observe a run. Observers get events with type-erased payloads, and cannot change the run.
 
+use std::fmt;
+
 use super::TraceEvent;
+use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
+use crate::node::Rejection;
 use crate::node::log::LogQueue;
+use crate::node::service::Reply;
+use crate::node::wire::Payload;
 
 /// An observer of all events of a run, such as a trace or a picture. It is not generic over the node type, so it compiles once.
 pub trait Observer {
@@ -14,6 +20,16 @@ pub trait Observer {
     fn wants_logs(&self) -> bool {
         true
     }
+
+    /// Returns whether [`see_send`](Observer::see_send) is to be called.
+    #[doc(hidden)]
+    fn wants_sends(&self) -> bool {
+        false
+    }
+
+    /// Called when a node sends a message, a response or a request to a service. The events of a run show them only when they arrive.
+    #[doc(hidden)]
+    fn see_send(&mut self, _now: Time, _src: NodeId, _dst: &dyn fmt::Display, _body: &str) {}
 }
 
 /// An observer that gets no log lines. Runs are compared without them, because they may contain real process ids or addresses.
@@ -49,6 +65,31 @@ impl AttachedObserver<'_> {
             self.report_logs();
         }
         self.observer.see(now, &event);
+    }
+
+    #[cold]
+    #[inline(never)]
+    pub(super) fn report_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &dyn Payload) {
+        if self.observer.wants_sends() {
+            self.report_logs();
+            self.observer.see_send(now, src, dst, &body.body());
+        }
+    }
+
+    /// Like [`report_send`](AttachedObserver::report_send), for the response to a client.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn report_response(
+        &mut self,
+        now: Time,
+        src: NodeId,
+        dst: ClientId,
+        response: Result<&dyn Payload, &Rejection>,
+    ) {
+        match response {
+            Ok(body) => self.report_send(now, src, &dst, body),
+            Err(rejection) => self.report_send(now, src, &dst, &Reply::from(&Err(rejection.clone()))),
+        }
     }
 
     #[inline(never)]

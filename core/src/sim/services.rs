@@ -89,6 +89,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.counters.sent += 1;
         self.counters.services += 1;
         let incarnation = self.hosts[node.index()].incarnation;
+        if let Some(observer) = &mut self.observer {
+            observer.report_send(self.now, node, &service, &*request);
+        }
         let origin = RequestOrigin { node, incarnation, service, request_id };
         let slot = self.service_queue.requests.insert((origin, request));
         let due = match self.deliverers {

@@ -7,6 +7,7 @@ pub mod descriptions;
 pub mod durable_copies;
 mod event_fields;
 pub mod export;
+pub(crate) mod log_sink;
 pub mod lost_values;
 pub mod recording;
 pub mod sequence_diagram;

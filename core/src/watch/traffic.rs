@@ -2,6 +2,7 @@
 //!
 //! This is an observer, so a run that does not measure bytes pays nothing.
 
+use std::fmt;
 use std::sync::Arc;
 
 use crate::base::hash::IndexMap;
@@ -115,5 +116,15 @@ impl Observer for Traffic<'_> {
 
     fn wants_logs(&self) -> bool {
         self.next.wants_logs()
+    }
+
+    fn wants_sends(&self) -> bool {
+        self.next.as_ref().is_some_and(|next| next.wants_sends())
+    }
+
+    fn see_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &str) {
+        if let Some(next) = &mut self.next {
+            next.see_send(now, src, dst, body);
+        }
     }
 }

@@ -20,8 +20,7 @@ use crate::cli::{CliResult, Failure, print};
 use crate::process::is_caused_by_slowness;
 use crate::process::sized_values::{CopyCounter, size_error};
 use crate::process::{
-    Program, RealTimeResult, max_parallel_runs, run_with_errors, size_and_absent, stderr_excerpts,
-    with_stories,
+    Program, RealTimeResult, max_parallel_runs, run_with_incidents, size_and_absent, with_stories,
 };
 use crate::report::short::{Findings, SeedDetails, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
@@ -138,9 +137,16 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        let result = run_with_errors(setup, judge, program, self.interrupt.flag(), observers.as_observer());
-        let (result, errors) = result.map_err(|error| spawn_failure(&program.path, &error))?;
-        let RealTimeResult { mut seen, problems, warnings, last_words, too_busy, interrupted } = result;
+        let result = run_with_incidents(
+            setup,
+            judge,
+            program,
+            &program.log_settings(),
+            self.interrupt.flag(),
+            observers.as_observer(),
+        );
+        let (result, incidents) = result.map_err(|error| spawn_failure(&program.path, &error))?;
+        let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
         }
@@ -154,8 +160,8 @@ impl RealTimeTest<'_> {
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut judgement));
-        let stories = stderr_excerpts(judgement.verdict, last_words, errors);
-        let summary = Summary { storm_end, settled, warnings, stories, ..judgement };
+        judgement.set_programs(incidents);
+        let summary = Summary { storm_end, settled, warnings, ..judgement };
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);

@@ -1,10 +1,19 @@
 //! Tests of how stderr is logged, kept and quoted.
 
+use rumormill_core::internal::{ProgramError, ProgramIncidents};
+
 use super::*;
+
+fn nowhere() -> Destination {
+    Destination { node: NodeId(0), now: Time::ZERO, queue: None, sink: None }
+}
+
+fn tail(text: &str) -> Vec<String> {
+    copy_stderr(text.as_bytes(), nowhere(), || Time::ZERO)
+}
 
 #[test]
 fn the_last_non_empty_lines_of_stderr_are_kept() {
-    let tail = |text: &str| copy_stderr(text.as_bytes(), NodeId(0), LogSink::Nowhere);
     assert_eq!(tail(""), [""; 0]);
     assert_eq!(tail("  first\nsecond\n \n\n"), ["  first", "second"]);
     let long = format!("first\n{}the end", "x".repeat(3 * MAX_CHUNK_BYTES));
@@ -17,9 +26,7 @@ fn the_last_non_empty_lines_of_stderr_are_kept() {
 
 #[test]
 fn the_report_quotes_the_line_that_names_the_error() {
-    let cause = |text: &str| {
-        exit_cause(&copy_stderr(text.as_bytes(), NodeId(0), LogSink::Nowhere)).unwrap_or_default()
-    };
+    let cause = |text: &str| exit_cause(&tail(text)).unwrap_or_default();
     for (language, text, expected) in [
         (
             "Python",
@@ -55,14 +62,21 @@ fn the_report_quotes_the_line_that_names_the_error() {
 }
 
 #[test]
-fn a_log_is_kept_in_full_across_restarts() {
-    let folder = tempfile::tempdir().unwrap();
-    let logs = Logs::Folder(folder.path().to_owned());
-    let long = "x".repeat(3 * MAX_CHUNK_BYTES);
-    for (incarnation, text) in [(0, "an earlier run"), (0, &long), (1, "again")] {
-        copy_stderr(text.as_bytes(), NodeId(3), open_log(&logs, NodeId(3), incarnation).unwrap());
+fn lines_reach_the_queue_whole_and_bounded() {
+    let queue = LogQueue::default();
+    let mut log = StderrLog::default();
+    let startup: String = (0..200_000).map(|number| format!("line {number}\n")).collect();
+    startup.as_bytes().chunks(MAX_CHUNK_BYTES).for_each(|chunk| log.add(chunk));
+    assert!(log.unassigned_text().len() <= MAX_UNASSIGNED_BYTES);
+    log.assign_to(Destination { queue: Some(queue.clone()), ..nowhere() });
+    assert_eq!(queue.take().last().unwrap().text, "line 199999");
+    for chunk in [&b"in \xc3"[..], b"\xa9 parts\n\n", &[b'x'; 3 * MAX_LINE_BYTES], b"\nno newline"] {
+        log.add(chunk);
     }
-    assert_eq!(std::fs::read_to_string(folder.path().join("n3.log")).unwrap(), long + "again");
+    log.end_step();
+    let cut = "x".repeat(MAX_LINE_BYTES - CUT_MARK.len()) + CUT_MARK;
+    let texts: Vec<String> = queue.take().into_iter().map(|line| line.text).collect();
+    assert_eq!(texts, ["in é parts", &cut, "no newline"]);
 }
 
 #[test]
@@ -73,8 +87,10 @@ fn an_error_is_found_among_the_lines_of_one_step() {
     log.add(b"Traceback (most recent call last):\n  File \"n.py\", line 3\nNameError: x\n");
     assert_eq!(log.take_error().unwrap()[2], "NameError: x");
     assert_eq!(log.take_error(), None, "each error is returned once");
-    let (mut errors, lines) = (NodeErrors::default(), ["Traceback", "NameError: x"].map(str::to_owned));
-    errors.add("n0 wrote", [lines.clone(), lines.clone()].concat());
-    errors.add("n1 wrote", lines.to_vec());
-    assert_eq!(errors.texts(), ["n0 wrote:\n  Traceback\n  NameError: x"]);
+    let (mut incidents, lines) =
+        (ProgramIncidents::default(), ["Traceback", "NameError: x"].map(str::to_owned));
+    let error = |node, stderr| ProgramError { node: NodeId(node), at: None, stderr };
+    incidents.add_error(error(0, [lines.clone(), lines.clone()].concat()));
+    incidents.add_error(error(1, lines.to_vec()));
+    assert_eq!(incidents.errors, [error(0, lines.to_vec())]);
 }

@@ -94,6 +94,21 @@ impl Lockstep {
         }
     }
 
+    /// Returns what a process that has just accepted lockstep wrote to stderr before it read `init`: all but the lines that a second `init`
+    /// causes. The program must be able to reset. Returns `None` if it fails at that second `init`.
+    pub(super) fn find_startup_stderr(&mut self, members: &Members) -> Option<Vec<u8>> {
+        let text = self.process.stderr_log.unassigned_text().to_vec();
+        if text.is_empty() {
+            return Some(text);
+        }
+        self.process.stderr_log.reset();
+        self.offer_lockstep(members).ok()??;
+        let is_newline = |byte: &u8| *byte == b'\n';
+        let init_count = self.process.stderr_log.unassigned_text().split_inclusive(is_newline).count();
+        let lines: Vec<&[u8]> = text.split_inclusive(is_newline).collect();
+        Some(lines[..lines.len().saturating_sub(init_count)].concat())
+    }
+
     /// Sends a line, and collects the output up to the message `done`.
     pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         self.process.read_output()?;

@@ -5,6 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use rumormill_core::internal::{LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, log_queue};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
@@ -20,12 +21,13 @@ use crate::base::time::{Span, Time};
 use crate::node::{Call, Context};
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode};
+use crate::process::failures::to_process_end;
 use crate::process::line::{format_line, with_msg_id};
+use crate::process::lock;
 use crate::process::open_requests::{OpenRequests, RequestKind};
 use crate::process::startup::{self, StartupRound, StartupStage};
-use crate::process::stderr::{NodeErrors, format_stderr_tail, open_log};
+use crate::process::stderr::Destination;
 use crate::process::violations::{ViolationKind, ViolationLog};
-use crate::process::{Logs, Program, lock};
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::Problem;
@@ -68,12 +70,11 @@ struct ProgramRunState {
     violations: ViolationLog,
     /// The clients' timeout, for reporting late responses. `None` if the scenario pauses nodes, because then a node is not to blame.
     client_timeout: Option<Span>,
-    stderr_tails: Vec<String>,
-    errors: NodeErrors,
+    incidents: ProgramIncidents,
     /// The system's error if there were too few processes, files or memory.
     shortage: Option<io::Error>,
-    /// The program with the log settings of this run.
-    program: Program,
+    /// The log that the options `--log*` ask for, until the end of the run.
+    log_sink: Option<Arc<dyn LogSink>>,
     /// Number of lines sent to programs so far, which is also the id of the next line.
     next_line_id: u64,
     /// Number of bytes in all lines and packets that programs have sent so far.
@@ -99,10 +100,7 @@ pub(super) struct ProgramDiagnostics {
     pub(super) problems: Vec<Problem>,
     pub(super) warnings: Vec<String>,
     pub(super) caveats: Vec<(NodeId, Caveat)>,
-    /// The last stderr lines of processes that ended.
-    pub(super) stderr_tails: Vec<String>,
-    /// Non-fatal errors from the nodes' stderr.
-    pub(super) errors: Vec<String>,
+    pub(super) incidents: ProgramIncidents,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
 }
@@ -124,12 +122,12 @@ impl SharedRunState {
         spawn_mode: SpawnMode,
         judge: &'static dyn ErasedWorkload,
         setup: &Setup<ExternalNode>,
+        log_sink: Option<Arc<dyn LogSink>>,
     ) -> SharedRunState {
         let is_kill = |fault: &&Fault| matches!(fault.fault, FaultKind::Kill(_));
         let is_pause = |fault: &Fault| {
             matches!(fault.fault, FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_))
         };
-        let program = pool.program_for_seed(setup.seed);
         let shared = ProgramRunState {
             pool,
             judge,
@@ -139,16 +137,14 @@ impl SharedRunState {
             caveats: Vec::new(),
             gaps: Vec::new(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
-            // A fork's log would lack what its template wrote to stderr, so fork only if logs are discarded.
-            may_fork: spawn_mode == SpawnMode::Fork && program.logs == Logs::Nowhere,
-            program,
+            may_fork: spawn_mode == SpawnMode::Fork,
+            log_sink,
             topology: startup::topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
             open_requests: OpenRequests::default(),
             calls: IndexMap::default(),
             violations: ViolationLog::default(),
             client_timeout: (!setup.faults.iter().any(is_pause)).then_some(setup.timeout),
-            stderr_tails: Vec::new(),
-            errors: NodeErrors::default(),
+            incidents: ProgramIncidents::default(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),
             next_line_id: 0,
             sent_bytes: 0,
@@ -187,17 +183,16 @@ impl SharedRunState {
         describe_gaps(&self.lock().gaps)
     }
 
-    /// Unpins the CPU, and returns the problems, warnings and stderr excerpts collected during the run.
+    /// Unpins the CPU, ends the log, and returns the problems, warnings and stderr excerpts collected during the run.
     pub(super) fn finish(&self) -> ProgramDiagnostics {
         let shared = &mut *self.lock();
-        shared.processor = None;
+        (shared.processor, shared.log_sink) = (None, None);
         shared.report_unanswered_startup();
         ProgramDiagnostics {
             problems: shared.violations.problems(),
             warnings: shared.violations.warnings(),
             caveats: shared.caveats.clone(),
-            stderr_tails: std::mem::take(&mut shared.stderr_tails),
-            errors: shared.errors.texts(),
+            incidents: std::mem::take(&mut shared.incidents),
             shortage: shared.shortage.take(),
         }
     }
@@ -209,8 +204,18 @@ fn startup_client(node: NodeId, round: StartupRound) -> ClientId {
 }
 
 impl ProgramRunState {
+    /// Returns where the stderr of a node goes while this handler runs.
+    fn stderr_destination(&self, ctx: &Context<'_, ExternalNode>) -> Destination {
+        Destination {
+            node: ctx.me(),
+            now: ctx.host_time(),
+            queue: log_queue(ctx),
+            sink: self.log_sink.clone(),
+        }
+    }
+
     /// Returns a process for the next incarnation of a node: an idle lockstep process, a fork of a template, or a new process.
-    fn next_process(&mut self, node: NodeId) -> Result<SteppedProcess, StartError> {
+    fn next_process(&mut self, node: NodeId, log: Destination) -> Result<SteppedProcess, StartError> {
         if let Some(shortage) = &self.shortage {
             let errno = shortage.raw_os_error().unwrap_or_default();
             return Err(StartError::NotStarted(io::Error::from_raw_os_error(errno)));
@@ -218,17 +223,15 @@ impl ProgramRunState {
         let start_count = &mut self.nodes[node.index()].start_count;
         let incarnation = Incarnation { seed: self.seed, node, restart_count: *start_count };
         *start_count += 1;
-        let log =
-            open_log(&self.program.logs, node, incarnation.restart_count).map_err(StartError::NotStarted)?;
         let StepMode::Traced { launch, fork_server, .. } = self.pool.mode(&self.members)? else {
             let mut lockstep = self.pool.acquire_lockstep()?;
-            lockstep.process.stderr_log.assign_to(node, log);
+            lockstep.process.stderr_log.assign_to(log);
             return Ok(SteppedProcess::Lockstep(lockstep));
         };
         let fork = fork_server.as_ref().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
         let mut traced_process =
             fork.map_or_else(|| TracedProcess::spawn(&self.pool.program, *launch, incarnation), Ok)?;
-        traced_process.process.stderr_log.assign_to(node, log);
+        traced_process.process.stderr_log.assign_to(log);
         traced_process.run_until_reading()?;
         if self.pool.has_rdrand && self.caveats.is_empty() {
             self.caveats.push((node, Caveat::ProcessorRandom));
@@ -303,8 +306,14 @@ impl ProgramRunState {
             ProcessFailure::Floods | ProcessFailure::FloodsSockets => ViolationKind::Floods,
             ProcessFailure::OutOfMemory => ViolationKind::TakesMemory,
         };
-        let tail = process.process().stderr_log.last_lines();
-        self.stderr_tails.extend(format_stderr_tail(&format!("{node}'s"), &tail));
+        let process = process.process();
+        let end = match failure {
+            ProcessFailure::Ended => to_process_end(process.handle.exit_status()),
+            _ => ProcessEnd::Stopped,
+        };
+        process.stderr_log.flush();
+        let (stderr, last_input) = (process.stderr_log.last_lines(), process.last_input.to_text());
+        self.incidents.failures.push(ProgramFailure { node, at: time, end, stderr, last_input });
         self.report_violation(node, time, kind, text);
     }
 

@@ -2,9 +2,10 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use rumormill_core::internal::run_with_guard;
+use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard};
 
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
@@ -13,7 +14,7 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation::Cancellation;
-use crate::process::erased_workload::{ErasedWorkload, stderr_excerpts, with_stories};
+use crate::process::erased_workload::{ErasedWorkload, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::{Observed, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
@@ -48,6 +49,14 @@ pub(super) struct ExternalProtocol {
     pub(super) pool: &'static ProgramPool,
     pub(super) protocol: &'static dyn Protocol,
     pub(super) judge: &'static dyn ErasedWorkload,
+}
+
+/// What a run yields besides its summary and its events.
+#[derive(Clone, Copy, Default)]
+struct Extras<'a> {
+    /// The time in which injection points are recorded.
+    injection_window: Option<&'a Range<Time>>,
+    log: Option<&'a Arc<dyn LogSink>>,
 }
 
 impl Protocol for ExternalProtocol {
@@ -87,7 +96,18 @@ impl Protocol for ExternalProtocol {
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
     ) -> Summary {
-        self.run_within_file_limit(scenario, reseed, observer, None).0
+        self.run_within_file_limit(scenario, reseed, observer, Extras::default()).0
+    }
+
+    fn run_with_log(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+        log: &Arc<dyn LogSink>,
+    ) -> Summary {
+        self.run_within_file_limit(scenario, reseed, observer, Extras { log: Some(log), ..Extras::default() })
+            .0
     }
 
     fn tells_stories(&self) -> bool {
@@ -124,14 +144,13 @@ fn check_bounds(
 }
 
 impl ExternalProtocol {
-    /// Waits until enough file descriptors are free, and then runs the scenario. Returns the summary, and the injection points that lie in
-    /// `injection_window`.
+    /// Waits until enough file descriptors are free, and then runs the scenario. Returns the summary and the injection points.
     fn run_within_file_limit(
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
-        injection_window: Option<&Range<Time>>,
+        extras: Extras<'_>,
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count());
@@ -147,13 +166,13 @@ impl ExternalProtocol {
         };
         let permit = pool.file_semaphore.acquire(run_files, available_files);
         let can_retry = observer.is_none();
-        let (mut result, shortage) = self.run_once(scenario, reseed, observer, injection_window, spawn_mode);
+        let (mut result, shortage) = self.run_once(scenario, reseed, observer, extras, spawn_mode);
         drop(permit);
         let Some(mut shortage) = shortage else { return result };
         if can_retry && spawn_mode != SpawnMode::None {
             // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
             let _permit = pool.file_semaphore.acquire(open_file_limit::ALL_FILES, available_files);
-            match self.run_once(scenario, reseed, None, injection_window, spawn_mode) {
+            match self.run_once(scenario, reseed, None, extras, spawn_mode) {
                 (result, None) => return result,
                 (retry_result, Some(error)) => (result, shortage) = (retry_result, error),
             }
@@ -168,20 +187,20 @@ impl ExternalProtocol {
         scenario: &Scenario,
         reseed: Option<Reseed>,
         observer: Option<&mut dyn Observer>,
-        injection_window: Option<&Range<Time>>,
+        Extras { injection_window, log }: Extras<'_>,
         spawn_mode: SpawnMode,
     ) -> ((Summary, Vec<InjectionPoint>), Option<io::Error>) {
         let setup = Setup { reseed, ..self.judge.setup(scenario) };
         let (members, faults) = (setup.members.clone(), setup.faults.clone());
         let regions = setup.network.regions.clone();
         let (storm_end, settled) = (setup.storm_end, setup.end);
-        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup);
+        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup, log.cloned());
         let setup = Setup { config: state.clone(), ..setup };
         let sim = Sim::new(setup, ()).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         let sim =
             if let Some(window) = injection_window { sim.record_points_in(window.clone()) } else { sim };
         // External programs report no events, so the values that a node holds are derived from its messages and reads.
-        let mut recorder = Recorder::for_page(Window::NONE);
+        let mut recorder = WithoutLogs(Recorder::for_page(Window::NONE));
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
         let mut observers = MultiObserver(vec![&mut recorder]);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
@@ -211,14 +230,14 @@ impl ExternalProtocol {
             crashes: sim.kills().to_vec(),
         };
         let (digest, operation_indices) = (sim.final_digest(), sim.operation_indices());
-        let ProgramDiagnostics { mut problems, mut warnings, mut caveats, stderr_tails, errors, shortage } =
+        let ProgramDiagnostics { mut problems, mut warnings, mut caveats, incidents, shortage } =
             state.finish();
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = abort_reason.is_none()
             && injection_window.is_none()
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
-        let recording = recorder.finish();
+        let recording = recorder.0.finish();
         observed.observations = Observations::from_recording(&recording);
         // An aborted run reports only the reason and the violations. The judge's problems would be mere consequences of the abort.
         let is_aborted = abort_reason.is_some();
@@ -233,8 +252,8 @@ impl ExternalProtocol {
         self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
-        let stories = stderr_excerpts(summary.verdict, stderr_tails, errors);
-        let summary = Summary { storm_end, settled, warnings, stories, digest, missed, ..summary };
+        summary.set_programs(incidents);
+        let summary = Summary { storm_end, settled, warnings, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let mut summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(caveats.len() as u64, scenario);
@@ -260,6 +279,7 @@ impl RepeatedRuns for ExternalTrials<'_> {
 
     fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint> {
         self.scenario.deviations = deviations.to_vec();
-        self.protocol.run_within_file_limit(&self.scenario, None, None, Some(window)).1
+        let extras = Extras { injection_window: Some(window), ..Extras::default() };
+        self.protocol.run_within_file_limit(&self.scenario, None, None, extras).1
     }
 }

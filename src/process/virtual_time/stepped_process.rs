@@ -17,6 +17,7 @@ use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
 use crate::process::child::EXIT_TIMEOUT;
 use crate::process::external_node::Body;
+use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{Pipes, ProcessHandle};
 use crate::process::process_tree::{find_field, read_proc};
@@ -183,6 +184,7 @@ pub(super) struct Process {
     memory_checks: u32,
     pub(super) stderr: ChildStderr,
     pub(super) stderr_log: StderrLog,
+    pub(super) last_input: LastInput,
 }
 
 impl Process {
@@ -206,6 +208,7 @@ impl Process {
             processor,
             memory_checks: 0,
             bytes_read: 0,
+            last_input: LastInput::default(),
         };
         ioctl_fionbio(&process.stdin, true)?;
         ioctl_fionbio(&process.stdout, true)?;

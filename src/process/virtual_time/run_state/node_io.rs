@@ -1,20 +1,21 @@
 //! Gives inputs to external programs, and translates their output into the effects of a simulated node.
 
+use rumormill_core::internal::{LineKind, ProgramError};
+
 use super::{ProgramRunState, SharedRunState, TIMER_SENDER, startup_client};
 use crate::base::id::ClientId;
 use crate::base::time::Span;
 use crate::node::service::parse_request;
 use crate::node::{Call, Context};
 use crate::process::external_node::{Body, ExternalNode, PACKET_SENDER, SELF_SEND_LATENCY, Timer};
-use crate::process::host::log_message;
 use crate::process::line::{Address, ParsedMessage, parse_line, shorten_line};
 use crate::process::startup::{self, StartupRound, StartupStage};
+use crate::process::stderr::log_message;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::{StepInput, StepOutput, TimerUpdates};
 use crate::process::virtual_time::storm::message_bytes;
 use crate::process::virtual_time::{StartError, UnsupportedProgram};
 use crate::process::{guard, open_file_limit};
-use crate::watch::descriptions::format_seconds;
 
 impl ExternalNode {
     /// Starts the node's process, and sends it `init`.
@@ -27,7 +28,7 @@ impl ExternalNode {
         let init_client = startup_client(me, StartupRound::Init);
         let init_body = {
             let shared = &mut *state.lock();
-            match shared.next_process(me) {
+            match shared.next_process(me, shared.stderr_destination(ctx)) {
                 Ok(process) => self.process = Some((process, shared.pool)),
                 Err(StartError::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
                     return shared.report_spawn_failure(me, ctx.host_time(), error);
@@ -98,15 +99,17 @@ impl ExternalNode {
         let Some((process, _)) = &mut self.process else { return };
         // The seed is below 2^53, so that no JSON parser rounds it.
         let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().next_word() >> 11);
+        let host_time = ctx.host_time();
         let mut shared = ctx.config().lock();
         let is_lockstep = process.is_lockstep();
         // A traced program gets no timer messages: its sleeps and timeouts end when its clock is advanced.
         let needs_line = is_lockstep || (src != TIMER_SENDER && src != PACKET_SENDER);
         let line = needs_line.then(|| shared.format_line(src, me, is_lockstep.then_some((now, seed)), body));
-        let logged_input = line.as_deref().or((src == PACKET_SENDER).then_some(body));
-        if let Some(line) = logged_input.filter(|_| shared.program.wire.received) {
-            log_message(now, "recv", me, line.as_bytes());
+        if let Some(input) = line.as_deref().or((src == PACKET_SENDER).then_some(body)) {
+            log_message(shared.log_sink.as_deref(), host_time, LineKind::Received, me, input.as_bytes());
+            process.process().last_input.set(input.as_bytes());
         }
+        process.process().stderr_log.assign_to(shared.stderr_destination(ctx));
         if let Some(processor) = &mut shared.processor {
             process.pin_to(processor.cpu());
         }
@@ -120,7 +123,6 @@ impl ExternalNode {
         if self.startup != StartupStage::Ready {
             shared.nodes[me.index()].partial_line.clone_from(&process.process().output);
         }
-        let host_time = ctx.host_time();
         let StepOutput { stray_output, lines, packets, timer_updates, caveats } = match result {
             Ok(output) => output,
             Err(failure) => {
@@ -129,8 +131,9 @@ impl ExternalNode {
                 return;
             }
         };
-        if let Some(error) = process.process().stderr_log.take_error() {
-            shared.errors.add(&format!("{me} wrote to stderr at {}", format_seconds(host_time)), error);
+        process.process().stderr_log.end_step();
+        if let Some(stderr) = process.process().stderr_log.take_error() {
+            shared.incidents.add_error(ProgramError { node: me, at: Some(host_time), stderr });
         }
         if let Some(stray_output) = stray_output {
             let text = format!(
@@ -142,9 +145,7 @@ impl ExternalNode {
         lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
         for (receiver, packet) in packets {
             shared.sent_bytes += message_bytes(&packet);
-            if shared.program.wire.sent {
-                log_message(now, "send", me, packet.text.as_bytes());
-            }
+            log_message(shared.log_sink.as_deref(), host_time, LineKind::Sent, me, packet.text.as_bytes());
             // Drop packets to addresses outside the cluster.
             if receiver.0 < shared.members.id_count() {
                 ctx.send(receiver, packet);
@@ -186,9 +187,7 @@ impl ExternalNode {
         if let Some(error) = guard::parse_spawn_error(line) {
             return shared.report_spawn_failure(me, host_time, error);
         }
-        if shared.program.wire.sent {
-            log_message(ctx.now(), "send", me, line);
-        }
+        log_message(shared.log_sink.as_deref(), host_time, LineKind::Sent, me, line);
         let ParsedMessage { src, dest, body, warnings } = match parse_line(line, me, &shared.members) {
             Ok(message) => message,
             Err((kind, text)) => return shared.report_violation(me, host_time, kind, text),

@@ -287,6 +287,7 @@ impl ForkTemplate {
         let mut process =
             Process::new(handle, (stdin, ChildStdout::from(stdout), ChildStderr::from(stderr)))?;
         process.output.clone_from(&self.traced.process.output);
+        process.stderr_log.clone_from(&self.traced.process.stderr_log);
         Ok(ForkedProcess { process, environment, keep_alive: KeepAlive::clone(&self.keep_alive) })
     }
 }

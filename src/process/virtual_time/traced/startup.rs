@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use rumormill_core::internal::format_stderr_tail;
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
@@ -13,7 +14,6 @@ use super::tracer::Ptracer;
 use crate::process::Program;
 use crate::process::guard::{Launch, program_stopped_at_start};
 use crate::process::process_tree::{ProcessTimeout, read_thread_state};
-use crate::process::stderr::format_stderr_tail;
 use crate::process::virtual_time::StartError::{Exited, NotStarted, Unready};
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT};

@@ -1,0 +1,130 @@
+//! What went wrong with the processes of external programs in a run, as data for reports.
+
+use super::Summary;
+use crate::base::id::NodeId;
+use crate::base::text::truncate_chars;
+use crate::base::time::Time;
+use crate::watch::descriptions::format_seconds;
+use crate::workload::Verdict;
+
+/// Maximum length of a line of stderr in a report, in characters.
+pub const MAX_STDERR_CHARS: usize = 500;
+
+/// Maximum number of different errors that are kept, because a node may write a different one for each message.
+const MAX_ERRORS: usize = 3;
+
+/// The failures and errors of programs in a run. Empty for Rust nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProgramIncidents {
+    /// The processes that ended without a fault of the scenario, in order of time.
+    pub failures: Vec<ProgramFailure>,
+    /// Different errors on stderr that a process survived, such as the stack trace of a handler. Empty if the run passed.
+    pub errors: Vec<ProgramError>,
+}
+
+/// A process that ended by itself, or was stopped because it broke a limit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProgramFailure {
+    /// The node of the process.
+    pub node: NodeId,
+    /// When the process ended.
+    pub at: Time,
+    /// How the process ended.
+    pub end: ProcessEnd,
+    /// Its last lines on stderr, without control characters.
+    pub stderr: Vec<String>,
+    /// The last line or packet that it was given, truncated, without control characters. In real time it may not have read that line yet.
+    pub last_input: Option<String>,
+}
+
+/// How a process ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProcessEnd {
+    /// It exited with this status.
+    Exited(i32),
+    /// This signal ended it.
+    Signaled(i32),
+    /// It closed its stdin or stdout, but did not exit.
+    ClosedPipes,
+    /// It was killed, because it hung or broke another limit.
+    Stopped,
+}
+
+/// Lines on stderr that look like an error.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProgramError {
+    /// The node that wrote the lines.
+    pub node: NodeId,
+    /// When it wrote them. `None` in real time, where they are the end of its stderr.
+    pub at: Option<Time>,
+    /// The lines, without control characters.
+    pub stderr: Vec<String>,
+}
+
+impl ProgramFailure {
+    /// Formats the end of stderr. Returns `None` for fewer than two lines, because the problem quotes one line.
+    pub fn excerpt(&self) -> Option<String> {
+        format_stderr_tail(&format!("{}'s", self.node), &self.stderr)
+    }
+}
+
+impl ProgramError {
+    /// Formats the lines below a heading.
+    pub fn excerpt(&self) -> String {
+        let heading = match self.at {
+            Some(at) => format!("{} wrote to stderr at {}", self.node, format_seconds(at)),
+            None => format!("the end of {}'s stderr", self.node),
+        };
+        format_excerpt(&heading, &self.stderr)
+    }
+}
+
+/// Formats the last lines on stderr, if there are several. `owner` is a possessive, such as "n0's" or "its".
+pub fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
+    (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
+}
+
+fn format_excerpt(heading: &str, lines: &[String]) -> String {
+    let lines: Vec<_> = lines.iter().map(|line| truncate_chars(line, MAX_STDERR_CHARS)).collect();
+    format!("{heading}:\n  {}", lines.join("\n  "))
+}
+
+impl ProgramIncidents {
+    /// Adds an error, unless an earlier one has the same last line.
+    pub fn add_error(&mut self, mut error: ProgramError) {
+        // A node may repeat an error for each message. Keep only the last occurrence.
+        if let Some((last_line, earlier_lines)) = error.stderr.split_last()
+            && let Some(previous_occurrence) = earlier_lines.iter().rposition(|line| line == last_line)
+        {
+            error.stderr.drain(..=previous_occurrence);
+        }
+        let is_new = self.errors.iter().all(|known| known.stderr.last() != error.stderr.last());
+        if is_new && self.errors.len() < MAX_ERRORS {
+            self.errors.push(error);
+        }
+    }
+
+    fn excerpts(&self) -> impl Iterator<Item = String> {
+        let tails = self.failures.iter().filter_map(ProgramFailure::excerpt);
+        tails.chain(self.errors.iter().map(ProgramError::excerpt))
+    }
+}
+
+impl Summary {
+    /// Adds the incidents of programs to a judged run. Their excerpts of stderr become the first stories.
+    #[doc(hidden)]
+    pub fn set_programs(&mut self, mut programs: ProgramIncidents) {
+        if self.verdict == Verdict::Pass {
+            programs.errors.clear();
+        }
+        self.stories.splice(..0, programs.excerpts());
+        self.programs = programs;
+    }
+
+    /// Returns the stories of lost values: `stories` without the excerpts of stderr.
+    #[doc(hidden)]
+    pub fn value_stories(&self) -> &[String] {
+        self.stories.get(self.programs.excerpts().count()..).unwrap_or_default()
+    }
+}

@@ -1,0 +1,40 @@
+//! The observer of a run in real time. Log lines are read by other threads, and merged into the events here.
+
+use rumormill_core::internal::LogQueue;
+
+use crate::base::time::Time;
+use crate::sim::{Observer, TraceEvent};
+
+/// An optional observer, and the log lines that it has not seen yet.
+pub(super) struct RealTimeObserver<'a> {
+    observer: Option<&'a mut dyn Observer>,
+    pub(super) log: LogQueue,
+    last_time: Time,
+}
+
+impl<'a> RealTimeObserver<'a> {
+    pub(super) fn new(observer: Option<&'a mut dyn Observer>) -> RealTimeObserver<'a> {
+        RealTimeObserver { observer, log: LogQueue::default(), last_time: Time::ZERO }
+    }
+
+    /// Reports the lines that have been read. A line that an event has overtaken gets the time of that event, so that time never goes back.
+    pub(super) fn report_logs(&mut self, now: Time) {
+        if self.log.is_empty() {
+            return;
+        }
+        for line in self.log.take() {
+            self.see(line.at.min(now).max(self.last_time), &TraceEvent::Log(line.node, &line.text));
+        }
+    }
+}
+
+impl Observer for RealTimeObserver<'_> {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.last_time = self.last_time.max(now);
+        self.observer.see(now, event);
+    }
+
+    fn wants_logs(&self) -> bool {
+        self.observer.wants_logs()
+    }
+}

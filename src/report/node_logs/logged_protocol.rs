@@ -1,0 +1,122 @@
+//! A protocol whose runs are logged. Commands repeat runs to explain or to check them, so only the first of equal runs is logged.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use rumormill_core::internal::LogSink;
+
+use super::LogSettings;
+use crate::base::hash::IndexSet;
+use crate::base::rng::Reseed;
+use crate::base::value::Value;
+use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::Observer;
+
+/// Which runs of a command are logged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LoggedRuns {
+    /// The first run of a seed.
+    OneSeed,
+    /// The first run of each seed, marked with the seed.
+    ManySeeds,
+}
+
+impl LogSettings {
+    /// Returns a protocol that behaves like `protocol`, and logs these runs.
+    pub(crate) fn attach(&self, protocol: &'static dyn Protocol, runs: LoggedRuns) -> &'static dyn Protocol {
+        if self.is_empty() {
+            return protocol;
+        }
+        // Leaked, because commands use a protocol until they exit.
+        Box::leak(Box::new(LoggedProtocol {
+            protocol,
+            settings: self.clone(),
+            runs,
+            logged: Mutex::default(),
+        }))
+    }
+}
+
+struct LoggedProtocol {
+    protocol: &'static dyn Protocol,
+    settings: LogSettings,
+    runs: LoggedRuns,
+    /// The seeds that have been logged.
+    logged: Mutex<IndexSet<u64>>,
+}
+
+impl LoggedProtocol {
+    /// Returns the log for a run, or `None` if the run is a repetition.
+    fn open_log(&self, scenario: &Scenario) -> Option<Arc<dyn LogSink>> {
+        if !self.logged.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario.seed) {
+            return None;
+        }
+        match self.runs {
+            LoggedRuns::OneSeed => self.settings.open(&scenario.members()),
+            LoggedRuns::ManySeeds => self.settings.with_seed(scenario.seed).open(&scenario.members()),
+        }
+    }
+}
+
+impl Protocol for LoggedProtocol {
+    fn run(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+    ) -> Summary {
+        match self.open_log(scenario) {
+            Some(log) => self.protocol.run_with_log(scenario, reseed, observer, &log),
+            None => self.protocol.run(scenario, reseed, observer),
+        }
+    }
+
+    fn run_with_log(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+        log: &Arc<dyn LogSink>,
+    ) -> Summary {
+        self.protocol.run_with_log(scenario, reseed, observer, log)
+    }
+
+    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
+        match self.open_log(scenario) {
+            Some(log) => self.protocol.run_with_log(scenario, None, None, &log),
+            None => self.protocol.run_without_digest(scenario),
+        }
+    }
+
+    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
+        match self.open_log(scenario) {
+            Some(log) => self.protocol.run_with_log(scenario, None, None, &log),
+            None => self.protocol.run_for(scenario, figures),
+        }
+    }
+
+    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
+        self.protocol.in_full(scenario, document)
+    }
+
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
+        self.protocol.drawn(scenario)
+    }
+
+    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
+        self.protocol.keys_of(operation)
+    }
+
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+        self.protocol.trials(scenario)
+    }
+
+    fn arguments(&self) -> &str {
+        self.protocol.arguments()
+    }
+
+    fn tells_stories(&self) -> bool {
+        self.protocol.tells_stories()
+    }
+}
