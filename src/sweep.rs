@@ -12,6 +12,7 @@ pub(crate) use crate::base::thread_pool::lock;
 use crate::base::thread_pool::run_in_order;
 
 pub(crate) mod answer;
+pub(crate) mod brief;
 pub mod checksum;
 pub mod columns;
 pub mod compare;

@@ -13,6 +13,7 @@ use super::{CliResult, Failure, load, print};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::sweep::columns::{Column, in_json};
 use crate::sweep::compare::{Change, ComparedRuns, Comparison, UnknownRuns};
 use crate::sweep::findings::csv_value;
@@ -74,7 +75,12 @@ const MAX_CHANGE_ROWS: usize = 20;
 /// Format version of the output of `--json`.
 const FORMAT: u32 = 1;
 
-pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn compare(
+    protocols: &Protocols,
+    args: &Args,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
     let mut operands = vec![args.first.as_path()];
     operands.extend(args.others.iter().map(PathBuf::as_path));
     let outputs = [
@@ -84,7 +90,7 @@ pub(super) fn compare(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     ];
     args.all.check_conflicts(&stored_files("a file of the sweep", &operands), &outputs)?;
     if let Some(contenders) = protocols::parse_contenders(protocols, &operands) {
-        return protocols::compare(protocols, args, &contenders?, out);
+        return protocols::compare(protocols, args, &contenders?, terminal, out);
     }
     let [first, second] = operands[..] else {
         let text = "write the folders of two sweeps, or the names of protocols; `list` shows them";

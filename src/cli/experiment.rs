@@ -79,3 +79,12 @@ pub(super) fn command_without(options: &[&str]) -> Vec<String> {
     }
     words
 }
+
+/// Returns this process's command line for a single seed. `seed_options` are the options that it then must not have.
+pub(super) fn command_for_seed(seed_options: &[&str], seed: u64) -> String {
+    let mut words = command_without(seed_options);
+    // Arguments after -- belong to the program of --bin.
+    let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
+    words.join(" ")
+}

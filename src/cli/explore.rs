@@ -21,6 +21,7 @@ use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::run::explore::{Bounds, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base};
 use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
@@ -29,6 +30,7 @@ use crate::sweep::folder::{self, Folder, FolderState};
 use crate::sweep::shard::Shard;
 use crate::sweep::sweep as run_in_parallel;
 
+mod brief;
 mod left_out;
 mod remaining;
 mod report;
@@ -166,7 +168,12 @@ impl Args {
     }
 }
 
-pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn explore(
+    protocols: &Protocols,
+    args: &Args,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
@@ -183,11 +190,13 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     if let Some(seeds) = &args.seeds {
         let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget)?;
         drop(quiet);
-        print(
-            out,
-            &if args.json { counts.to_json(&bounds) } else { counts.to_text(&loaded.scenario, &bounds) },
-        )?;
-        return Ok(counts.exit_code());
+        let text = if args.json {
+            counts.to_json(&bounds)
+        } else {
+            counts.to_text(&loaded.scenario, &bounds, terminal)
+        };
+        print(out, &text)?;
+        return Ok(report::exit_code(counts.verdict()));
     }
     let base = args.base_scenario(&loaded, &loaded.scenario);
     let (shard, engines) = (args.shard, vec![ENGINE]);
@@ -195,7 +204,7 @@ pub(super) fn explore(protocols: &Protocols, args: &Args, out: &mut dyn Write) -
     let mut durations = BTreeMap::new();
     let results = run_remaining(protocols, args, &mut scope, &budget, &mut durations)?;
     drop(quiet);
-    let code = report::print_report(&scope, results, &durations, args.json, &args.html, out)?;
+    let code = report::print_report(&scope, results, &durations, args.json, &args.html, terminal, out)?;
     let text = "interrupted; with --out DIR the same command continues where it stopped";
     if interrupt.is_set() { Err(Failure::interrupted(text)) } else { Ok(code) }
 }

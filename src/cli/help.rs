@@ -1,12 +1,17 @@
-//! The page that `rumormill --help` prints: the commands grouped by task, examples, and the exit codes.
+//! The pages of `--help` and `-h`: the commands grouped by task, and the short form of each command's options.
 
+use std::ffi::OsString;
 use std::fmt::Write as _;
 
-use crate::base::text::wrapped;
+use clap::{Arg, Command};
+
+/// What the program is, in one sentence.
+pub(super) const ABOUT: &str =
+    "Finds out why a distributed program fails: runs a whole cluster with faults, the same way every time";
 
 /// The groups of commands: a heading and the names of its commands.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Run and see", &["run", "view", "replay", "test"]),
+    ("Test and see", &["test", "run", "view", "replay"]),
     ("Find out why a run fails", &["shrink", "why", "explore"]),
     ("Many runs", &["sweep", "merge", "compare"]),
     ("Choose a fanout", &["fanout", "spread"]),
@@ -16,30 +21,90 @@ const GROUPS: [(&str, &[&str]); 6] = [
 
 const AFTER_HELP: &str = "\
 Examples:
+  rumormill test -w broadcast --bin ./node.py --virtual    your own program
   rumormill run quickstart     25 nodes, lost messages, one partition
   rumormill view quickstart    the same run in your browser
-  rumormill test -w broadcast --bin ./node.py --virtual    your own program
 
-`rumormill COMMAND --help` explains every option.
+`rumormill COMMAND -h` lists the main options, and `--help` explains all.
 
 Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 3 not deterministic; 64 wrong usage; 65 bad scenario; 70 internal error;
 74 input or output failed; 130 interrupted";
 
+/// The options that `-h` lists for each command with many options, in this order. For other commands it lists all.
+const MAIN_OPTIONS: [(&str, &str); 10] = [
+    (
+        "test",
+        "workload bin virtual sockets node-count time-limit latency nemesis seeds shrink log-stderr html json verbose",
+    ),
+    ("run", "bin virtual sockets seed set log-stderr trace html json verbose"),
+    ("replay", "bin virtual sockets seed set from until node against"),
+    ("view", "bin virtual sockets seed set out live svg format from until"),
+    ("shrink", "bin virtual sockets seed set budget out html log-stderr verbose"),
+    ("why", "bin virtual sockets seed set samples html json verbose"),
+    ("explore", "bin virtual sockets deviations kinds seeds budget set out html json verbose"),
+    ("sweep", "seeds vary set within figures bin virtual sockets out html export-csv json verbose"),
+    ("merge", "out within figures html export-csv json verbose"),
+    ("compare", "scenario nodes latency loss size seeds within figures worse-than html json verbose"),
+];
+
+/// Width of the page of `-h`, in columns.
+const SHORT_PAGE_WIDTH: usize = 100;
+
 /// Replaces clap's list of commands with the grouped list.
-pub(super) fn group_commands(command: clap::Command) -> clap::Command {
+pub(super) fn group_commands(command: Command) -> Command {
     let mut page = String::from("{about}\n\n{usage-heading} {usage}\n");
     for (title, names) in GROUPS {
         _ = writeln!(page, "\n{title}:");
         for name in names {
-            let about = command.find_subcommand(name).and_then(clap::Command::get_about);
-            let about = about.map(ToString::to_string).unwrap_or_default();
-            _ = writeln!(page, "{}", wrapped(&format!("  {name:<12} {about}"), 15));
+            let about = command.find_subcommand(name).and_then(Command::get_about);
+            _ = writeln!(page, "  {name:<12} {}", about.map(ToString::to_string).unwrap_or_default());
         }
     }
     // clap's `{all-args}` would list the commands a second time.
     page.push_str("\nOptions:\n{options}{after-help}");
     command.help_template(page).after_help(AFTER_HELP)
+}
+
+/// Returns whether the arguments ask for the short form of a help page.
+pub(super) fn is_short_form_requested(args: &[OsString]) -> bool {
+    args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "-h")
+}
+
+/// Shortens the help page of each command: its main options, each on one line, and its first examples.
+pub(super) fn shorten_pages(mut command: Command) -> Command {
+    // This copies the options of all commands into each one.
+    command.build();
+    command.mut_subcommands(|command| {
+        let name = command.get_name().to_owned();
+        let main_options = MAIN_OPTIONS.iter().find(|(command, _)| *command == name);
+        let examples = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let examples = examples.split("\n\n").next().unwrap_or_default().lines().take(3);
+        let examples: String = examples.map(|line| format!("{line}\n")).collect();
+        command
+            .mut_args(|arg| shorten_option(arg, main_options.map(|(_, options)| *options)))
+            .after_help(format!("{examples}`rumormill {name} --help` explains all options."))
+            .help_template("{about}\n{usage-heading} {usage}\n{positionals}\n{options}{after-help}")
+            .term_width(SHORT_PAGE_WIDTH)
+    })
+}
+
+fn shorten_option(arg: Arg, main_options: Option<&str>) -> Arg {
+    let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
+    let position = match (arg.get_long(), main_options) {
+        (None, _) => arg.is_required_set().then_some(0),
+        (Some("help" | "color"), _) | (Some("verbose"), None) => None,
+        (Some(long), Some(options)) => options.split(' ').position(|option| option == long),
+        (Some(_), None) => Some(arg.get_display_order()),
+    };
+    match position {
+        Some(position) => arg.help(first_sentence(&help).to_owned()).display_order(position),
+        None => arg.hide(true),
+    }
+}
+
+fn first_sentence(text: &str) -> &str {
+    text.split(". ").next().unwrap_or(text)
 }
 
 #[cfg(test)]
@@ -58,5 +123,17 @@ mod tests {
         let listed: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         assert_eq!(listed.len(), all.len());
         assert_eq!(listed.into_iter().collect::<BTreeSet<_>>(), all);
+    }
+
+    #[test]
+    fn short_pages_list_existing_options_and_fit_on_a_screen() {
+        let mut program = shorten_pages(super::super::command());
+        for (name, options) in MAIN_OPTIONS {
+            let page = program.find_subcommand_mut(name).unwrap().render_help().to_string();
+            for option in options.split(' ') {
+                assert!(page.contains(&format!(" --{option} ")), "{name} has no --{option}:\n{page}");
+            }
+            assert!(page.lines().count() <= 25, "{page}");
+        }
     }
 }

@@ -9,6 +9,7 @@ use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
 use super::{CliResult, Failure};
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::sweep::folder::FolderError;
 use crate::sweep::merge::{MergeError, Merged, merge as merge_parts, read_parts};
 use crate::sweep::run_line::RunLine;
@@ -30,7 +31,12 @@ pub(super) struct Args {
     exports: Exports,
 }
 
-pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn merge(
+    protocols: &Protocols,
+    args: &Args,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
     let (manifest, parts) = read_parts(&args.parts).map_err(|error| match error {
@@ -41,7 +47,7 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     let base = load_stored_scenario(protocols, &args.parts[0], &manifest)??;
     if manifest.explore.is_some() {
         let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
-        return merge_shards(&shards, &base, args.exports.json, &args.exports.html, out);
+        return merge_shards(&shards, &base, args.exports.json, &args.exports.html, terminal, out);
     }
     let mut summary = args.exports.empty_summary(&base, points.len(), &folders[..args.parts.len()])?;
     let interrupt = Interrupt::install()?;
@@ -56,5 +62,5 @@ pub(super) fn merge(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     args.exports.check_figures_stored(&summary, &args.out)?;
     let sweep =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
-    summary::print_summary(protocols, &args.exports, &sweep, String::new(), out)
+    summary::print_summary(protocols, &args.exports, &sweep, String::new(), terminal, out)
 }

@@ -139,9 +139,10 @@ type CliResult = Result<u8, Failure>;
 
 fn format_welcome(program: &str) -> String {
     format!(
-        "rumormill runs a cluster of gossip nodes in virtual time, the same way every time.\n\n  \
+        "rumormill finds out why a distributed program fails.\n\n  \
+         {program} test -h            test your own program, with random faults\n  \
          {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
-         {program} list               the protocols, and the scenarios that come with it\n  \
+         {program} list               the workloads, protocols and scenarios\n  \
          {program} new my-scenario    write a scenario file to start from\n\n\
          `{program} --help` lists all commands.\n"
     )
@@ -152,7 +153,7 @@ fn format_welcome(program: &str) -> String {
     name = "rumormill",
     version,
     max_term_width = 80,
-    about = "Runs whole clusters of gossip nodes on your machine, the same way every time"
+    about = help::ABOUT
 )]
 struct Args {
     /// Colours: auto, always or never.
@@ -186,16 +187,16 @@ enum Command {
     Run(run::Args),
     /// Print a run event by event.
     Replay(replay::Args),
-    /// Draw a run as a page for your browser: how each value spread between the nodes.
+    /// Draw a run as a page for your browser.
     View(view::Args),
     /// Find the moment at which a failure became inevitable.
     ///
     /// It repeats the run many times. Each time, all random draws after some instant are replaced by new ones. The later that
     /// instant, the more of these runs still fail for the same reason.
     Why(why::Args),
-    /// Test a protocol, or your own program, with Maelstrom's options.
+    /// Test your program, or a protocol, with random requests and faults.
     Test(Box<test::Args>),
-    /// Run a scenario with many seeds and settings, and count the failures.
+    /// Run a scenario with many seeds and settings, and choose a setting.
     ///
     /// A run fails if its verdict is not pass, or if it misses a bound of `expect`. In a scenario that expects a failure, the
     /// bounds describe that failure, so they are ignored.
@@ -204,9 +205,9 @@ enum Command {
     Explore(Box<explore::Args>),
     /// Merge the shards of a sweep.
     ///
-    /// The result has the same bytes, and prints the same summary, as a sweep that was run without shards.
+    /// The result has the same bytes, and the same table, as a sweep that was run without shards.
     Merge(merge::Args),
-    /// Compare two sweeps, or several protocols: what is better, and what is worse.
+    /// Compare two sweeps, or several protocols.
     Compare(compare::Args),
     /// Find the smallest scenario that fails for the same reason.
     Shrink(shrink::Args),
@@ -214,7 +215,7 @@ enum Command {
     Check(check::Args),
     /// Create a scenario file to start from, or a Rust crate with a node.
     New(new::Args),
-    /// List protocols, workloads and scenarios.
+    /// List workloads, protocols and scenarios.
     List(list::Args),
     /// Compute the fanout that a cluster needs.
     ///
@@ -265,7 +266,10 @@ pub fn command() -> clap::Command {
 
 /// Parses the arguments, runs the command, prints its error if any, and returns the exit code.
 fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
-    let matches = command().try_get_matches_from(strip_dashes_before_file(std::env::args_os().collect()));
+    let words = strip_dashes_before_file(std::env::args_os().collect());
+    let command =
+        if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };
+    let matches = command.try_get_matches_from(words);
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
         Err(error) => return print_clap_error(&error),
@@ -279,16 +283,16 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Run(args) => run::run(protocols, &args, terminal, out),
         Command::Replay(args) => replay::replay(protocols, &args, terminal, out),
         Command::View(args) => view::view(protocols, &args, out),
-        Command::Why(args) => why::why(protocols, &args, out),
+        Command::Why(args) => why::why(protocols, &args, terminal, out),
         Command::Test(args) => test::test(protocols, &args, terminal, out),
-        Command::Sweep(args) => sweep::sweep(protocols, &args, out),
-        Command::Explore(args) => explore::explore(protocols, &args, out),
-        Command::Merge(args) => merge::merge(protocols, &args, out),
-        Command::Compare(args) => compare::compare(protocols, &args, out),
+        Command::Sweep(args) => sweep::sweep(protocols, &args, terminal, out),
+        Command::Explore(args) => explore::explore(protocols, &args, terminal, out),
+        Command::Merge(args) => merge::merge(protocols, &args, terminal, out),
+        Command::Compare(args) => compare::compare(protocols, &args, terminal, out),
         Command::Shrink(args) => shrink::shrink(protocols, &args, terminal, out),
         Command::Check(args) => check::check(protocols, &args, out),
         Command::New(args) => new::new(protocols, &args, out),
-        Command::List(args) => list::list(protocols, &args, out),
+        Command::List(args) => list::list(protocols, &args, terminal, out),
         Command::Fanout(args) => fanout::fanout(&args, out),
         Command::Spread(args) => spread::spread(&args, out),
         Command::Serve(args) => serve::serve(protocols, &args),

@@ -191,7 +191,9 @@ pub(super) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
     let is_errno = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
-            format!("; for the file of that name in this folder write --bin ./{}", path.display())
+            let name = path.display();
+            let text = format!("there is no program `{name}` on the PATH\n  help: for the file in this folder: --bin ./{name}");
+            return Failure { exit: Exit::Io, text };
         }
         ErrorKind::NotFound if path.exists() && read_first_bytes(path).starts_with(b"\x7fELF") => {
             "; its loader is not installed: it was built for another system (`file` names the loader)".to_owned()

@@ -1,6 +1,7 @@
 //! The summary of a sweep: prints and exports it, and saves the first failing scenario. `sweep` and `merge` share it.
 
 use std::io::Write;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::experiment::ExportAll;
@@ -13,19 +14,22 @@ use crate::base::figure::Figure;
 use crate::base::time::Span;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::run::METRICS;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
-use crate::sweep::findings::{COST, Findings, LATENCY, SaveOutcome};
-use crate::sweep::manifest::Manifest;
+use crate::sweep::brief::BriefOptions;
+use crate::sweep::findings::{COST, Findings, LATENCY, LOAD, SaveOutcome};
+use crate::sweep::manifest::{Manifest, format_seeds};
 use crate::sweep::survey::{First, SweepSummary};
-use crate::sweep::vary::Point;
+use crate::sweep::vary::{Point, format_unquoted};
 use crate::workload::Verdict;
 
 /// Figures that the charts always show, if the workload has them.
-const CHART_FIGURES: [&str; 7] = [
+const CHART_FIGURES: [&str; 8] = [
     LATENCY,
     COST,
+    LOAD,
     "time_to_all_p50",
     "time_to_all_max",
     "msgs_per_op",
@@ -33,12 +37,18 @@ const CHART_FIGURES: [&str; 7] = [
     "stable_latency_p50",
 ];
 
+/// Figures that the short report may show besides those of the table.
+const SHORT_REPORT_FIGURES: [&str; 2] = [LOAD, "availability"];
+
 /// Options for the output of a summary, and for its exit code.
 #[derive(Default, clap::Args)]
 pub(super) struct Exports {
     /// Figures to show, such as time_to_all_p999,msgs_per_value. `list --glossary` explains all of them.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = super::OUTPUT)]
     pub(super) figures: Vec<String>,
+    /// The figures of the short report, if they are fewer than `figures`.
+    #[arg(skip)]
+    pub(super) main_figures: Option<Vec<String>>,
     /// Print the summary as JSON.
     #[arg(long, help_heading = super::OUTPUT)]
     pub(super) json: bool,
@@ -112,16 +122,16 @@ impl Exports {
         let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
             |name: &&&str| Figure::find(base.registry_entry.figures.iter().chain(METRICS), name).is_some();
-        let chart_figures: Vec<String> =
-            CHART_FIGURES.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
         // `--within` and the comparison of several settings need the latency and the cost, which are among the chart figures.
         let needs_chart_figures = self.html.html.is_some()
             || self.svg.is_some()
             || self.all.export_all.is_some()
             || self.within.is_some()
             || point_count > 1;
-        let is_needed = needs_chart_figures && !chart_figures.is_empty();
-        let chart_columns = if is_needed { load::columns(&chart_figures, base)? } else { Vec::new() };
+        let names: &[&str] = if needs_chart_figures { &CHART_FIGURES } else { &SHORT_REPORT_FIGURES };
+        let chart_figures: Vec<String> =
+            names.iter().filter(has_figure).map(|name| (*name).to_owned()).collect();
+        let chart_columns = load::columns(&chart_figures, base)?;
         Ok(SweepSummary::new(point_count, columns).with_chart_columns(chart_columns))
     }
 }
@@ -157,6 +167,30 @@ impl FinishedSweep<'_> {
             repeat: String::new(),
         }
     }
+
+    /// Returns the command that runs these seeds at one point. `None` if the sweep was read from a folder.
+    fn format_sweep_command(
+        &self,
+        point: &Point,
+        seeds: &Range<u64>,
+        within: Option<Span>,
+    ) -> Option<String> {
+        let mut words = vec![self.file?.to_owned(), "--seeds".to_owned(), format_seeds(seeds)];
+        // Skip `FILE --seed N`.
+        words.extend_from_slice(&self.base.arguments[3..]);
+        for (key, value) in &point.0 {
+            // `--within` is only checked for varied settings.
+            let option = if within.is_some() { "--vary" } else { "--set" };
+            let is_duration = serde_json::from_str::<Span>(&value.0).is_ok();
+            let value = if is_duration { format_unquoted(value) } else { value.0.clone() };
+            words.extend([option.to_owned(), format!("{key}={value}")]);
+        }
+        words.extend(within.into_iter().flat_map(|limit| ["--within".to_owned(), limit.to_string()]));
+        let program = tested_program::program_arguments(self.base);
+        Some(
+            format!("{} sweep {} {program}", load::program_path(), shell_words(&words)).trim_end().to_owned(),
+        )
+    }
 }
 
 /// Loads the scenario with one combination of the varied settings. Errors name `--vary` instead of `--set`.
@@ -181,6 +215,7 @@ pub(super) fn print_summary(
     exports: &Exports,
     sweep: &FinishedSweep<'_>,
     repeat: String,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let summary = sweep.summary;
@@ -202,7 +237,16 @@ pub(super) fn print_summary(
     }
     let findings = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
     let svg = || drawing(&findings).file(960, &findings.scenario.name);
-    print(out, &if exports.json { findings.json() } else { findings.text() })?;
+    let text = if exports.json {
+        findings.json()
+    } else if terminal.is_verbose() {
+        findings.text()
+    } else {
+        let figures = exports.main_figures.as_ref().unwrap_or(&exports.figures);
+        let sweep_command = |point: &Point, seeds| sweep.format_sweep_command(point, &seeds, findings.within);
+        findings.brief(&BriefOptions { terminal, figures, sweep_command: &sweep_command })
+    };
+    print(out, &text)?;
     let print_paths = |lines: String| print(out, if exports.json { "" } else { &lines });
     // All exports are tried before the first error is returned.
     let exported = [

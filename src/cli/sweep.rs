@@ -14,6 +14,7 @@ use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{assigned_keys, check_program_given, stored_document};
 use super::{CliResult, Exit, Failure, print_note};
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::run::QuietPanics;
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
@@ -73,7 +74,12 @@ Exit codes: 0 all runs passed; 1 (or --fail-exit) a run failed; 2 none failed,
 but a verdict is unknown; 130 interrupted.
 docs/guides/experiments.md describes the stored files, and how to run shards on a cluster.";
 
-pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn sweep(
+    protocols: &Protocols,
+    args: &Args,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
     let overrides = Overrides { seed: None, set: args.set.clone(), bytes: args.bytes };
     let protocols = &*args.external.apply_to(protocols)?;
     let mut base = load(protocols, &args.scenario, &overrides)?;
@@ -89,7 +95,7 @@ pub(super) fn sweep(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         ));
         (base, file) = (original, None);
     }
-    sweep_loaded(protocols, args, base, file, out)
+    sweep_loaded(protocols, args, base, file, terminal, out)
 }
 
 impl Args {
@@ -110,6 +116,7 @@ pub(super) fn sweep_loaded(
     args: &Args,
     base: LoadedScenario<'_>,
     file: Option<&str>,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let out_folder = args.out.as_deref();
@@ -150,7 +157,8 @@ pub(super) fn sweep_loaded(
     drop(quiet);
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
-    let code = summary::print_summary(protocols, &args.exports, &results, command_for_charts(), out)?;
+    let code =
+        summary::print_summary(protocols, &args.exports, &results, command_for_charts(), terminal, out)?;
     Ok(if is_interrupted { Exit::Interrupted as u8 } else { code })
 }
 

@@ -8,21 +8,26 @@ use serde::Serialize;
 use rumormill_core::internal::Fingerprint;
 
 use super::interrupt::Interrupt;
-use super::load::{LoadedScenario, MAX_JOBS, program_path};
+use super::load::{LoadedScenario, MAX_JOBS};
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
 use super::probability_format::format_json;
 use super::progress::ProgressBar;
 use super::tested_program::RunArgs;
-use super::{CliResult, Failure, print, shell_words};
+use super::{CliResult, Failure, print};
 use crate::base::rng::Reseed;
-use crate::base::text::{format_count, printable, wrapped};
+use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::registry::Protocols;
+use crate::report::terminal::Terminal;
 use crate::run::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
 use crate::run::{Protocol, QuietPanics, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::watch::transcript::{Transcript, Window};
+
+mod text;
+
+use text::format_micros;
 
 const EXAMPLES: &str = "\
 Example:
@@ -51,9 +56,8 @@ pub(super) struct Args {
 
 /// The version of the format that `--json` prints.
 const FORMAT: u32 = 1;
-/// Width of the bar for a probability of 1, in characters.
-const BAR_WIDTH: usize = 40;
-const MAX_TRANSCRIPT_LINES: usize = 24;
+/// Maximum number of events in the short report, and with `--verbose`.
+const MAX_TRANSCRIPT_LINES: [usize; 2] = [10, 24];
 /// Number of instants in the transcript before and after the decisive one.
 const CONTEXT_INSTANTS: isize = 3;
 
@@ -61,7 +65,7 @@ fn parse_positive(text: &str) -> Result<NonZeroU32, String> {
     text.parse().map_err(|_| "write a whole number, 1 or more".to_owned())
 }
 
-pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let protocols = &*args.run.external.apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     check_conflicts(&[loaded.reserved_file()], &[("--html", args.html.html.as_deref())])?;
@@ -69,9 +73,17 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
     let budget = SearchBudget { samples: args.samples.get(), grid: args.grid.get(), jobs };
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
-    let analysis = WhyAnalysis::search(&loaded, budget, &interrupt)?;
+    let max_lines = MAX_TRANSCRIPT_LINES[usize::from(terminal.is_verbose())];
+    let analysis = WhyAnalysis::search(&loaded, budget, max_lines, &interrupt)?;
     drop(quiet);
-    print(out, &if args.json { analysis.to_json(&loaded) } else { analysis.to_text(&loaded) })?;
+    let text = if args.json {
+        analysis.to_json(&loaded)
+    } else if terminal.is_verbose() {
+        analysis.to_text(&loaded)
+    } else {
+        analysis.to_brief(&loaded, terminal)
+    };
+    print(out, &text)?;
     analysis.write_page(&loaded, &args.html)?;
     if analysis.decided.is_some() {
         return Ok(0);
@@ -85,6 +97,8 @@ pub(super) fn why(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
 struct WhyAnalysis {
     /// A short text that identifies the failure. Runs with the same fingerprint fail for the same reason.
     fingerprint: String,
+    /// The failure in a sentence.
+    problem: String,
     samples: u32,
     /// The measured points of the curve, in order of time.
     points: Vec<Point>,
@@ -104,6 +118,7 @@ impl WhyAnalysis {
     fn search(
         loaded: &LoadedScenario<'_>,
         budget: SearchBudget,
+        max_transcript_lines: usize,
         interrupt: &Interrupt,
     ) -> Result<WhyAnalysis, Failure> {
         let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
@@ -116,6 +131,7 @@ impl WhyAnalysis {
         let (scenario, instants, summary) =
             first_run.ok_or_else(|| interrupt.to_failure(", before it was known whether the run fails"))?;
         let fingerprint = summary.fingerprint(&scenario).ok_or_else(|| no_failure_error(loaded, &summary))?;
+        let problem = summary.problems.first().map_or(&fingerprint, |problem| &problem.text).clone();
         let make_replayer = || {
             let mut runs = protocol.trials(&scenario);
             let (scenario, fingerprint) = (&scenario, &fingerprint);
@@ -147,11 +163,12 @@ impl WhyAnalysis {
         drop(bar);
         let Some(Curve { points, decided }) = curve else {
             points.sort_by_key(|point| point.from);
-            return Ok(WhyAnalysis { fingerprint, samples, points, decided: None, excerpt: None });
+            return Ok(WhyAnalysis { fingerprint, problem, samples, points, decided: None, excerpt: None });
         };
         let make_excerpt = |decisive_time, from, until| {
             let window = Window { from, until, node: None };
-            let transcript = format_transcript(protocol, &scenario, window, decisive_time);
+            let transcript =
+                format_transcript(protocol, &scenario, window, decisive_time, max_transcript_lines);
             Some(TranscriptExcerpt { window, transcript })
         };
         let excerpt = match decided {
@@ -164,7 +181,7 @@ impl WhyAnalysis {
                 make_excerpt(low.from, low.from, instants.step_from(high.from, -1))
             }
         };
-        Ok(WhyAnalysis { fingerprint, samples, points, decided: Some(decided), excerpt })
+        Ok(WhyAnalysis { fingerprint, problem, samples, points, decided: Some(decided), excerpt })
     }
 }
 
@@ -182,6 +199,7 @@ fn format_transcript(
     scenario: &Scenario,
     window: Window,
     decisive_time: Time,
+    max_lines: usize,
 ) -> String {
     let mut text = Vec::new();
     protocol.run(scenario, None, Some(&mut Transcript::new(&mut text, window)));
@@ -189,10 +207,10 @@ fn format_transcript(
     let lines: Vec<&str> = text.lines().collect();
     let is_decisive = |line: &str| line.trim_start().starts_with(&format_micros(decisive_time));
     let decisive_index = lines.iter().position(|line| is_decisive(line)).unwrap_or_default();
-    let latest_first = lines.len().saturating_sub(MAX_TRANSCRIPT_LINES);
-    let first = decisive_index.saturating_sub(MAX_TRANSCRIPT_LINES / 2).min(latest_first);
+    let latest_first = lines.len().saturating_sub(max_lines);
+    let first = decisive_index.saturating_sub(max_lines / 2).min(latest_first);
     let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
-    let mut output: Vec<String> = lines.iter().skip(first).take(MAX_TRANSCRIPT_LINES).map(mark).collect();
+    let mut output: Vec<String> = lines.iter().skip(first).take(max_lines).map(mark).collect();
     if output.len() < lines.len() {
         let omitted = format_count((lines.len() - output.len()) as u64, "more event");
         output.push(format!("  ... and {omitted} before and after these"));
@@ -214,72 +232,6 @@ impl WhyAnalysis {
         let replay = loaded.replay_command();
         let annotations = Annotations { note: &note, extra_html: "", failure_curve: &failure_curve, cursor };
         rerun_for_page(loaded.protocol(), &loaded.scenario, loaded.overridden, &replay, annotations, html)
-    }
-
-    fn to_text(&self, loaded: &LoadedScenario<'_>) -> String {
-        let Scenario { name, seed, .. } = &loaded.scenario;
-        let mut text = format!("{name}, seed {seed}, fails: {}\n", printable(&self.fingerprint));
-        if let Some(decided) = &self.decided {
-            text += &format!("{}\n", wrapped(&self.describe(decided), 2));
-        }
-        let samples = self.samples;
-        let question = format!(
-            "Share of runs that still fail for the same reason if all random draws from an instant on are replaced ({samples} runs for each instant):"
-        );
-        text += &format!("\n{}\n\n", wrapped(&question, 0));
-        text += &format!("{:>12}  {:>5}\n", "redrawn from", "fails");
-        text += &format_curve(&self.points);
-        if let Some(TranscriptExcerpt { window, transcript }) = &self.excerpt {
-            text += &format!(
-                "\nwhat happened then\n{transcript}\n{:<15} {} replay {} --from {} --until {}{}\n",
-                "replay",
-                program_path(),
-                shell_words(&loaded.arguments),
-                window.from,
-                window.until,
-                loaded.protocol().arguments()
-            );
-        }
-        text
-    }
-
-    /// Describes in one sentence when the failure was decided.
-    fn describe(&self, decided: &PointOfNoReturn) -> String {
-        let format_ratio = |point: &Point| format!("{} of {}", point.same, point.samples);
-        let describe_point = |point: &Point| match point.from {
-            Time::MAX => format!("with the original draws, {}", format_ratio(point)),
-            from => format!("with new random draws from {} on, {}", format_micros(from), format_ratio(point)),
-        };
-        let end_label = |point: &Point| match point.from {
-            Time::MAX => "the end".to_owned(),
-            from => format_micros(from),
-        };
-        match decided {
-            PointOfNoReturn::FromTheStart => format!(
-                "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",
-                format_ratio(&self.points[0])
-            ),
-            PointOfNoReturn::At(low, high) => format!(
-                "decided at {}: with new random draws from this instant on, {} runs fail; with new draws only after it, {}",
-                format_micros(low.from),
-                format_ratio(low),
-                format_ratio(high)
-            ),
-            PointOfNoReturn::Between(low, high) => format!(
-                "decided between {} and {}: {} runs fail; {}",
-                format_micros(low.from),
-                end_label(high),
-                describe_point(low),
-                describe_point(high)
-            ),
-            PointOfNoReturn::Gradually(low, high) => format!(
-                "not decided at a single moment: between {} and {} the number of failing runs grows gradually, from {} to {}",
-                format_micros(low.from),
-                end_label(high),
-                format_ratio(low),
-                format_ratio(high)
-            ),
-        }
     }
 
     fn to_json(&self, loaded: &LoadedScenario<'_>) -> String {
@@ -312,35 +264,6 @@ impl WhyAnalysis {
         };
         format_json(&json)
     }
-}
-
-/// Returns the lines of the curve. A sequence of four or more equal points is shortened to its first and last point.
-fn format_curve(points: &[Point]) -> String {
-    let has_same_counts = |a: &Point, b: &Point| (a.same, a.other) == (b.same, b.other);
-    let lines = points.chunk_by(has_same_counts).map(|points| match points {
-        [first, between @ .., last] if between.len() > 1 => {
-            let between = format!("{:>12}  the same share at {} instants in between\n", "...", between.len());
-            format_point(first) + &between + &format_point(last)
-        }
-        points => points.iter().map(format_point).collect::<String>(),
-    });
-    lines.collect()
-}
-
-fn format_point(point: &Point) -> String {
-    let from = if point.from == Time::MAX { "nothing".to_owned() } else { format_micros(point.from) };
-    let bar = "█".repeat((point.share() * BAR_WIDTH as f64).round() as usize);
-    let other = match point.other {
-        0 => String::new(),
-        other => format!("{}  and {other} for another reason", " ".repeat(BAR_WIDTH - bar.chars().count())),
-    };
-    format!("{from:>12}  {:>5.2}  {bar}{other}", point.share()).trim_end().to_owned() + "\n"
-}
-
-/// Formats a time in seconds with microsecond precision, because neighbouring instants can be close together.
-fn format_micros(time: Time) -> String {
-    let micros = time.as_nanos() / 1_000;
-    format!("{}.{:06}s", micros / 1_000_000, micros % 1_000_000)
 }
 
 #[derive(Serialize)]

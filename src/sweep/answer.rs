@@ -1,11 +1,12 @@
-//! The conclusion of a sweep: which setting is the cheapest, and with what confidence.
+//! The conclusion of a sweep: which setting to choose, and with what confidence.
 
-use super::findings::{BYTES_COST, COST, Findings, LATENCY};
+use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
 use super::vary::Point;
 use crate::base::hash::IndexSet;
 use crate::base::text::format_bytes;
 use crate::report::sentence::format_duration;
+use crate::report::terminal::format_number;
 use crate::scenario::{Scenario, TopologySeed};
 use crate::workload::Verdict;
 
@@ -18,6 +19,46 @@ const TYPICAL_LATENCY: &str = "time_to_all_p50";
 
 /// Maximum number of settings that the answer names.
 const MAX_NAMED_SETTINGS: usize = 4;
+
+/// What decides between settings that pass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Criterion {
+    /// The fewest messages for each value.
+    Cost,
+    /// The shortest time until all nodes know of a failure.
+    Detection,
+    /// The fewest messages for each node and second.
+    Load,
+}
+
+impl Criterion {
+    /// Returns the name of the figure whose median is to be as low as possible.
+    pub(super) fn figure(self) -> &'static str {
+        match self {
+            Criterion::Cost => COST,
+            Criterion::Detection => DETECTION,
+            Criterion::Load => LOAD,
+        }
+    }
+
+    fn superlative(self) -> &'static str {
+        match self {
+            Criterion::Cost | Criterion::Load => "cheapest",
+            Criterion::Detection => "fastest",
+        }
+    }
+
+    fn describe(self, median: f64) -> String {
+        match self {
+            Criterion::Cost => format!("{} messages per value", format_number(median)),
+            Criterion::Detection if median.is_infinite() => "some node never learns of a failure".to_owned(),
+            Criterion::Detection => {
+                format!("in the median run, all nodes know of a failure within {}", format_duration(median))
+            }
+            Criterion::Load => format!("{} messages per node and second", format_number(median)),
+        }
+    }
+}
 
 /// Lists settings as in "fanout 2, 3 or 4". If all settings have the same key, it is written only once.
 fn list_alternatives(names: &[String]) -> String {
@@ -54,6 +95,30 @@ impl Findings<'_> {
     /// Returns whether the sweep varies the protocol or the topology, as opposed to only environment settings such as message loss.
     pub(crate) fn has_choices(&self) -> bool {
         self.points.iter().any(|point| point.environment() != *point)
+    }
+
+    /// Returns the first criterion for which the runs have figures.
+    pub(super) fn criterion(&self) -> Option<Criterion> {
+        let is_measured = |criterion: &Criterion| {
+            self.survey.points.iter().any(|row| self.quantiles(row, criterion.figure()).is_some())
+        };
+        [Criterion::Cost, Criterion::Detection, Criterion::Load].into_iter().find(is_measured)
+    }
+
+    /// Returns the index of the recommended grid point of each environment that has one. If values have a size, messages are not the
+    /// whole cost, and [`Self::answer`] names a trade-off instead.
+    pub(super) fn choices(&self) -> Vec<usize> {
+        let Some(criterion) = self.criterion().filter(|_| self.has_choices() && self.is_complete()) else {
+            return Vec::new();
+        };
+        let environments = self.environments();
+        if let [(_, indices)] = environments.as_slice()
+            && self.describe_trade_off(indices).is_some()
+        {
+            return Vec::new();
+        }
+        let best = environments.iter().filter_map(|(_, indices)| self.best_by(criterion.figure(), indices));
+        best.map(|(index, _)| index).collect()
     }
 
     /// Returns the index and the median [`COST`] of the cheapest grid point in `environment` that satisfies [`Self::meets_requirements`].
@@ -130,8 +195,9 @@ impl Findings<'_> {
         let mut winners: Vec<(String, Vec<String>)> = Vec::new();
         let mut without_winner = Vec::new();
         let environments = self.environments();
+        let criterion = self.criterion().unwrap_or(Criterion::Cost);
         for (environment, indices) in &environments {
-            let Some((best, _)) = self.best_by(COST, indices) else {
+            let Some((best, _)) = self.best_by(criterion.figure(), indices) else {
                 without_winner.push(environment.short_label());
                 continue;
             };
@@ -152,7 +218,7 @@ impl Findings<'_> {
             1..=MAX_NAMED_SETTINGS => winner_phrases.collect::<Vec<_>>().join(", and "),
             count => format!("one of {count}, depending on the environment"),
         };
-        let mut answer = format!("The cheapest setting {condition} is {cheapest}.");
+        let mut answer = format!("The {} setting {condition} is {cheapest}.", criterion.superlative());
         if !without_winner.is_empty() {
             answer += &format!(" There is none for {}.", list(&without_winner));
         }
@@ -275,27 +341,47 @@ impl Findings<'_> {
         }
     }
 
-    /// Names the cheapest of the grid points at `indices`. `condition` is a clause such as "with which no run fails".
+    /// Names the fastest of several protocols, unless it is the one at index `cheapest`. The sentence begins with a space.
+    fn describe_fastest(&self, cheapest: usize, indices: &[usize]) -> Option<String> {
+        let (fastest, time) =
+            self.best_by(TYPICAL_LATENCY, indices).filter(|_| self.is_varied("protocol"))?;
+        let slower = self.quantiles(&self.survey.points[cheapest], TYPICAL_LATENCY)?.p50;
+        (time < slower && slower.is_finite()).then(|| {
+            let (name, [time, slower]) = (self.points[fastest].short_label(), [time, slower].map(format_duration));
+            format!(" The fastest is {name}: half of the values reach all nodes within {time} instead of {slower}.")
+        })
+    }
+
+    /// Names the best of the grid points at `indices`. `condition` is a clause such as "with which no run fails".
     fn answer_for_one_environment(&self, condition: &str, indices: &[usize]) -> String {
         let Findings { points, survey, within, .. } = self;
         if let Some(answer) = self.describe_trade_off(indices) {
             return answer;
         }
-        let Some((best, cost)) = self.best_by(COST, indices) else {
+        let criterion = self.criterion().unwrap_or(Criterion::Cost);
+        let Some((best, cost)) = self.best_by(criterion.figure(), indices) else {
             return self.answer_without_cost(condition);
         };
         let best_row = &survey.points[best];
         let rate = |row: &Row| survey.verdicts_of(row).failure_rate();
         let mut answer = format!(
-            "The cheapest setting {condition} is {}: {cost:.0} messages per value. All {} runs with it passed, which proves a failure rate below {:.1} % \
-             (with 95 % confidence).",
+            "The {} setting {condition} is {}: {}. All {} runs with it passed, which proves a failure rate below {:.1} % (with 95 % confidence).",
+            criterion.superlative(),
             points[best].short_label(),
+            criterion.describe(cost),
             best_row.runs,
             100.0 * rate(best_row).high
         );
+        answer.extend(self.describe_fastest(best, indices));
+        if let Some(alarms) = self.quantiles(best_row, "false_alarms").filter(|alarms| alarms.worst > 0.0) {
+            answer += &format!(
+                " But it has up to {} false alarms in a run; `expect` can forbid them.",
+                alarms.worst
+            );
+        }
         if let Some((index, bytes)) = self.best_by(BYTES_COST, indices).filter(|(index, _)| *index != best) {
-            let (name, kilobytes) = (points[index].short_label(), bytes / 1e3);
-            answer += &format!(" {name} needs the fewest bytes: {kilobytes:.0} kB per value.");
+            let (name, bytes) = (points[index].short_label(), format_bytes(bytes));
+            answer += &format!(" {name} needs the fewest bytes: {bytes} per value.");
         }
         // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the failure rates overlap.
         let is_contender = |(_, row): &(&Point, &Row)| {
@@ -306,13 +392,14 @@ impl Findings<'_> {
             fails_sometimes
                 && is_in_time
                 && rate(row).low <= rate(best_row).high
-                && self.quantiles(row, COST).is_some_and(|stats| stats.p50 < cost)
+                && self.quantiles(row, criterion.figure()).is_some_and(|stats| stats.p50 < cost)
         };
         let contender = points.iter().zip(&survey.points).find(is_contender);
         if let Some((point, Row { failures, runs, .. })) = contender {
             let name = point.short_label();
+            let better = if criterion == Criterion::Detection { "faster" } else { "cheaper" };
             answer += &format!(
-                " But {name} is cheaper and failed in only {failures} of {runs} runs: more seeds would tell them apart."
+                " But {name} is {better} and failed in only {failures} of {runs} runs: more seeds would tell them apart."
             );
         }
         answer

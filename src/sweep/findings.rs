@@ -1,6 +1,6 @@
-//! Output of a sweep: one screen of text for people, or Markdown. `exports` has JSON and CSV.
+//! Output of a sweep: the text of `--verbose`, or Markdown. `brief` has the short report, and `exports` has JSON and CSV.
 //!
-//! A merged sweep prints the same output as a sweep that was run in one piece.
+//! A merged sweep prints the same text as a sweep that was run in one piece.
 
 use std::fmt::Write as _;
 
@@ -25,6 +25,10 @@ pub const COST: &str = "msgs_per_value";
 pub(super) const BYTES_COST: &str = "bytes_per_value";
 /// Name of the figure that [`Findings::within`] limits.
 pub const LATENCY: &str = "time_to_all_p99";
+/// Name of the figure by which failure detectors are ranked.
+pub(crate) const DETECTION: &str = "all_know_max";
+/// Like [`COST`], for failure detectors, which spread no values.
+pub(crate) const LOAD: &str = "msgs_per_node_s";
 /// Maximum number of failure kinds in the text output. The JSON summary lists all kinds.
 const MAX_PRINTED_KINDS: usize = 10;
 
@@ -303,7 +307,7 @@ impl Findings<'_> {
     }
 
     /// Returns the column headings of the varied keys: the last part of each key, or the whole key if that part is ambiguous.
-    fn key_headings(&self) -> Vec<String> {
+    pub(super) fn key_headings(&self) -> Vec<String> {
         let keys = || self.manifest.vary.iter().map(|vary| vary.key.as_str());
         let is_unique = |segment: &str| keys().filter(|key| last_segment(key) == segment).count() == 1;
         let heading = |key| Some(last_segment(key)).filter(|segment| is_unique(segment)).unwrap_or(key);

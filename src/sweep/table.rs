@@ -62,13 +62,19 @@ impl Table {
     /// Formats the table for a terminal. A table that is too wide is split into several tables below each other, each starting with the
     /// key columns.
     pub fn aligned(&self) -> String {
-        let fits = |text: &str| text.lines().all(|line| line.chars().count() <= WIDTH);
+        self.aligned_within(WIDTH)
+    }
+
+    /// Like [`aligned`](Table::aligned), for a terminal of `width` columns.
+    pub(crate) fn aligned_within(&self, width: usize) -> String {
+        let fits = |text: &str| text.lines().all(|line| line.chars().count() <= width);
         let unsplit = self.format_unsplit();
         if self.keys == 0 || self.keys >= self.head.len() || fits(&unsplit) {
             return unsplit;
         }
         if self.groups.is_empty() {
-            return Table { groups: vec![(String::new(), 1); self.head.len()], ..self.clone() }.aligned();
+            let groups = vec![(String::new(), 1); self.head.len()];
+            return Table { groups, ..self.clone() }.aligned_within(width);
         }
         // The group indices of each narrower table. The first group with a heading always begins a new table.
         let mut subtables: Vec<Vec<usize>> = Vec::new();

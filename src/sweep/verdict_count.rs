@@ -41,11 +41,19 @@ impl VerdictCount {
         }
     }
 
-    /// Returns the first word of a report. Fewer than `requested_runs` runs do not pass.
-    pub(crate) fn headline(self, requested_runs: u64) -> &'static str {
+    /// Returns the verdict of a report. Fewer than `requested_runs` runs do not pass.
+    pub(crate) fn verdict_of(self, requested_runs: u64) -> Verdict {
         match self.verdict() {
-            Verdict::Pass if self.runs >= requested_runs => "PASS",
-            Verdict::Pass | Verdict::Unknown => "UNKNOWN",
+            Verdict::Pass if self.runs < requested_runs => Verdict::Unknown,
+            verdict => verdict,
+        }
+    }
+
+    /// Returns the first word of a report.
+    pub(crate) fn headline(self, requested_runs: u64) -> &'static str {
+        match self.verdict_of(requested_runs) {
+            Verdict::Pass => "PASS",
+            Verdict::Unknown => "UNKNOWN",
             Verdict::Fail => "FAIL",
         }
     }

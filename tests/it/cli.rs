@@ -36,13 +36,13 @@ fn workspace_expecting(expect: &str) -> Workspace {
 }
 
 #[test]
-fn without_arguments_it_prints_three_hints() {
+fn without_arguments_it_prints_four_hints() {
     let output = Workspace::new().run::<&str>([]);
     assert_eq!((output.code, output.stdout.as_str()), (64, ""));
     let program = program().to_str().unwrap();
     assert_eq!(
         output.stderr.matches(&format!("\n  {program} ")).count(),
-        3,
+        4,
         "what can be pasted: {output:?}"
     );
     for hint in ["rumormill run quickstart", "rumormill list", "rumormill new "] {
@@ -289,7 +289,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
         "what described the failure is not asked for: {output:?}"
     );
     let sweep = workspace.run(["sweep", "small.json", "--seeds", "0..3"]);
-    assert!(sweep.code == 0 && sweep.contains("0 of 3 runs failed"), "{sweep:?}");
+    assert!(sweep.code == 0 && sweep.contains("3 of 3 seeds"), "{sweep:?}");
 }
 
 #[test]
@@ -315,7 +315,7 @@ fn reports_and_tables_fit_the_width_of_a_terminal() {
         &format!("{sweep} --out after --set network.loss=0.1"),
         "compare before after",
     ] {
-        let output = workspace.run_verbose(line.split(' '));
+        let output = workspace.shell(&format!("COLUMNS=80 \"$RUMORMILL\" --verbose {line}"));
         assert!(output.stdout.lines().count() > 3, "{line}: {output:?}");
         for row in
             output.stdout.lines().filter(|row| !["replay", "saved"].iter().any(|it| row.starts_with(it)))
@@ -647,7 +647,7 @@ fn a_failed_write_keeps_the_old_file() {
     for line in [
         "run s.json --trace before",
         "run s.json --trace new",
-        "sweep s.json --seeds 0..3 --export-json before",
+        "sweep s.json --seeds 0..3 --export-json before --verbose",
     ] {
         let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" -v {line}"));
         assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
@@ -705,19 +705,20 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
 fn list_shows_all_scenarios_protocols_and_workloads() {
     let output = Workspace::new().run(["list"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
-    assert!(output.contains("gossip ") && output.contains("serves broadcast"), "{output:?}");
-    assert!(output.contains("\n  unique-ids       partition, crash, wipe, pause, "), "{output:?}");
+    assert!(output.stdout.starts_with("workloads") && output.contains("gossip (broadcast)"), "{output:?}");
     let (_, scenarios) = output.stdout.split_once("rumormill run NAME)\n").unwrap();
     let (scenarios, _) = scenarios.split_once("\n\n").unwrap();
-    let names: Vec<&str> = scenarios.lines().filter_map(|line| line.strip_prefix("  ")).collect();
-    let names: Vec<&str> = names.into_iter().filter(|line| !line.starts_with(' ')).collect();
+    let names: Vec<&str> = scenarios.lines().filter_map(|line| line.split_whitespace().next()).collect();
     assert!(names.contains(&"quickstart") && names.len() > 3, "{names:?}");
     let workspace = Workspace::new();
     for name in names {
         assert_eq!(workspace.run(["check", name]).code, 0, "{name}");
-        assert!(scenarios.contains(&format!("  {name}\n      ")), "each says what it shows: {name}");
     }
-    assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{output:?}");
+    assert!(output.stdout.lines().all(|line| line.chars().count() <= 100), "{output:?}");
+    let list = |name| workspace.run(["list", name]);
+    assert!(list("gossip").contains("fanout = 2") && list("lin-kv").contains("survive partition, crash"));
+    assert!(list("workloads").contains("kafka") && !list("workloads").contains("quickstart"));
+    assert!(list("gosip").code == 64 && list("gosip").stderr.contains("did you mean `gossip`?"));
 }
 
 #[test]

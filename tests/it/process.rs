@@ -286,7 +286,7 @@ fn programs_that_cannot_run_are_reported() {
             74,
             "--bin no/such/program: cannot be started; there is no such program",
         ),
-        (vec!["--bin", "orphan"], 74, "for the file of that name in this folder write --bin ./orphan"),
+        (vec!["--bin", "orphan"], 74, "for the file in this folder: --bin ./orphan"),
         (vec!["--bin", "./orphan"], 74, "the interpreter named in its first line"),
         (vec!["--bin", "./locked"], 74, "make it executable"),
         (vec!["--bin", "./text"], 74, "it is not a program for this machine"),

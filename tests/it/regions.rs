@@ -204,7 +204,7 @@ fn impossible_regions_and_links_are_reported_where_they_are() {
 #[test]
 fn protocols_are_compared_over_the_same_seeds() {
     let workspace = Workspace::new();
-    let compare = |words: &str| workspace.run(format!("compare {words}").split(' '));
+    let compare = |words: &str| workspace.run(format!("compare --verbose {words}").split(' '));
     let small = "--nodes 16 --time-limit 5s --seeds 0..3";
     let ran = compare(&format!("gossip:fanout=4 plumtree {small} --within 2s --html page.html"));
     assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);

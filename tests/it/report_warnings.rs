@@ -108,7 +108,8 @@ fn bounds_on_the_storm_are_not_failures_of_the_protocol() {
         calm.code == 1 && calm.contains("the storm: expected dropped_by_loss > 0, but it is 0"),
         "{calm:?}"
     );
-    let sweep = workspace.run(["sweep", "five.json", "--seeds", "0..9", "--vary", "network.loss=0,0.1"]);
+    let sweep =
+        workspace.run(["sweep", "five.json", "-v", "--seeds", "0..9", "--vary", "network.loss=0,0.1"]);
     assert!(sweep.code == 0 && sweep.contains(": 0 of 18 runs failed"), "{sweep:?}");
 }
 
@@ -224,7 +225,8 @@ fn numbers_beyond_floating_point_are_judged_and_printed() {
 #[test]
 fn tables_show_the_selected_figures() {
     let workspace = five_nodes("");
-    let sweep = |more: &[&str]| workspace.run(["sweep", "five.json", "--seeds", "0..9"].iter().chain(more));
+    let sweep =
+        |more: &[&str]| workspace.run(["sweep", "five.json", "-v", "--seeds", "0..9"].iter().chain(more));
     let usual = sweep(&[]).stdout;
     assert!(usual.contains("over 9 runs") && usual.contains("time_to_all_max (ms)"), "{usual}");
     let asked = sweep(&["--figures", "rmr,time_to_all_within_20ms"]).stdout;
@@ -273,7 +275,7 @@ fn the_report_of_one_seed_shows_the_selected_figures() {
 #[test]
 fn warnings_of_many_runs_are_counted() {
     let workspace = five_nodes(r#", "nemesis": { "kinds": ["partition"], "interval": "1h" }"#);
-    let sweep = workspace.run(["sweep", "five.json", "--seeds", "0..3"]).stdout;
+    let sweep = workspace.run(["sweep", "five.json", "-v", "--seeds", "0..3"]).stdout;
     assert!(sweep.contains("WARN  3 of 3 runs have warnings"), "{sweep}");
     let test =
         ["test", "-w", "broadcast", "--time-limit", "2", "--nemesis", "crash", "--nemesis-interval", "3600"];

@@ -5,6 +5,7 @@ use serde_json::Value as Json;
 use crate::program::{CommandOutput, Workspace};
 
 mod answers;
+mod brief;
 mod interrupted;
 mod shards;
 mod trouble;
@@ -22,9 +23,9 @@ fn workspace() -> Workspace {
     Workspace::with("small.json", SMALL)
 }
 
-/// Runs `sweep small.json` with arguments without spaces.
+/// Runs `sweep small.json --verbose` with arguments without spaces.
 fn sweep(workspace: &Workspace, words: &str) -> CommandOutput {
-    workspace.run(["sweep", "small.json"].into_iter().chain(words.split_whitespace()))
+    workspace.run(["sweep", "small.json", "--verbose"].into_iter().chain(words.split_whitespace()))
 }
 
 fn run(workspace: &Workspace, words: &str) -> CommandOutput {
@@ -283,7 +284,7 @@ fn unknown_verdicts_are_no_failures_in_any_command() {
     let workspace = workspace();
     let idle = "--seeds 3..7 --set workload.broadcast.rate=0";
     for command in [format!("sweep small.json {idle} --out idle"), "merge idle --out merged".to_owned()] {
-        let output = run(&workspace, &command);
+        let output = run(&workspace, &format!("{command} --verbose"));
         assert!(output.code == 2 && output.stdout.starts_with("UNKNOWN"), "{output:?}");
         assert!(output.contains("0 of 4 runs failed, 4 unknown"), "{output:?}");
         assert_eq!(output.row("first unknown"), "seed 3");

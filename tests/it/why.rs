@@ -41,7 +41,7 @@ fn failing_run(text: &str) -> (Workspace, String) {
 #[test]
 fn the_decisive_time_is_found() {
     let (workspace, seed) = failing_run(CHANCE);
-    let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "40", "--grid", "7"]);
+    let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "40", "--grid", "7", "-v"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     let lines: Vec<&str> = output.stdout.lines().filter(|line| !line.starts_with("replay ")).collect();
     expect![[r#"
@@ -89,11 +89,20 @@ fn the_decisive_time_is_found() {
 }
 
 #[test]
+fn the_short_report_shows_the_decisive_events() {
+    let (workspace, seed) = failing_run(CHANCE);
+    let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "20", "--grid", "7"]);
+    assert!(output.stdout.starts_with("FAIL") && output.stdout.lines().count() <= 25, "{output:?}");
+    assert!(output.contains("Decided at 5.01") && output.contains("> 5.010000s n1 -> n2 drop"), "{output:?}");
+}
+
+#[test]
 fn failures_caused_by_faults_are_decided_from_the_start() {
     let (workspace, seed) = failing_run(&partition_scenario());
     let output = workspace.run(["why", "s.json", "--seed", &seed, "--samples", "10", "--grid", "5"]);
     assert_eq!(output.code, 0, "{output:?}");
-    assert!(output.contains("\ndecided from the start: "), "{output:?}");
+    assert!(output.contains("Decided from the start: ") && !output.contains("█"), "{output:?}");
+    assert!(output.contains(&format!(" shrink s.json --seed {seed}\n")), "{output:?}");
     let json =
         workspace.run(["why", "s.json", "--seed", &seed, "--samples", "10", "--grid", "5", "--json"]).json();
     assert_eq!((json["decided"].as_str(), json["between_ns"].is_null()), (Some("from-the-start"), true));

@@ -14,8 +14,9 @@ use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
 use crate::cli::summary::Exports;
 use crate::cli::tested_program::note_unused;
-use crate::cli::{CliResult, Failure, print, sweep};
+use crate::cli::{CliResult, Failure, format_row, print, sweep};
 use crate::registry::{ProtocolEntry, Protocols};
+use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::METRICS;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw};
@@ -111,6 +112,7 @@ pub(super) fn compare(
     protocols: &Protocols,
     args: &Args,
     contenders: &[Contender<'_>],
+    terminal: Terminal,
     out: &mut dyn std::io::Write,
 ) -> CliResult {
     let ClusterArgs { scenario, seeds, within, jobs, set, .. } = &args.cluster;
@@ -157,28 +159,36 @@ pub(super) fn compare(
         requested => requested.to_vec(),
     };
     let mut exports = Exports::for_charts(*within);
+    if args.figures.is_empty() {
+        let is_main = |name: &&String| !["rmr", "last_hop"].contains(&name.as_str());
+        exports.main_figures = Some(figures.iter().filter(is_main).cloned().collect());
+    }
     (exports.figures, exports.json) = (figures, args.json);
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
     (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
     let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
     let shows_defaults = args.cluster.size.is_some() && scenario.is_none() && !args.json;
-    let settings = if shows_defaults { describe_settings(&base.scenario) } else { String::new() };
-    let code = sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), out)?;
+    let settings = if shows_defaults { describe_settings(&base.scenario, terminal) } else { String::new() };
+    let code = sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), terminal, out)?;
     print(out, &settings).map(|()| code)
 }
 
-/// Lists the topology, network and warm-up settings, one `key=value` per line. With `--size`, results depend on these defaults.
-fn describe_settings(scenario: &Scenario) -> String {
+/// Lists the topology, network and warm-up settings, as `key=value`. With `--size`, results depend on these defaults.
+fn describe_settings(scenario: &Scenario, terminal: Terminal) -> String {
     let document =
         Document::parse("the comparison", &scenario.to_concise_json()).expect("a scenario is valid JSON");
-    let mut text = String::new();
+    let mut settings = Vec::new();
     for key in ["topology", "network.latency", "network.pair_latency", "network.bandwidth", "warmup"] {
         if let Some(value) = document.root().find(key) {
-            let label = if text.is_empty() { "settings" } else { "" };
-            text += &format!("{label:<15} {key}={}\n", value.json().replace([' ', '"'], ""));
+            settings.push(format!("{key}={}", value.json().replace([' ', '"'], "")));
         }
     }
-    text
+    if terminal.is_verbose() {
+        return format_row("settings", &settings.join(&format!("\n{:16}", "")));
+    }
+    let mut screen = Screen::new(terminal);
+    screen.row("settings", &join_facts(settings));
+    screen.finish()
 }
 
 /// Number of outbound connections of each node with `--size`. Inbound connections add about as many neighbours again.

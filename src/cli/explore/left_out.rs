@@ -68,6 +68,24 @@ pub(super) fn to_rows(omissions: &[Omission]) -> String {
     text
 }
 
+/// Returns the omissions in one sentence. Those that every exploration has are only hinted at.
+pub(super) fn summarize<'a>(omissions: impl Iterator<Item = &'a Omission>) -> String {
+    let is_particular = |omission: &&Omission| {
+        !matches!(
+            omission,
+            Omission::Search(
+                LeftOut::OtherOutages(_)
+                    | LeftOut::OtherArrivals
+                    | LeftOut::OtherFaults
+                    | LeftOut::OtherSeeds
+            )
+        )
+    };
+    let mut texts: Vec<String> = omissions.filter(is_particular).map(Omission::describe).collect();
+    texts.push("other seeds, other timing, faults of clocks and disks (--verbose)".to_owned());
+    texts.join("; ")
+}
+
 pub(super) fn to_json(omissions: &[Omission]) -> Value {
     omissions.iter().map(|omission| json!({ "what": omission.name(), "text": omission.describe() })).collect()
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::remaining::RemainingRuns;
-use super::{ExploreScope, left_out};
+use super::{ExploreScope, brief, left_out};
 use crate::base::text::{format_count, printable};
 use crate::cli::load::run_command;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
@@ -15,9 +15,11 @@ use crate::cli::shrink::draw_sequence_diagram;
 use crate::cli::{CliResult, Failure, format_row, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::report::Overridden;
+use crate::report::terminal::Terminal;
 use crate::run::QuietPanics;
 use crate::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
 use crate::scenario::Scenario;
+use crate::workload::Verdict;
 
 /// How long the runs with each number of deviations took. Runs that were read from a folder are not included.
 pub(super) type LevelDurations = BTreeMap<u32, Duration>;
@@ -26,12 +28,21 @@ pub(super) type LevelDurations = BTreeMap<u32, Duration>;
 const FORMAT: u32 = 1;
 
 /// The first run that breaks the protocol.
-struct BreakingRun {
+pub(super) struct BreakingRun {
     scenario: Scenario,
-    /// The problems of the run, and a sequence diagram of the values concerned.
-    explanation: String,
+    /// The sentence of each problem, the worst first.
+    pub(super) problems: Vec<String>,
+    pub(super) diagram: String,
     /// The path of the saved scenario and the command that runs it, or the error.
-    saved: Result<(String, String), Failure>,
+    pub(super) saved: Result<(String, String), Failure>,
+}
+
+/// What a report calls the faults that an exploration injects.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Wording {
+    Faults,
+    /// As options and files call them.
+    Deviations,
 }
 
 /// Prints the result, and saves the first run that breaks the protocol.
@@ -41,6 +52,7 @@ pub(super) fn print_report(
     durations: &LevelDurations,
     as_json: bool,
     html: &Html,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let breaking_run = results.minimal_failure(Class::Broken).map(|(deviations, group)| {
@@ -51,9 +63,11 @@ pub(super) fn print_report(
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
     let remaining_runs = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
     let remaining_text = remaining_runs.map(|remaining_runs| remaining_runs.describe(&results, durations));
+    let brief =
+        brief::format_report(scope, &results, remaining_text.as_deref(), breaking_run.as_ref(), terminal);
     let text = format_text(scope, &results, remaining_text, breaking_run.as_ref());
     let json = as_json.then(|| format_json(scope, &results, remaining_runs, breaking_run.as_ref()));
-    print(out, json.as_ref().unwrap_or(&text))?;
+    print(out, json.as_ref().unwrap_or(if terminal.is_verbose() { &text } else { &brief }))?;
     if !is_runnable && let Some(path) = &html.html {
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
         return Err(Failure::usage(text));
@@ -66,16 +80,24 @@ pub(super) fn print_report(
     let annotations =
         Annotations { note: &text, extra_html: &section(&results, durations), ..Annotations::default() };
     rerun_for_page(protocol, scenario, Overridden::Yes, &replay, annotations, html)?;
-    Ok(exit_code(scope, &results))
+    Ok(exit_code(verdict(scope, &results)))
 }
 
-/// Returns 1 if a run breaks the protocol, 0 if none does, and 2 if that is unknown.
-fn exit_code(scope: &ExploreScope<'_>, results: &ExploreResults) -> u8 {
+pub(super) fn exit_code(verdict: Verdict) -> u8 {
+    match verdict {
+        Verdict::Pass => 0,
+        Verdict::Fail => 1,
+        Verdict::Unknown => 2,
+    }
+}
+
+/// Returns fail if a run breaks the protocol, and pass if it is known that none does.
+pub(super) fn verdict(scope: &ExploreScope<'_>, results: &ExploreResults) -> Verdict {
     if results.has_answer() {
-        return 1;
+        return Verdict::Fail;
     }
     let is_conclusive = results.is_complete() && inconclusive_reason(scope, results).is_none();
-    if is_conclusive { 0 } else { 2 }
+    if is_conclusive { Verdict::Pass } else { Verdict::Unknown }
 }
 
 /// Returns why the exploration proves nothing, if that is so. A single shard may well have no deviation to try, so that is no reason.
@@ -98,7 +120,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     let protocol = scope.loaded.protocol();
     if tested_program::unavailable_program(protocol, &scenario).is_some() {
         let saved = Err(Failure::usage(missing_program_error(scope)));
-        return BreakingRun { scenario, explanation: String::new(), saved };
+        return BreakingRun { scenario, problems: Vec::new(), diagram: String::new(), saved };
     }
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
@@ -109,12 +131,11 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
         let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)
     });
-    let problems: Vec<String> =
-        summary.problems.iter().map(|problem| format!("  - {}\n", printable(&problem.text))).collect();
-    let explanation = format!("{}\n{diagram}", problems.concat());
-    BreakingRun { scenario, explanation, saved }
+    let problems = summary.problems.into_iter().map(|problem| problem.text).collect();
+    BreakingRun { scenario, problems, diagram, saved }
 }
 
+/// Returns the report of `--verbose`.
 fn format_text(
     scope: &ExploreScope<'_>,
     results: &ExploreResults,
@@ -125,17 +146,13 @@ fn format_text(
     let nodes = format_count(scope.base.members().present_count().into(), "node");
     let shard_note = shard.map_or(String::new(), |shard| format!(", shard {shard}"));
     let levels = if shard.is_some() { OfShard(results).to_string() } else { results.to_string() };
-    let verdict = match exit_code(scope, results) {
-        0 => "PASS",
-        1 => "FAIL",
-        _ => "UNKNOWN",
-    };
+    let verdict = verdict(scope, results).to_string().to_uppercase();
     let mut text = format!(
         "{verdict}  {}: {} under {}, {nodes}, seed {seed}{shard_note}\n      {}\n\n{levels}",
         printable(name),
         printable(scope.base.protocol_or_program()),
         printable(&workload.name),
-        format_conclusion(scope, results)
+        format_conclusion(scope, results, Wording::Deviations)
     );
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
     remaining_runs.iter().for_each(|remaining_runs| row("missing", remaining_runs));
@@ -149,18 +166,29 @@ fn format_text(
         None => {}
     }
     match breaking_run {
-        Some(breaking_run) => text += &format!("\n{}", breaking_run.explanation),
+        Some(BreakingRun { problems, diagram, .. }) => {
+            let problems: String = problems.iter().map(|text| format!("  - {}\n", printable(text))).collect();
+            text += &format!("\n{problems}\n{diagram}");
+        }
         None => text += &left_out::to_rows(&left_out::list(results, &scope.bounds, *shard, &scope.engines)),
     }
     text
 }
 
 /// Returns the result in one sentence.
-fn format_conclusion(scope: &ExploreScope<'_>, results: &ExploreResults) -> String {
+pub(super) fn format_conclusion(
+    scope: &ExploreScope<'_>,
+    results: &ExploreResults,
+    wording: Wording,
+) -> String {
+    let fault = match wording {
+        Wording::Faults => "fault",
+        Wording::Deviations => "deviation",
+    };
     let describe_survival = |count: u32| match count {
-        0 => "without deviations the protocol does not break".to_owned(),
-        1 => "no single deviation breaks the protocol".to_owned(),
-        _ => format!("no combination of up to {count} deviations breaks the protocol"),
+        0 => format!("without {fault}s the protocol does not break"),
+        1 => format!("no single {fault} breaks the protocol"),
+        _ => format!("no combination of up to {count} {fault}s breaks the protocol"),
     };
     let is_broken = results.has_answer();
     if !is_broken && let Some(reason) = inconclusive_reason(scope, results) {
@@ -170,23 +198,23 @@ fn format_conclusion(scope: &ExploreScope<'_>, results: &ExploreResults) -> Stri
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
     match results.minimal_failure(Class::Broken) {
-        Some((0, _)) => "the protocol already breaks without deviations".to_owned(),
+        Some((0, _)) => format!("the protocol already breaks without {fault}s"),
         Some((fewest, _)) if results.survived_depth() != Some(fewest - 1) => {
-            format!("{fewest} deviations break the protocol; fewer may be enough")
+            format!("{fewest} {fault}s break the protocol; fewer may be enough")
         }
-        Some((1, _)) => "a single deviation breaks the protocol".to_owned(),
+        Some((1, _)) => format!("a single {fault} breaks the protocol"),
         Some((fewest, _)) => {
             let nodes = scope.base.members().present_count();
-            format!("{fewest} deviations break the protocol among {nodes} nodes, and fewer do not")
+            format!("{fewest} {fault}s break the protocol among {nodes} nodes, and fewer do not")
         }
         None if results.is_complete() && results.is_finished() => {
-            "no combination of these deviations breaks the protocol".to_owned()
+            format!("no combination of these {fault}s breaks the protocol")
         }
         None if results.is_complete() => describe_survival(scope.bounds.most),
         None => match results.survived_depth() {
             Some(0) | None => "no run so far breaks the protocol, but not all runs were made".to_owned(),
             Some(complete_level) => {
-                format!("{}; not all runs with more deviations were made", describe_survival(complete_level))
+                format!("{}; not all runs with more {fault}s were made", describe_survival(complete_level))
             }
         },
     }

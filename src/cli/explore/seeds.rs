@@ -8,15 +8,18 @@ use std::sync::atomic::Ordering;
 use serde_json::json;
 
 use super::{Args, TimeBudget, left_out};
-use crate::base::text::printable;
+use crate::base::text::format_count;
 use crate::cli::Failure;
+use crate::cli::experiment::command_for_seed;
 use crate::cli::load::LoadedScenario;
 use crate::cli::progress::ProgressBar;
+use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
 use crate::scenario::Scenario;
 use crate::sim::ENGINE;
 use crate::sweep::manifest::format_seeds;
 use crate::sweep::sweep;
+use crate::workload::Verdict;
 
 /// The results of all seeds, grouped by the smallest number of deviations that breaks the protocol.
 #[derive(Default)]
@@ -124,42 +127,54 @@ impl SeedCounts {
         self.seeds.end - self.seeds.start
     }
 
-    /// Returns 1 if the protocol broke with any seed. Otherwise returns 0, or 2 if some seeds have no result.
-    pub(super) fn exit_code(&self) -> u8 {
+    /// Returns fail if the protocol broke with any seed, and otherwise unknown if some seeds have no result.
+    pub(super) fn verdict(&self) -> Verdict {
         let is_broken = self.groups.iter().any(|group| group.fewest_deviations.is_some());
         match (is_broken, self.decided_count == self.total()) {
-            (true, _) => 1,
-            (false, true) => 0,
-            (false, false) => 2,
+            (true, _) => Verdict::Fail,
+            (false, true) => Verdict::Pass,
+            (false, false) => Verdict::Unknown,
         }
     }
 
-    pub(super) fn to_text(&self, scenario: &Scenario, bounds: &Bounds) -> String {
-        let Scenario { name, nodes, .. } = scenario;
+    pub(super) fn to_text(&self, scenario: &Scenario, bounds: &Bounds, terminal: Terminal) -> String {
         let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();
-        let mut text = format!(
-            "{}: {}, {nodes} nodes, seeds {}\nsmallest number of deviations ({}) that breaks the protocol:\n\n",
-            printable(name),
-            printable(scenario.protocol_or_program()),
-            format_seeds(&self.seeds),
-            kinds.join(", ")
+        let mut screen = Screen::new(terminal);
+        let heading = join_facts([
+            scenario.name.clone(),
+            scenario.protocol_or_program().to_owned(),
+            format_count(scenario.nodes.into(), "node"),
+            format!("seeds {}", format_seeds(&self.seeds)),
+        ]);
+        screen.verdict(self.verdict(), &heading);
+        screen.paragraph(
+            2,
+            &format!("Smallest number of faults ({}) that breaks the protocol:", kinds.join(", ")),
         );
         for SeedGroup { fewest_deviations: fewest, count, first_seed } in &self.groups {
             let label =
                 fewest.map_or(format!("none up to {}", self.max_deviations), |fewest| fewest.to_string());
-            text += &format!("{label:<15} {count} seeds (first: seed {first_seed})\n");
+            screen.row(&label, &format!("{} (first: seed {first_seed})", format_count(*count, "seed")));
         }
         if let Some((count, reason)) = self.inconclusive {
-            text += &format!("{:<15} {count} seeds: {reason}\n", "unknown");
+            screen.row("unknown", &format!("{}: {reason}", format_count(count, "seed")));
         }
         let unfinished = self.total() - self.decided_count - self.inconclusive.map_or(0, |(count, _)| count);
         if unfinished > 0 {
-            text += &format!("{:<15} {unfinished} seeds; give a longer --budget\n", "unknown");
+            screen.row("unknown", &format!("{}; give a longer --budget", format_count(unfinished, "seed")));
         }
         if !self.survived.0.is_empty() {
-            text += &left_out::to_rows(&left_out::list(&self.survived, bounds, None, &[ENGINE]));
+            let omissions = left_out::list(&self.survived, bounds, None, &[ENGINE]);
+            if terminal.is_verbose() {
+                screen.verbatim(&left_out::to_rows(&omissions));
+            } else {
+                screen.row("left out", &left_out::summarize(omissions.iter()));
+            }
         }
-        text
+        if let Some(group) = self.groups.iter().find(|group| group.fewest_deviations.is_some()) {
+            screen.command("rerun", &command_for_seed(&["--seeds", "--seed", "--jobs"], group.first_seed));
+        }
+        screen.finish()
     }
 
     pub(super) fn to_json(&self, bounds: &Bounds) -> String {

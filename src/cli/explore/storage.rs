@@ -16,6 +16,7 @@ use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};
 use crate::cli::{CliResult, Failure, save, tested_program};
+use crate::report::terminal::Terminal;
 use crate::run::explore::{Bounds, ExploreResults, PARTS, Part};
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
@@ -131,6 +132,7 @@ pub(in crate::cli) fn merge_shards(
     loaded: &LoadedScenario<'_>,
     as_json: bool,
     html: &Html,
+    terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let Shards { manifest, parts, target } = shards;
@@ -149,5 +151,13 @@ pub(in crate::cli) fn merge_shards(
     }
     let (base, engines) = (loaded.scenario.clone(), manifest.engines.clone());
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt: &interrupt };
-    report::print_report(&scope, results.without_excess_levels(), &BTreeMap::new(), as_json, html, out)
+    report::print_report(
+        &scope,
+        results.without_excess_levels(),
+        &BTreeMap::new(),
+        as_json,
+        html,
+        terminal,
+        out,
+    )
 }

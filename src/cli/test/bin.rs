@@ -52,7 +52,12 @@ const DEFAULT_GRACE_SECONDS: f64 = 1.0;
 const DEFAULT_NODES: u32 = 5;
 
 fn parse_node_name(text: &str) -> Result<NodeId, String> {
-    text.parse().map_err(|_| "a node's name is n and a number, such as n1".to_owned())
+    text.parse().map_err(|_| match text.parse::<u32>() {
+        Ok(count) => {
+            format!("--nodes takes names, such as n1,n2,n3\n  help: for {count} nodes: --node-count {count}")
+        }
+        Err(_) => "a node's name is n and a number, such as n1".to_owned(),
+    })
 }
 
 impl Bin {

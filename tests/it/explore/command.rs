@@ -13,7 +13,7 @@ const WEAK: &str = r#"{
 }"#;
 
 fn explore(workspace: &Workspace, words: &str) -> CommandOutput {
-    workspace.run(["explore", "weak.json"].into_iter().chain(words.split_whitespace()))
+    workspace.run(["explore", "weak.json", "--verbose"].into_iter().chain(words.split_whitespace()))
 }
 
 #[test]
@@ -39,6 +39,18 @@ fn it_reports_the_fewest_deviations_and_saves_the_first_failure() {
     assert!(again.code == 1 && again.contains("deviations: 2 x lose"), "{again:?}");
     let told = workspace.run(["replay", output.row("written")]);
     assert!(told.contains("deviation     deviation 1, lose n0 -> n2 at 0.000s"), "{told:?}");
+}
+
+#[test]
+fn the_short_report_counts_faults_and_ends_with_the_command() {
+    let workspace = Workspace::with("weak.json", WEAK);
+    let output = workspace.run(["explore", "weak.json", "--kinds", "lose"]);
+    assert!(output.contains("0 faults: pass · 1 fault: all 4 pass · 2 faults: 3 of 6 fail"), "{output:?}");
+    assert!(output.stdout.starts_with("FAIL") && output.stdout.lines().count() <= 25, "{output:?}");
+    let rerun = output.stdout.lines().last().unwrap();
+    assert_eq!(workspace.run(rerun.split_whitespace().skip(2)).code, 1, "{rerun}");
+    let pass = workspace.run(["explore", "weak.json", "--kinds", "lose", "--deviations", "1"]);
+    assert!(pass.contains("left out other kinds") && pass.contains("add --deviations 2"), "{pass:?}");
 }
 
 #[test]
@@ -75,7 +87,7 @@ fn it_does_not_pass_without_requests_or_possible_deviations() {
     let silent =
         WEAK.replace(r#"{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }"#, "");
     workspace.write("silent.json", silent);
-    let silent = workspace.run(["explore", "silent.json", "--deviations", "1"]);
+    let silent = workspace.run(["explore", "silent.json", "--deviations", "1", "-v"]);
     for (output, expected) in [
         (&silent, "let clients send more requests"),
         (
@@ -86,7 +98,7 @@ fn it_does_not_pass_without_requests_or_possible_deviations() {
         (&explore(&workspace, "--seeds 0..3 --within 1900ms..2s"), "3 seeds: this proves nothing"),
     ] {
         assert!(
-            output.code == 2 && output.stdout.contains(expected) && !output.stdout.contains("PASS"),
+            output.code == 2 && output.contains(expected) && !output.stdout.contains("PASS"),
             "{expected}: {output:?}"
         );
     }

@@ -25,12 +25,12 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
         );
     }
     for command in [
-        "run quickstart --verbose",
-        "run small.json --seed 1 --verbose",
-        "test -w lin-kv --time-limit 5 --verbose",
-        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5",
-        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 --vary protocol.gossip.fanout=1,4",
-        "compare gossip:fanout=4,anti_entropy=1000000000000ns flood --nodes 5 --time-limit 2s",
+        "run quickstart -v",
+        "run small.json --seed 1 -v",
+        "test -w lin-kv --time-limit 5 -v",
+        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 -v",
+        "sweep small.json --seeds 0..8 --vary network.loss=0,0.5 --vary protocol.gossip.fanout=1,4 -v",
+        "compare gossip:fanout=4,anti_entropy=1000000000000ns flood --nodes 5 --time-limit 2s -v",
         "compare good bad",
         "compare bad good --worse-than 1000",
     ] {

@@ -13,7 +13,7 @@ use crate::program::Workspace;
 
 /// Long enough to be interrupted.
 const LONG: &str =
-    "sweep quickstart --seeds 0..200 --jobs 2 --set workload.broadcast.time_limit=12s --out kept";
+    "sweep quickstart --seeds 0..200 --jobs 2 --set workload.broadcast.time_limit=12s --out kept --verbose";
 
 fn start(workspace: &Workspace) -> Child {
     let mut command = Command::new(cargo_bin!("rumormill"));

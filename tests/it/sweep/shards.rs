@@ -25,10 +25,10 @@ fn sharded(options: &str) -> Workspace {
 fn merged_shards_equal_the_whole_sweep() {
     for options in ["", "--vary protocol.gossip.fanout=1..=3 --vary network.loss=0,0.5"] {
         let workspace = sharded(options);
-        let alone = run(&workspace, "merge whole --out alone");
+        let alone = run(&workspace, "merge whole --out alone -v");
         for (at, order) in ["1 2 3 4", "4 3 2 1", "2 4 1 3"].iter().enumerate() {
             let parts: String = order.split(' ').map(|shard| format!("part-{shard} ")).collect();
-            let output = run(&workspace, &format!("merge {parts} --out merged-{at}"));
+            let output = run(&workspace, &format!("merge {parts} --out merged-{at} -v"));
             assert_eq!((output.code, &output.stdout), (1, &alone.stdout), "{output:?}");
             for file in ["runs.jsonl", "manifest.json"] {
                 let merged = workspace.read(&format!("merged-{at}/{file}"));
@@ -146,10 +146,7 @@ fn a_resubmitted_slurm_task_keeps_its_shard() {
         contrib.display()
     );
     let output = workspace.shell(&task);
-    assert!(
-        output.code == 0 && output.row("seeds") == "22..28, shard 3/4 of 10..35 at 2 points",
-        "{output:?}"
-    );
+    assert!(output.code == 0 && output.contains("shard 3/4: 22..28"), "{output:?}");
     assert_eq!(workspace.read("part-3/runs.jsonl").lines().count(), 12);
     for script in ["slurm.sh", "parallel.sh"] {
         let output = workspace.shell(&format!("bash -n '{}/{script}'", contrib.display()));
