@@ -3,6 +3,8 @@
 use std::io::Write;
 use std::path::PathBuf;
 
+use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+
 use super::interrupt::Interrupt;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
@@ -13,14 +15,12 @@ use super::{CliResult, Exit, Failure, format_row, print};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable, wrapped};
 use crate::base::time::Span;
-use crate::base::value::Value;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics, Summary};
 use crate::scenario::Scenario;
-use crate::watch::sequence_diagram::SequenceDiagram;
 
 mod search;
 
@@ -200,17 +200,14 @@ pub(super) fn describe_in_full(
         .map_or_else(String::new, |command| format_row("continue", command))
 }
 
-/// Repeats a failing run, and returns a sequence diagram of the values that the problems in its `summary` name.
+/// Repeats a failing run, and returns the sequence diagram of its first problem.
 pub(super) fn draw_sequence_diagram(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     summary: &Summary,
 ) -> String {
-    let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-    let mut diagram = SequenceDiagram::new(&values);
-    protocol.run(scenario, None, Some(&mut diagram));
-    if summary.stopped_at_failure() {
-        diagram.keep_last_messages();
-    }
-    diagram.render(&scenario.members())
+    let focus = Focus::new(summary.evidence(), &summary.problems);
+    let mut timeline = Timeline::focused(&focus);
+    protocol.run(scenario, None, Some(&mut timeline));
+    draw_diagram(&timeline, &focus, DiagramStyle { lines: 19, ..DiagramStyle::default() })
 }

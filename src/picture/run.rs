@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
+use rumormill_core::internal::Focus;
+
 use super::beliefs::draw_beliefs;
 use super::data::{Subject, page_data};
 use super::initial_view::slowest_first;
@@ -18,6 +20,7 @@ use super::{RunView, TimeRange, page};
 use crate::base::text::{format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
+use crate::base::value::Value;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::{Spread, ValueSpread};
@@ -87,7 +90,7 @@ fn render_page<'a>(
     let title = summary_sentence(full_run, report);
     add_header(&mut body, about, &title);
     body.push_str("<main>\n");
-    if let Some(drawing) = failure_diagram(full_run, report, value) {
+    if let Some(drawing) = failure_diagram(full_run, report) {
         let drawing = drawing.inline("the decisive events");
         _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
     }
@@ -181,14 +184,15 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     )
 }
 
-/// Returns a sequence diagram if the run failed and has few enough events to draw one.
-fn failure_diagram(
-    view: &RunView<'_>,
-    report: Option<&ReportSummary>,
-    value: Option<usize>,
-) -> Option<Drawing> {
-    let has_failed = report.is_some_and(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty());
-    if has_failed { draw_sequence(view, value.map(|value| value as u32)) } else { None }
+/// Returns a sequence diagram if the run failed, or if it missed an expectation and is small.
+fn failure_diagram(view: &RunView<'_>, report: Option<&ReportSummary>) -> Option<Drawing> {
+    const MAX_MESSAGES_WITHOUT_PROBLEM: usize = 30;
+    let report = report.filter(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty())?;
+    if report.problems.is_empty() && view.run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM {
+        return None;
+    }
+    let value = report.problems.first().and_then(|problem| Value::parse(problem.value.as_deref()?).ok());
+    draw_sequence(&view.run.timeline, &Focus::with_values(report.evidence(), value))
 }
 
 /// Returns the overview and the messages in one drawing, for an SVG file.
@@ -204,8 +208,7 @@ fn draw_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
     drawing.paragraph("large", &summary_sentence(view, about.told), 100);
     drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
     drawing.add_space(8);
-    let value = selected_value(view, about);
-    if let Some(diagram) = failure_diagram(view, about.told, value) {
+    if let Some(diagram) = failure_diagram(view, about.told) {
         drawing.append(&diagram);
         return drawing;
     }

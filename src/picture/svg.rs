@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use crate::base::text::printable;
+use crate::base::time::Time;
 
 mod fit;
 
@@ -207,6 +208,16 @@ impl Drawing {
             "" => writeln!(svg, "/>"),
             tooltip => writeln!(svg, "><title>{}</title></rect>", escaped(tooltip)),
         };
+        self.extend_to(top + height);
+    }
+
+    /// Draws a rectangle across the drawing, with a tooltip and a time to which a page can jump.
+    pub(super) fn timed_row(&mut self, top: u32, height: u32, class: &str, at: Time, tooltip: &str) {
+        let (at, tooltip) = (at.as_nanos(), escaped(tooltip));
+        _ = writeln!(
+            self.markup(),
+            "<rect y=\"{top}\" width=\"100%\" height=\"{height}\" class=\"{class}\" data-at=\"{at}\"><title>{tooltip}</title></rect>"
+        );
         self.extend_to(top + height);
     }
 

@@ -77,6 +77,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
     }
     // `..run.clone()` would copy all messages and timers. The beliefs are left out, because the page shows periods instead.
     let mut thinned = Recording {
+        timeline: run.timeline.clone(),
         logs: run.logs.clone(),
         logs_left_out: run.logs_left_out,
         messages,

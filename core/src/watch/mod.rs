@@ -10,6 +10,7 @@ pub mod export;
 pub(crate) mod log_sink;
 pub mod lost_values;
 pub mod recording;
+pub(crate) mod selection;
 pub mod sequence_diagram;
 pub mod trace;
 pub mod trace_reader;

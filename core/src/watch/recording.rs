@@ -4,6 +4,7 @@
 //! assumes that a node has each value that it received or returned in a read, until a later read lacks the value.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
@@ -12,6 +13,7 @@ use crate::node::wire::SendFailure;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope};
+use crate::watch::selection::Timeline;
 use crate::workload::{ReadOrWrite, membership};
 
 #[cfg(all(unix, feature = "cli"))]
@@ -85,6 +87,8 @@ pub struct Recording {
     pub shown: Vec<(Time, NodeId, u32)>,
     /// The last successful read of each node. Empty if nodes emit events about their values.
     pub last_reads: BTreeMap<NodeId, LastRead>,
+    /// The events for the diagram of a failure. Empty unless the recording is for a page.
+    pub timeline: Arc<Timeline>,
     /// The last 50,000 log lines, and before them one more for each node that has earlier lines.
     pub logs: Vec<RecordedLine>,
     /// Number of log lines that are not in `logs`.

@@ -18,6 +18,7 @@ use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::{describe_payload, format_seconds, payload_type};
+use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
 use crate::workload::time_to_all::Basis;
@@ -65,6 +66,7 @@ pub struct Recorder {
     /// Reusable buffer for formatting timer names.
     timer_name: String,
     max_timers: usize,
+    timeline: Option<Timeline>,
     logs: LastLogLines,
 }
 
@@ -86,13 +88,15 @@ impl Recorder {
             kind_cache: Vec::new(),
             timer_name: String::new(),
             max_timers: usize::MAX,
+            timeline: None,
             logs: LastLogLines::default(),
         }
     }
 
-    /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show.
+    /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show, and also the events for its diagram.
     pub fn for_page(window: Window) -> Recorder {
-        Recorder { max_timers: MAX_TIMERS, ..Recorder::new(window) }
+        let timeline = (window.from <= window.until).then(Timeline::default);
+        Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
     }
 
     /// Returns the recording.
@@ -107,6 +111,7 @@ impl Recorder {
                 self.recording.missed.extend(missed);
             }
         }
+        self.recording.timeline = self.timeline.unwrap_or_default().into();
         self.recording.values = self.values.into_labels();
         (self.recording.logs, self.recording.logs_left_out) = self.logs.finish();
         self.recording
@@ -345,6 +350,9 @@ impl Observer for Recorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if !matches!(event, TraceEvent::Log(..)) {
             self.recording.ended = self.recording.ended.max(now);
+            if let Some(timeline) = &mut self.timeline {
+                timeline.see(now, event);
+            }
         }
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {

@@ -1,110 +1,180 @@
-//! Draws a sequence diagram: a lane (column) for each node, arrows between lanes, and a note at the right of each line.
+//! Draws a selection as lines of text: the time, the lanes with their marks and arrows, and the text of each row.
 //!
-//! A lane is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down.
+//! A lane is a solid line while its node runs, a dotted line while the node is paused, and empty while the node is down. If the lanes
+//! leave too little room for the text, each row names its nodes instead.
 
-use std::fmt::Write as _;
+use super::fit::{shortened_label, width_of, wrap};
+use super::terminal::{Colour, DiagramStyle, MIN_LINES_FOR_FOOTER};
+use crate::base::id::{NodeId, NodeSet};
+use crate::watch::selection::{Arrow, LaneState, Mark, Row, Selection, Shape};
 
-use super::{DiagramLine, DiagramRow, LaneState, LineKind};
-use crate::base::id::NodeId;
-use crate::watch::descriptions::format_seconds;
+/// Columns between the time, the lanes and the text.
+const MARGIN: usize = 2;
+/// Lanes are drawn only if they leave this many columns for the text.
+const MIN_TEXT_WIDTH: usize = 28;
+/// The narrowest width that is respected.
+const MIN_WIDTH: usize = 20;
+/// The distance between lanes if there is room, in columns.
+const WIDE_LANE: usize = 7;
+/// Maximum distance between lanes whose arrows carry their labels.
+const MAX_LABELLED_LANE: usize = 26;
 
-const MAX_DIAGRAM_LANES: usize = 8;
-/// Maximum total width of the lanes in characters.
-const MAX_TOTAL_WIDTH: usize = 76;
-/// Maximum width of a lane in characters.
-const MAX_LANE_WIDTH: usize = 20;
-/// Width of the last lane in characters: one for its vertical line, and two for the gap before the note.
-const LAST_LANE_WIDTH: usize = 3;
-
-/// Draws the rows with a lane for each node, or as a plain list if there are more than `MAX_DIAGRAM_LANES` nodes.
-pub(super) fn draw(nodes: &[NodeId], initially_up: &[NodeId], rows: &[DiagramRow<'_>]) -> String {
-    let lanes = if nodes.len() > MAX_DIAGRAM_LANES { &[] } else { nodes };
-    let state = |node| if initially_up.contains(node) { LaneState::Up } else { LaneState::Down };
-    let lane_width = (MAX_TOTAL_WIDTH / lanes.len().max(1)).min(MAX_LANE_WIDTH);
-    let lanes = lanes.iter().map(|node| (*node, state(node))).collect();
-    let mut canvas = Canvas { lanes, lane_width, text: String::new() };
-    canvas.draw_header();
-    rows.iter().for_each(|row| canvas.draw_row(row));
-    canvas.text
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ink {
+    Plain,
+    Dim,
+    Red,
+    Yellow,
 }
 
-struct Canvas {
-    lanes: Vec<(NodeId, LaneState)>,
-    lane_width: usize,
-    text: String,
+impl Colour {
+    fn paint(self, ink: Ink, text: &str) -> String {
+        let code = match ink {
+            _ if self == Colour::Plain || text.trim().is_empty() => return text.to_owned(),
+            Ink::Plain => return text.to_owned(),
+            Ink::Dim => 2,
+            Ink::Red => 31,
+            Ink::Yellow => 33,
+        };
+        format!("\x1b[{code}m{text}\x1b[0m")
+    }
 }
 
-impl Canvas {
-    fn draw_header(&mut self) {
-        if !self.lanes.is_empty() {
-            let pad = |(node, _): &(NodeId, _)| format!("{:<1$}", node.to_string(), self.lane_width);
-            let names: String = self.lanes.iter().map(pad).collect();
-            _ = writeln!(self.text, "{:9}  {}", "", names.trim_end());
+struct Layout<'a> {
+    selection: &'a Selection,
+    colour: Colour,
+    time_width: usize,
+    /// The distance between lanes, or `None` if there is no room for them.
+    pitch: Option<usize>,
+    /// Whether the labels of messages stand on their arrows.
+    labels_arrows: bool,
+    text_width: usize,
+    /// Maximum number of lines of one row.
+    row_lines: usize,
+}
+
+/// Returns the lines of the diagram.
+pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
+    if selection.rows.is_empty() {
+        return Vec::new();
+    }
+    let width = style.width.max(MIN_WIDTH);
+    let layout = Layout::new(selection, style, width);
+    let mut lines = Vec::from_iter(layout.header(style.lines >= MIN_LINES_FOR_FOOTER));
+    for index in 0..selection.rows.len() {
+        lines.extend(layout.row(index));
+    }
+    if !selection.omitted.is_empty() {
+        let indent = layout.time_width + MARGIN;
+        for line in wrap(&selection.omitted, width - indent, 3) {
+            lines.push(format!("{:indent$}{}", "", style.colour.paint(Ink::Dim, &line)));
         }
     }
+    lines
+}
 
-    fn draw_row(&mut self, row: &DiagramRow<'_>) {
-        match row {
-            DiagramRow::Line(line) => self.draw_line(line),
-            DiagramRow::Folded(count, until) => {
-                let pronoun = if *count == 1 { "this" } else { "these" };
-                let note = format!("... {count} more like {pronoun}, until {}", format_seconds(*until));
-                self.write_row("", self.empty_cells(), &note);
-            }
-            DiagramRow::Gap(count) => {
-                self.write_row("", self.empty_cells(), &format!("... {count} lines left out ..."))
-            }
-        }
+impl<'a> Layout<'a> {
+    fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> Layout<'a> {
+        let Selection { lanes, rows, .. } = selection;
+        let time_width = (MARGIN + rows.iter().map(|row| row.time.len()).max().unwrap_or(0)).min(width / 2);
+        let name_width = lanes.last().map_or(0, |node| node.to_string().len());
+        let room = width - time_width - MARGIN;
+        let text_width =
+            |pitch: usize| room.saturating_sub(pitch * lanes.len().saturating_sub(1) + 1 + MARGIN);
+        let widest = |width: &dyn Fn(&Row) -> usize| rows.iter().map(width).max().unwrap_or(0);
+        let label_width = |row: &Row| width_of(&row.label.to_string());
+        let has_one_arrow = |row: &Row| matches!(&row.shape, Shape::Arrows(arrows) if arrows.len() == 1 && arrows[0].src != arrows[0].dst);
+        let on_arrows = widest(&|row| if has_one_arrow(row) { label_width(row) } else { 0 });
+        let beside =
+            widest(&|row| width_of(&row.suffix()) + if has_one_arrow(row) { 0 } else { label_width(row) });
+        let is_plain = |row: &Row| {
+            has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
+                && (!has_one_arrow(row) || row.label.to_string().is_ascii())
+        };
+        let labelled = on_arrows + 6;
+        let labels_arrows = on_arrows > 0
+            && labelled <= MAX_LABELLED_LANE
+            && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
+            && rows.iter().all(is_plain);
+        let needed = widest(&|row| label_width(row) + width_of(&row.suffix()));
+        let narrowest = (name_width + 1).max(4);
+        let pitch =
+            match (narrowest..=WIDE_LANE.max(narrowest)).rev().find(|pitch| text_width(*pitch) >= needed) {
+                _ if labels_arrows => labelled.max(narrowest),
+                Some(pitch) => pitch,
+                None => narrowest,
+            };
+        let pitch = Some(pitch).filter(|pitch| !lanes.is_empty() && text_width(*pitch) >= MIN_TEXT_WIDTH);
+        let text_width = pitch.map_or(room, text_width);
+        let row_lines = match style.lines {
+            ..MIN_LINES_FOR_FOOTER if text_width >= 60 => 1,
+            ..40 if text_width >= 50 => 2,
+            ..40 => 3,
+            _ => 6,
+        };
+        Layout { selection, colour: style.colour, time_width, pitch, labels_arrows, text_width, row_lines }
     }
 
-    /// Draws an event: its symbol or arrow in the lanes, and its note at the right.
-    fn draw_line(&mut self, line: &DiagramLine) {
-        let mut cells = self.empty_cells();
-        let note = match &line.kind {
-            LineKind::Fault(text) => text.clone(),
-            LineKind::State(node, state, text) => {
-                if let Some(lane) = self.lane_index(*node) {
-                    cells[lane * self.lane_width] = state_symbol(*state);
-                    self.lanes[lane].1 = *state;
-                }
-                text.clone()
-            }
-            LineKind::Note(node, text) => {
-                if let Some(lane) = self.lane_index(*node) {
-                    cells[lane * self.lane_width] = '●';
-                }
-                text.clone()
-            }
-            LineKind::Message { src, dst, label, dropped, sent } => {
-                let mut notes = Vec::new();
-                match (self.lane_index(*src), self.lane_index(*dst)) {
-                    (Some(src), Some(dst)) if src != dst => {
-                        let (from, to) = (src * self.lane_width, dst * self.lane_width);
-                        let has_label = draw_arrow(&mut cells, from, to, label, dropped.is_some());
-                        notes.extend((!has_label).then(|| label.clone()));
-                    }
-                    (_, _) => notes.push(format!("{src} to {dst}: {label}")),
-                }
-                notes.extend(dropped.clone());
-                let sent_at = sent.0;
-                notes.extend((sent_at != line.time).then(|| format!("sent {}", format_seconds(sent_at))));
-                notes.join(", ")
+    /// Returns the line with the names of the lanes, and with a legend of the marks that need one.
+    fn header(&self, has_legend: bool) -> Option<String> {
+        let (Selection { lanes, rows, .. }, pitch) = (self.selection, self.pitch?);
+        let names: String = lanes.iter().map(|node| format!("{:<pitch$}", node.to_string())).collect();
+        let mut line = format!("{:1$}{2}", "", self.time_width + MARGIN, names.trim_end());
+        let has_logs = rows.iter().any(|row| matches!(row.shape, Shape::Marks(Mark::Log, _)));
+        let legend = "  ● client's request  ▪ node's log";
+        if has_legend && has_logs && width_of(legend) + pitch <= self.text_width {
+            line += &self.colour.paint(Ink::Dim, legend);
+        }
+        Some(line)
+    }
+
+    fn row(&self, index: usize) -> Vec<String> {
+        let row = &self.selection.rows[index];
+        let suffix = row.suffix();
+        let prefix = if self.pitch.is_some() { String::new() } else { name_nodes(&row.shape) };
+        let room = self.text_width.saturating_sub(width_of(&prefix) + width_of(&suffix));
+        let label = shortened_label(&self.selection.rows, index, room);
+        let is_on_arrow = self.labels_arrows && matches!(row.shape, Shape::Arrows(_));
+        let text = if is_on_arrow { row.remark.clone() } else { format!("{prefix}{label}{suffix}") };
+        let ink = match &row.shape {
+            _ if row.is_offending => Ink::Red,
+            Shape::Arrows(arrows) if arrows.iter().all(|arrow| arrow.is_dropped) => Ink::Red,
+            Shape::Fault | Shape::Marks(Mark::Becomes(_), _) => Ink::Yellow,
+            Shape::Gap => Ink::Dim,
+            Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
+        };
+        // Further lines are indented, so that they do not look like rows.
+        let texts = match width_of(&text) <= self.text_width {
+            true => vec![text],
+            false => {
+                wrap(&text, self.text_width - MARGIN, self.row_lines + usize::from(row.operation.is_some()))
             }
         };
-        self.write_row(&format_seconds(line.time), cells, &note);
+        let mut lines = Vec::new();
+        for (number, text) in texts.iter().enumerate() {
+            let (time, indent) = if number == 0 { (&*row.time, 0) } else { ("", MARGIN) };
+            let time = self.colour.paint(Ink::Dim, &format!("{time:>0$.0$}", self.time_width));
+            let lanes = self.pitch.map_or_else(String::new, |pitch| {
+                let mut cells = self.lane_cells(row, pitch);
+                if number == 0 {
+                    self.draw_shape(&mut cells, row, pitch, if is_on_arrow { &label } else { "" });
+                }
+                let paint = |cell: &char| {
+                    self.colour.paint(if *cell == '╳' { Ink::Red } else { Ink::Plain }, &cell.to_string())
+                };
+                cells.iter().map(paint).collect::<String>() + &" ".repeat(MARGIN)
+            });
+            let line = format!("{time}{:MARGIN$}{lanes}{:indent$}{}", "", "", self.colour.paint(ink, text));
+            lines.push(line.trim_end().to_owned());
+        }
+        lines
     }
 
-    fn lane_index(&self, node: NodeId) -> Option<usize> {
-        self.lanes.iter().position(|(lane_node, _)| *lane_node == node)
-    }
-
-    /// Returns the cells of a line without events.
-    fn empty_cells(&self) -> Vec<char> {
-        let width =
-            self.lanes.len().checked_sub(1).map_or(0, |last| last * self.lane_width + LAST_LANE_WIDTH);
-        let mut cells = vec![' '; width];
-        for (lane, (_, state)) in self.lanes.iter().enumerate() {
-            cells[lane * self.lane_width] = match state {
+    fn lane_cells(&self, row: &Row, pitch: usize) -> Vec<char> {
+        let mut cells = vec![' '; (row.states.len() - 1) * pitch + 1];
+        for (lane, state) in row.states.iter().enumerate() {
+            cells[lane * pitch] = match state {
+                LaneState::Up if row.shape == Shape::Gap => '┆',
                 LaneState::Up => '│',
                 LaneState::Paused => '┊',
                 LaneState::Down => ' ',
@@ -113,41 +183,85 @@ impl Canvas {
         cells
     }
 
-    fn write_row(&mut self, time: &str, cells: Vec<char>, note: &str) {
-        let cells: String = cells.into_iter().collect();
-        _ = writeln!(self.text, "{}", format!("{time:>9}  {cells}{note}").trim_end());
+    fn draw_shape(&self, cells: &mut [char], row: &Row, pitch: usize, label: &str) {
+        let column = |node: NodeId| pitch * self.selection.lanes.partition_point(|lane| *lane < node);
+        match &row.shape {
+            Shape::Fault | Shape::Gap => {}
+            Shape::Marks(mark, nodes) => {
+                for node in nodes {
+                    cells[column(*node)] = symbol(*mark);
+                }
+            }
+            Shape::Arrows(arrows) => {
+                let ends = |arrow: &Arrow| (column(arrow.src), column(arrow.dst));
+                for (from, to) in arrows.iter().map(ends).filter(|(from, to)| from != to) {
+                    cells[from.min(to) + 1..from.max(to)].fill('─');
+                }
+                for arrow in arrows {
+                    draw_ends(cells, ends(arrow), arrow.is_dropped);
+                }
+                if let [arrow] = arrows[..]
+                    && !label.is_empty()
+                {
+                    let (from, to) = ends(&arrow);
+                    let start = from.min(to) + (from.abs_diff(to) + 1 - label.len()) / 2;
+                    for (cell, letter) in cells[start..].iter_mut().zip(label.chars()) {
+                        *cell = letter;
+                    }
+                }
+            }
+        }
     }
 }
 
-const fn state_symbol(state: LaneState) -> char {
-    match state {
-        LaneState::Up => '┬',
-        LaneState::Down => '┴',
-        LaneState::Paused => '=',
+/// Draws the tail and the head of an arrow between two columns.
+fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
+    if from == to {
+        cells[from] = '↺';
+        return;
     }
-}
-
-/// Draws an arrow between the cells `from` and `to`, with the label centred on it. Returns false if the label did not fit.
-fn draw_arrow(cells: &mut [char], from: usize, to: usize, label: &str, is_dropped: bool) -> bool {
-    let (left, right) = (from.min(to), from.max(to));
-    let rightwards = from < to;
-    cells[left + 1..right].fill('─');
-    cells[from] = if rightwards { '├' } else { '┤' };
-    let head = if rightwards { right - 1 } else { left + 1 };
-    cells[head] = match (is_dropped, rightwards) {
+    let is_rightwards = from < to;
+    cells[from] = match (cells[from], is_rightwards) {
+        ('┤' | '┼', true) | ('├' | '┼', false) => '┼',
+        (_, true) => '├',
+        (_, false) => '┤',
+    };
+    cells[if is_rightwards { to - 1 } else { to + 1 }] = match (is_dropped, is_rightwards) {
         (true, _) => '╳',
         (false, true) => '▶',
         (false, false) => '◀',
     };
-    let shaft_len = right - left - 2;
-    let label_len = label.chars().count();
-    // At least one cell of the shaft stays visible on each side of the label.
-    if label_len + 2 > shaft_len {
-        return false;
+    // An arrow to a further lane passes through this one.
+    if cells[to] == '─' {
+        cells[to] = '│';
     }
-    let label_start = left + 1 + usize::from(!rightwards) + (shaft_len - label_len) / 2;
-    for (cell, letter) in cells[label_start..].iter_mut().zip(label.chars()) {
-        *cell = letter;
+}
+
+/// Returns the character that stands for a mark.
+pub const fn symbol(mark: Mark) -> char {
+    match mark {
+        Mark::Request => '●',
+        Mark::Log => '▪',
+        Mark::Note => '◦',
+        Mark::Becomes(LaneState::Up) => '┬',
+        Mark::Becomes(LaneState::Down) => '┴',
+        Mark::Becomes(LaneState::Paused) => '=',
     }
-    true
+}
+
+/// Returns what replaces the lanes in front of a row's text, such as "n0 → n1: ".
+fn name_nodes(shape: &Shape) -> String {
+    let names = |mut nodes: Vec<NodeId>| {
+        nodes.sort_unstable();
+        nodes.dedup();
+        NodeSet::from_nodes(nodes)
+    };
+    match shape {
+        Shape::Fault | Shape::Gap | Shape::Marks(Mark::Becomes(_), _) => String::new(),
+        Shape::Marks(mark, nodes) => format!("{} {} ", names(nodes.clone()), symbol(*mark)),
+        Shape::Arrows(arrows) => {
+            let (senders, receivers) = arrows.iter().map(|arrow| (arrow.src, arrow.dst)).unzip();
+            format!("{} → {}: ", names(senders), names(receivers))
+        }
+    }
 }

@@ -1,0 +1,234 @@
+//! The events that explain a failure, as the rows of a sequence diagram. The terminal and the page both draw this one selection.
+//!
+//! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
+//! evidence. `ranking` gives each a score and takes the best that fit, and `rows` puts those into words. Rows keep the order of the run,
+//! so a cause always stands above its effects. No module here knows a protocol.
+
+use std::fmt;
+
+use crate::base::id::NodeId;
+use crate::base::text::format_thousands;
+use crate::base::time::Time;
+use crate::base::value::Value;
+use crate::workload::evidence::CitedOperation;
+use crate::workload::{Evidence, Problem};
+
+mod analysis;
+mod causes;
+mod fault_words;
+mod labels;
+mod log_lines;
+mod mentions;
+mod ranking;
+mod repeats;
+mod rows;
+mod texts;
+mod timeline;
+
+use analysis::Analysis;
+pub use labels::Label;
+use ranking::Candidate;
+pub use timeline::Timeline;
+use timeline::{Event, Note};
+
+/// Maximum number of values that a diagram follows.
+const MAX_FOLLOWED_VALUES: usize = 8;
+/// Maximum number of rows besides those of cited operations, whatever the caller allows.
+const MAX_ROWS: usize = 300;
+
+/// What a diagram is about. The default is about the end of the run.
+#[derive(Clone, Debug, Default)]
+pub struct Focus {
+    cited: Vec<CitedOperation>,
+    /// The index of the operation whose outcome is wrong.
+    offending: Option<usize>,
+    /// The nodes concerned, the offending one first.
+    nodes: Vec<NodeId>,
+    /// The values that the problems name, such as a lost one.
+    values: Vec<Value>,
+    /// The time of the violation.
+    until: Option<Time>,
+}
+
+impl Focus {
+    /// Returns the focus for a run with these problems. `evidence` is that of the first one.
+    pub fn new(evidence: Option<&Evidence>, problems: &[Problem]) -> Focus {
+        let problems = if evidence.is_some() { &problems[..problems.len().min(1)] } else { problems };
+        Focus::with_values(evidence, problems.iter().filter_map(|problem| problem.value.clone()))
+    }
+
+    /// Like [`new`](Focus::new), with the values in place of the problems that name them.
+    pub fn with_values(evidence: Option<&Evidence>, values: impl IntoIterator<Item = Value>) -> Focus {
+        let values = values.into_iter().take(MAX_FOLLOWED_VALUES).collect();
+        let Some(evidence) = evidence else { return Focus { values, ..Focus::default() } };
+        Focus {
+            cited: evidence.operations.clone(),
+            offending: evidence.offending_operation().map(|operation| operation.index),
+            nodes: evidence.nodes.clone(),
+            values,
+            until: Some(evidence.certain_at),
+        }
+    }
+
+    fn cited(&self, operation: usize) -> Option<&CitedOperation> {
+        self.cited.iter().find(|cited| cited.index == operation)
+    }
+}
+
+/// The rows of a diagram.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Selection {
+    /// The nodes that have a lane, in order. Each node of a row is among them.
+    pub lanes: Vec<NodeId>,
+    /// The rows, in the order of the run.
+    pub rows: Vec<Row>,
+    /// A line that counts what is not shown, or "" if everything is.
+    pub omitted: String,
+}
+
+/// One row of a diagram.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Row {
+    /// When it happens. For a message, when it arrives or is dropped.
+    pub at: Time,
+    /// The time as text. Empty for a gap, and if the row above shows the same.
+    pub time: String,
+    /// What is drawn on the lanes.
+    pub shape: Shape,
+    /// What happens.
+    pub label: Label,
+    /// What the diagram adds to the label, such as "dropped" or "x6, until 16.85 s". May be empty.
+    pub remark: String,
+    /// The index of the operation, if the row shows its request or its outcome.
+    pub operation: Option<usize>,
+    /// Whether the row shows the outcome that is wrong.
+    pub is_offending: bool,
+    /// The state of each lane.
+    pub states: Vec<LaneState>,
+}
+
+impl Row {
+    /// Returns what follows the label: the remark in brackets, and a cross if the outcome is wrong.
+    pub(super) fn suffix(&self) -> String {
+        let remark = if self.remark.is_empty() { String::new() } else { format!("  ({})", self.remark) };
+        remark + if self.is_offending { "  ✗" } else { "" }
+    }
+}
+
+/// The whole text of the row, without its time.
+impl fmt::Display for Row {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.label, self.suffix())
+    }
+}
+
+/// What a row draws on the lanes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Shape {
+    /// Nothing: a fault begins or ends.
+    Fault,
+    /// Time passes.
+    Gap,
+    /// The same happens at each of these nodes.
+    Marks(Mark, Vec<NodeId>),
+    /// Equal messages, all from one node or all to one node.
+    Arrows(Vec<Arrow>),
+}
+
+/// What happens at a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
+    /// A client's request arrives, or is answered.
+    Request,
+    /// The node logs a line.
+    Log,
+    /// The node emits an event, or uses a service or its disk.
+    Note,
+    /// The node gets into this state.
+    Becomes(LaneState),
+}
+
+/// A message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Arrow {
+    /// The sender.
+    pub src: NodeId,
+    /// The receiver.
+    pub dst: NodeId,
+    /// Whether it never arrived.
+    pub is_dropped: bool,
+}
+
+/// The state of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LaneState {
+    /// It runs.
+    Up,
+    /// It has crashed, or has not started.
+    Down,
+    /// It is paused.
+    Paused,
+}
+
+impl Timeline {
+    /// Selects at most `max_rows` rows, or more if the cited operations need them.
+    pub fn select(&self, focus: &Focus, max_rows: usize) -> Selection {
+        Selector::new(self, focus).select(max_rows)
+    }
+}
+
+/// The scored events of a run, from which selections of several sizes can be made.
+pub(super) struct Selector<'a> {
+    analysis: Analysis<'a>,
+    candidates: Vec<Candidate>,
+}
+
+impl<'a> Selector<'a> {
+    pub(super) fn new(timeline: &'a Timeline, focus: &'a Focus) -> Selector<'a> {
+        let analysis = Analysis::new(timeline, focus);
+        Selector { candidates: ranking::rank(&analysis), analysis }
+    }
+
+    pub(super) fn select(&self, max_rows: usize) -> Selection {
+        let max_rows = max_rows.min(MAX_ROWS);
+        let chosen = ranking::choose(&self.analysis, &self.candidates, max_rows);
+        rows::to_selection(&self.analysis, &chosen, max_rows)
+    }
+}
+
+/// Numbers of events, by what a reader calls them.
+#[derive(Clone, Copy, Debug, Default)]
+struct Tally {
+    requests: usize,
+    messages: usize,
+    log_lines: usize,
+    faults: usize,
+}
+
+impl Tally {
+    fn add(&mut self, event: &Event, count: usize) {
+        match event {
+            Event::Invoke { .. } => self.requests += count,
+            Event::Message(..) | Event::Note(_, Note::Asks(_) | Note::Told(_)) => self.messages += count,
+            Event::Note(_, Note::Log) => self.log_lines += count,
+            _ => {}
+        }
+    }
+
+    /// Describes what this tally has more than `shown`, such as "12 messages, 1 log line".
+    fn describe_beyond(self, shown: Tally) -> String {
+        let counts = [
+            (self.faults.saturating_sub(shown.faults), "fault"),
+            (self.requests.saturating_sub(shown.requests), "request"),
+            (self.messages.saturating_sub(shown.messages), "message"),
+            (self.log_lines.saturating_sub(shown.log_lines), "log line"),
+        ];
+        let describe = |(count, noun): (usize, &str)| {
+            format!("{} {noun}{}", format_thousands(count as u64), if count == 1 { "" } else { "s" })
+        };
+        counts.into_iter().filter(|(count, _)| *count > 0).map(describe).collect::<Vec<_>>().join(", ")
+    }
+}

@@ -1,0 +1,341 @@
+//! What is known about the events of a run up to its violation, before any of them is chosen.
+
+use super::causes::{Origin, find_origins, find_past};
+use super::labels::{Content, Labeller, words};
+use super::mentions::{Written, find_mentions};
+use super::repeats::{Series, find_series};
+use super::texts::{Texts, has_digit, split};
+use super::timeline::{Entry, Event, Fate, Life, Timeline};
+use super::{Focus, LaneState, Tally};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{ClientId, NodeId};
+use crate::base::time::{Span, Time};
+use crate::sim::Cause;
+use crate::sim::fault::Fault;
+use crate::workload::ReadOrWrite;
+
+/// In a run with at most this many writes, each of them probably matters: shrinking has removed the others.
+const FEW_WRITES: usize = 6;
+/// An event further than this many causes from a request no longer counts as its effect.
+const MAX_DEPTH: u32 = 12;
+
+/// A request with its outcome. Events are given by their positions in the timeline.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Request {
+    pub(super) operation: usize,
+    pub(super) client: ClientId,
+    pub(super) node: NodeId,
+    pub(super) access: ReadOrWrite,
+    pub(super) invoke: usize,
+    pub(super) end: Option<usize>,
+    pub(super) role: Role,
+}
+
+/// What a request has to do with the failure, the least first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Role {
+    Other,
+    /// It is one of the few writes of the run, or it writes a followed value.
+    Suspect,
+    Cited,
+    Offending,
+}
+
+/// A fault with the positions at which it begins and ends.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct FaultPeriod<'a> {
+    pub(super) fault: &'a Fault,
+    pub(super) begin: usize,
+    pub(super) end: Option<usize>,
+    /// The number of messages that it has dropped.
+    pub(super) dropped: usize,
+}
+
+pub(super) struct Analysis<'a> {
+    pub(super) focus: &'a Focus,
+    /// The events up to the violation.
+    pub(super) entries: &'a [Entry],
+    /// The time after which messages and log lines were not kept, if that is before the violation.
+    pub(super) full_at: Option<Time>,
+    /// Whether no message was discarded.
+    pub(super) is_whole: bool,
+    /// All nodes, in order.
+    pub(super) cluster: Vec<NodeId>,
+    /// The followed values, as they appear in labels.
+    pub(super) values: Vec<String>,
+    pub(super) requests: Vec<Request>,
+    /// The faults, by their index in the schedule.
+    pub(super) faults: IndexMap<usize, FaultPeriod<'a>>,
+    /// The positions at which each node starts, stops or pauses.
+    pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
+    pub(super) texts: Texts,
+    pub(super) origins: Vec<Origin>,
+    /// Whether each event is in the causal past of a cited operation.
+    pub(super) is_past: Vec<bool>,
+    /// Whether each event carries a followed value, or what a cited request wrote.
+    pub(super) mentions: Vec<bool>,
+    pub(super) series: Vec<Series>,
+    /// A message that takes longer than this is late.
+    pub(super) usual_latency: Span,
+    pub(super) total: Tally,
+    /// For the chains of events that begin or answer a request that matters: its index in `requests`.
+    chains: IndexMap<usize, usize>,
+    /// For each node, the position of the first request or message that gave it a followed value.
+    holders: IndexMap<NodeId, usize>,
+}
+
+impl<'a> Analysis<'a> {
+    pub(super) fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
+        let entries = until_violation(&timeline.entries, focus);
+        let values: Vec<String> =
+            focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
+        let texts = Texts::new(entries, Labeller { followed: &followed_words(focus, &values) });
+        let mut requests = find_requests(entries, focus);
+        let followed = find_followed(&requests, &texts, &values);
+        let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
+        for request in requests.iter_mut().filter(|request| request.is_write()) {
+            if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
+                request.role = request.role.max(Role::Suspect);
+            }
+        }
+        let origins = find_origins(entries);
+        let mut chains: IndexMap<usize, usize> = IndexMap::default();
+        for (index, request) in requests.iter().enumerate().filter(|(_, request)| request.role > Role::Other)
+        {
+            for position in request.positions() {
+                let owner = chains.entry(origins[position].chain).or_insert(index);
+                *owner = if requests[*owner].role < request.role { index } else { *owner };
+            }
+        }
+        let cited = requests.iter().filter(|request| request.role >= Role::Cited);
+        let anchors: IndexSet<usize> = cited.flat_map(Request::positions).collect();
+        let mut analysis = Analysis {
+            focus,
+            entries,
+            full_at: timeline.full_at.filter(|at| focus.until.is_none_or(|until| *at <= until)),
+            is_whole: timeline.discarded.messages == 0,
+            cluster: find_cluster(&timeline.entries),
+            faults: find_faults(entries),
+            lives: IndexMap::default(),
+            is_past: find_past(entries, |position| anchors.is_empty() || anchors.contains(&position)),
+            mentions: find_mentions(entries, &texts, &followed),
+            series: Vec::new(),
+            usual_latency: usual_latency(entries),
+            total: timeline.discarded,
+            holders: IndexMap::default(),
+            values,
+            requests,
+            texts,
+            origins,
+            chains,
+        };
+        analysis.series =
+            find_series(entries, &analysis.texts, &|position| analysis.request_behind(position));
+        for (position, Entry { event, .. }) in entries.iter().enumerate() {
+            analysis.total.add(event, 1);
+            let receiver = match *event {
+                Event::Life(node, life) => {
+                    analysis.lives.entry(node).or_default().push((position, life));
+                    continue;
+                }
+                Event::Invoke { node, .. } => node,
+                Event::Message(envelope, Fate::Delivered) => envelope.dst,
+                _ => continue,
+            };
+            if analysis.mentions[position] {
+                analysis.holders.entry(receiver).or_insert(position);
+            }
+        }
+        analysis
+    }
+
+    /// Returns the index of the request that an event serves, if that request matters.
+    pub(super) fn request_behind(&self, position: usize) -> Option<usize> {
+        let Origin { chain, depth, .. } = self.origins[position];
+        let index = *self.chains.get(&chain)?;
+        let Request { invoke, end, .. } = self.requests[index];
+        let is_near =
+            if chain == invoke { depth <= MAX_DEPTH } else { end.is_some_and(|end| position < end) };
+        (position >= invoke && is_near).then_some(index)
+    }
+
+    /// Returns whether a message lacks the followed values, although its sender has one and its receiver has none.
+    pub(super) fn withholds_value(&self, position: usize) -> bool {
+        let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
+        let has_value = |node, until: Time| {
+            self.holders
+                .get(&node)
+                .is_some_and(|since| *since <= position && self.entries[*since].at <= until)
+        };
+        !self.values.is_empty()
+            && self.texts.at(position).content == Content::Readable
+            && has_value(envelope.src, envelope.sent)
+            && !has_value(envelope.dst, Time::MAX)
+    }
+
+    /// Returns whether a message took much longer than most.
+    pub(super) fn is_late(&self, position: usize) -> bool {
+        let Entry { at, event, .. } = &self.entries[position];
+        matches!(event, Event::Message(envelope, Fate::Delivered) if at.since(envelope.sent) > self.usual_latency)
+    }
+
+    /// Returns the state of a node just after the event at `position`.
+    pub(super) fn state_at(&self, node: NodeId, position: usize) -> LaneState {
+        let lives = self.lives.get(&node).map_or(&[][..], Vec::as_slice);
+        let (earlier, later) = lives.split_at(lives.partition_point(|(at, _)| *at <= position));
+        let starts_late =
+            |(at, life): &(usize, Life)| *life == Life::Starts && self.entries[*at].at > Time::ZERO;
+        let mut changes = earlier.iter().rev().map(|(_, life)| *life);
+        let is_paused = changes.clone().next() == Some(Life::Pauses);
+        match changes.find(|life| *life != Life::Pauses) {
+            Some(Life::Crashes | Life::LosesDisk | Life::LosesWrites) => LaneState::Down,
+            None if later.first().is_some_and(starts_late) => LaneState::Down,
+            _ if is_paused => LaneState::Paused,
+            _ => LaneState::Up,
+        }
+    }
+
+    /// Returns the position at which a node that stops or pauses at `position` runs again.
+    pub(super) fn recovery_after(&self, node: NodeId, position: usize) -> Option<usize> {
+        let lives = self.lives.get(&node)?;
+        let later = &lives[lives.partition_point(|(at, _)| *at <= position)..];
+        later.iter().find(|(_, life)| matches!(life, Life::Restarts | Life::Resumes)).map(|(at, _)| *at)
+    }
+}
+
+impl Request {
+    pub(super) fn is_write(&self) -> bool {
+        self.access == ReadOrWrite::Changes
+    }
+
+    pub(super) fn positions(&self) -> impl Iterator<Item = usize> + use<> {
+        [self.invoke].into_iter().chain(self.end)
+    }
+}
+
+/// Cuts off what happens after the violation. Within its instant, that is what follows the last outcome of a cited operation.
+fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
+    let Some(until) = focus.until else { return entries };
+    let entries = &entries[..entries.iter().rposition(|entry| entry.at <= until).map_or(0, |last| last + 1)];
+    let is_cited = |entry: &Entry| match entry.event {
+        Event::Invoke { operation, .. } | Event::Ends { operation, .. } => focus.cited(operation).is_some(),
+        _ => false,
+    };
+    match entries.iter().rposition(is_cited) {
+        Some(last) if entries[last].at == until && matches!(entries[last].event, Event::Ends { .. }) => {
+            &entries[..=last]
+        }
+        Some(_) | None => entries,
+    }
+}
+
+/// Returns the words by which long lists are searched: those of the followed values, or else the numbers that cited requests write.
+fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
+    if !values.is_empty() {
+        return values.iter().flat_map(|value| words(value)).map(str::to_owned).collect();
+    }
+    let numbers =
+        focus.cited.iter().flat_map(|cited| words(&cited.request_text)).filter(|word| has_digit(word));
+    numbers.take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
+}
+
+fn find_requests(entries: &[Entry], focus: &Focus) -> Vec<Request> {
+    let mut requests: Vec<Request> = Vec::new();
+    let mut latest: IndexMap<usize, usize> = IndexMap::default();
+    let cited: IndexSet<usize> = focus.cited.iter().map(|cited| cited.index).collect();
+    for (position, entry) in entries.iter().enumerate() {
+        match entry.event {
+            Event::Invoke { operation, client, node, access } => {
+                let role = if cited.contains(&operation) { Role::Cited } else { Role::Other };
+                latest.insert(operation, requests.len());
+                requests.push(Request { operation, client, node, access, invoke: position, end: None, role });
+            }
+            Event::Ends { operation, .. } => {
+                if let Some(index) = latest.get(&operation) {
+                    requests[*index].end.get_or_insert(position);
+                }
+            }
+            _ => {}
+        }
+    }
+    // Of an operation with several requests, the first has the outcome that judges look at, such as a poll before its commit.
+    if let Some(request) = requests.iter_mut().find(|request| Some(request.operation) == focus.offending) {
+        request.role = Role::Offending;
+    }
+    requests
+}
+
+/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes.
+fn find_followed(requests: &[Request], texts: &Texts, values: &[String]) -> Vec<Written> {
+    let numbers_of = |request: &Request| {
+        let values: IndexSet<u64> =
+            texts.at(request.invoke).numbers.iter().map(|number| number.value).collect();
+        Vec::from_iter(values)
+    };
+    let writes = requests.iter().filter(|request| request.is_write());
+    if values.is_empty() {
+        let cited = writes.filter(|request| request.role >= Role::Cited);
+        return cited
+            .map(|request| Written { since: request.invoke, values: numbers_of(request), text: None })
+            .collect();
+    }
+    let find_write = |value: &String| {
+        let (_, numbers) = split(value);
+        let (values, text) = (numbers.iter().map(|number| number.value).collect(), Some(value.clone()));
+        let has_value = |request: &&Request| {
+            let label = texts.at(request.invoke).label.to_string();
+            words(value).all(|word| words(&label).any(|other| other == word))
+        };
+        Some(Written {
+            since: writes.clone().find(has_value)?.invoke,
+            values,
+            text: text.filter(|_| numbers.is_empty()),
+        })
+    };
+    values.iter().filter_map(find_write).collect()
+}
+
+fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
+    let mut nodes: IndexSet<NodeId> = IndexSet::default();
+    for entry in entries {
+        nodes.extend(entry.event.actor());
+        if let Event::Message(envelope, fate) = entry.event
+            && fate != Fate::Dropped(Cause::Absent)
+        {
+            nodes.insert(envelope.dst);
+        }
+    }
+    nodes.sort_unstable();
+    Vec::from_iter(nodes)
+}
+
+fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
+    let mut faults: IndexMap<usize, FaultPeriod<'_>> = IndexMap::default();
+    for (position, entry) in entries.iter().enumerate() {
+        match &entry.event {
+            Event::FaultBegins(index, fault) => {
+                faults.insert(*index, FaultPeriod { fault, begin: position, end: None, dropped: 0 });
+            }
+            Event::FaultEnds(index) => {
+                faults.entry(*index).and_modify(|period| period.end = Some(position));
+            }
+            Event::Message(_, Fate::Dropped(Cause::Cut(index))) => {
+                faults.entry(*index).and_modify(|period| period.dropped += 1);
+            }
+            _ => {}
+        }
+    }
+    faults
+}
+
+/// Returns a latency that few messages exceed unless something holds them up.
+fn usual_latency(entries: &[Entry]) -> Span {
+    let latency = |entry: &Entry| match entry.event {
+        Event::Message(envelope, Fate::Delivered) => Some(entry.at.since(envelope.sent).as_nanos()),
+        _ => None,
+    };
+    let mut latencies: Vec<u64> = entries.iter().filter_map(latency).collect();
+    latencies.sort_unstable();
+    let median = latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or(0);
+    Span::from_nanos(median.saturating_mul(4).saturating_add(Span::from_millis(20).as_nanos()))
+}

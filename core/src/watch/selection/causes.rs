@@ -1,0 +1,96 @@
+//! What caused each event: the input that its node was handling, the chain of events that this input belongs to, and happens-before.
+//!
+//! A run has no event for sending, and a program's threads are not visible. So an effect is attributed to the latest input of its
+//! node, if that input is recent, and otherwise to a timer. Happens-before does not depend on this guess.
+
+use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+
+/// An effect counts as the result of an input for this long. In virtual time it is usually immediate.
+const REACTION_TIME: Span = Span::from_millis(3);
+
+/// The place of an event among causes and effects. Events are given by their positions in the timeline.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Origin {
+    /// The input that caused the event. `None` for the effects of timers, and for what comes from outside.
+    pub(super) input: Option<usize>,
+    /// The first event of the chain: a request, a start, or an effect of a timer.
+    pub(super) chain: usize,
+    /// The number of causes between the first event and this one.
+    pub(super) depth: u32,
+}
+
+/// Returns the origin of each entry.
+pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
+    let mut origins: Vec<Origin> = Vec::with_capacity(entries.len());
+    let mut inputs: IndexMap<NodeId, Vec<(Time, usize)>> = IndexMap::default();
+    let mut timers: IndexMap<(NodeId, Time), usize> = IndexMap::default();
+    let mut invokes: IndexMap<usize, usize> = IndexMap::default();
+    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
+        let first = Origin { input: None, chain: position, depth: 0 };
+        let after = |input: usize| {
+            let Origin { chain, depth, .. } = origins[input];
+            Origin { input: Some(input), chain, depth: depth + 1 }
+        };
+        let latest_input = |node: NodeId, time: Time| {
+            let inputs = inputs.get(&node)?;
+            inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
+        };
+        let mut effect_of = |node: NodeId, time: Time| match latest_input(node, time) {
+            Some((at, input)) if time.since(at) <= REACTION_TIME => after(input),
+            Some(_) | None => Origin { chain: *timers.entry((node, time)).or_insert(position), ..first },
+        };
+        let (origin, receiver) = match *event {
+            Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) => (first, None),
+            Event::Life(node, Life::Starts | Life::Restarts | Life::Resumes) => (first, Some(node)),
+            Event::Life(..) => (first, None),
+            Event::Invoke { operation, .. } => {
+                invokes.insert(operation, position);
+                (first, None)
+            }
+            Event::Arrives { operation, node } => {
+                (invokes.get(&operation).map_or(first, |invoke| after(*invoke)), Some(node))
+            }
+            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error, .. } => (effect_of(node, *at), None),
+            Event::Ends { .. } => (first, None),
+            Event::Message(envelope, fate) => {
+                (effect_of(envelope.src, envelope.sent), (fate == Fate::Delivered).then_some(envelope.dst))
+            }
+            Event::Note(node, Note::Log | Note::Emits | Note::BeginsSync) => (effect_of(node, *at), None),
+            // These continue what the node was doing, however long the service or the disk takes.
+            Event::Note(node, note) => {
+                let origin = latest_input(node, *at).map_or(first, |(_, input)| after(input));
+                (origin, matches!(note, Note::Told(_) | Note::HasSynced).then_some(node))
+            }
+        };
+        origins.push(origin);
+        if let Some(node) = receiver {
+            inputs.entry(node).or_default().push((*at, position));
+        }
+    }
+    origins
+}
+
+/// Returns for each entry whether it happened before one of the events that `is_anchor` accepts, or would have if it had been delivered.
+pub(super) fn find_past(entries: &[Entry], is_anchor: impl Fn(usize) -> bool) -> Vec<bool> {
+    // For each node, the time until which its events are in the past.
+    let mut reach: IndexMap<NodeId, Time> = IndexMap::default();
+    let mut is_past = vec![false; entries.len()];
+    for (position, Entry { at, event, .. }) in entries.iter().enumerate().rev() {
+        let (place, cause) = match event {
+            Event::Message(envelope, fate) => {
+                (Some(envelope.dst), (*fate == Fate::Delivered).then_some((envelope.src, envelope.sent)))
+            }
+            event => (event.actor(), event.actor().map(|node| (node, *at))),
+        };
+        let is_reached = |node| reach.get(&node).is_some_and(|until| at <= until);
+        is_past[position] = is_anchor(position) || place.is_none_or(is_reached);
+        if let Some((node, time)) = cause.filter(|_| is_past[position]) {
+            let until = reach.entry(node).or_insert(time);
+            *until = time.max(*until);
+        }
+    }
+    is_past
+}

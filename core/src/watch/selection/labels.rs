@@ -1,0 +1,294 @@
+//! The text of a message, a request or a response: its type and its fields, without what only serves to deliver it.
+//!
+//! This module knows no protocol. It reads JSON bodies, and the packets of simulated sockets with text, JSON or binary data.
+
+use std::fmt;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::value::RawValue;
+
+use crate::base::id::NodeId;
+use crate::base::text::{format_count, printable, truncate_chars};
+use crate::watch::descriptions::Fields;
+
+/// Keys that match a reply with its request.
+const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
+/// Keys that repeat what the arrow shows, if they hold the name of a node.
+const ADDRESS_KEYS: [&str; 6] = ["src", "from", "sender", "dest", "dst", "to"];
+/// Keys under which programs put the type of a message, in order of preference.
+const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "method"];
+/// Keys whose name says nothing if a body has no other field, as in "broadcast 3". Their value is shown even if it is null.
+const CONTENT_KEYS: [&str; 7] = ["value", "message", "messages", "echo", "delta", "element", "txn"];
+/// A longer list is shown by its ends and the followed values in it.
+const MAX_LIST_ITEMS: usize = 6;
+const MAX_STRING_CHARS: usize = 60;
+const MAX_FIELD_CHARS: usize = 300;
+const MAX_FIELDS: usize = 24;
+const MAX_DEPTH: usize = 8;
+/// Binary data without words is shown in hexadecimal up to this many bytes.
+const MAX_HEX_BYTES: usize = 24;
+
+/// The text of a row. It is safe to print.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Label {
+    /// The type of a message, or a whole text that has no fields.
+    pub head: String,
+    /// The fields, each with its name, such as "term 3".
+    pub fields: Vec<String>,
+}
+
+impl Label {
+    pub(super) fn plain(head: impl Into<String>) -> Label {
+        Label { head: head.into(), fields: Vec::new() }
+    }
+}
+
+impl fmt::Display for Label {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let space = if self.head.is_empty() || self.fields.is_empty() { "" } else { " " };
+        write!(f, "{}{space}{}", self.head, self.fields.join(", "))
+    }
+}
+
+/// How much a label says about the data behind it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Content {
+    /// Text or JSON: a value that the label lacks is not in the data.
+    Readable,
+    /// Bytes in an unknown encoding, whose numbers mean nothing.
+    Opaque,
+    /// A packet that opens, acknowledges or closes a TCP connection.
+    TcpControl,
+}
+
+/// Makes labels. Long lists keep the followed values, which are given as they appear in labels.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Labeller<'a> {
+    pub(super) followed: &'a [String],
+}
+
+impl Labeller<'_> {
+    /// Returns the label of a JSON body.
+    pub(super) fn label(self, body: &str) -> (Label, Content) {
+        match serde_json::from_str::<Fields<'_>>(body) {
+            Ok(fields) if fields.contains_key("packet_header") => self.label_packet(&fields),
+            Ok(fields) => (self.label_object(&fields, 0), Content::Readable),
+            Err(_) => (Label::plain(self.field(body, 0)), Content::Readable),
+        }
+    }
+
+    fn label_object(self, fields: &Fields<'_>, depth: usize) -> Label {
+        // In nested objects, keys such as "op" and "t" are usually data.
+        let type_keys = if depth == 0 { &TYPE_KEYS[..] } else { &TYPE_KEYS[..1] };
+        let tag = type_keys.iter().find_map(|key| Some((*key, as_string(fields.get(*key)?.get())?)));
+        let is_shown = |(key, value): &(&String, &&RawValue)| {
+            let (key, value) = (key.as_str(), value.get());
+            let is_address = depth == 0 && ADDRESS_KEYS.contains(&key) && is_node_name(value);
+            let is_empty = value == "null" && !CONTENT_KEYS.contains(&key);
+            let is_tag = tag.as_ref().is_some_and(|(tag_key, _)| *tag_key == key);
+            !(is_address || is_empty || is_tag || ENVELOPE_KEYS.contains(&key))
+        };
+        let shown: Vec<_> = fields.iter().filter(is_shown).collect();
+        let mut texts = Vec::new();
+        for (key, value) in shown.iter().take(MAX_FIELDS) {
+            let value = self.field(value.get(), depth + 1);
+            if tag.is_some() && shown.len() == 1 && CONTENT_KEYS.contains(&key.as_str()) {
+                texts.push(value);
+            } else {
+                texts.push(format!("{} {value}", short_text(key)));
+            }
+        }
+        if shown.len() > MAX_FIELDS {
+            texts.push(format!("{} more", shown.len() - MAX_FIELDS));
+        }
+        Label { head: tag.map(|(_, tag)| short_text(&tag)).unwrap_or_default(), fields: texts }
+    }
+
+    /// Returns a JSON value as it appears in labels.
+    pub(super) fn field(self, json: &str, depth: usize) -> String {
+        let json = json.trim();
+        let text = if depth > MAX_DEPTH {
+            "..".to_owned()
+        } else if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
+            format!("{{{}}}", self.label_object(&fields, depth.max(1)))
+        } else if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
+            self.list(&items, depth)
+        } else if let Some(text) = as_string(json) {
+            let is_word = text.starts_with(char::is_alphabetic)
+                && text.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
+                && !["true", "false", "null"].contains(&text.as_str());
+            if is_word { short_text(&text) } else { format!("\"{}\"", short_text(&text)) }
+        } else {
+            match json.split_once('.').zip(json.parse::<f64>().ok()) {
+                Some(((_, decimals), number)) if decimals.len() > 6 && number.abs() >= 0.1 => {
+                    format!("{number:.3}")
+                }
+                Some(_) | None => printable(&truncate_chars(json, MAX_FIELD_CHARS)),
+            }
+        };
+        truncate_chars(&text, MAX_FIELD_CHARS).into_owned()
+    }
+
+    fn list(self, items: &[&RawValue], depth: usize) -> String {
+        let (mut texts, mut omitted) = (Vec::new(), 0);
+        for (index, item) in items.iter().enumerate() {
+            let is_at_end = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
+            let may_be_followed = || self.followed.iter().any(|value| item.get().contains(value.as_str()));
+            let text = (is_at_end || (texts.len() < MAX_LIST_ITEMS && may_be_followed()))
+                .then(|| self.field(item.get(), depth + 1));
+            let is_followed = |text: &str| words(text).any(|word| self.followed.iter().any(|v| v == word));
+            match text.filter(|text| is_at_end || is_followed(text)) {
+                None => omitted += 1,
+                Some(text) => {
+                    if std::mem::take(&mut omitted) > 0 {
+                        texts.push("..".to_owned());
+                    }
+                    texts.push(text);
+                }
+            }
+        }
+        format!("[{}]", texts.join(", "))
+    }
+
+    /// Labels a packet, whose type has the form "tcp:2379" and whose data is under "text" or "base64", and decoded under "content".
+    fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
+        let string = |key: &str| as_string(packet.get(key)?.get());
+        let name = short_text(&string("type").unwrap_or_default());
+        if name.starts_with("tcp_") {
+            return (Label::plain(name), Content::TcpControl);
+        }
+        if let Some(text) = string("text") {
+            return (self.label_text(&text), Content::Readable);
+        }
+        let data = string("base64").and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
+        if let Some(content) = packet.get("content") {
+            // JSON behind a length prefix still has its keys in the program's order.
+            let start = data.iter().take(16).position(|byte| *byte == b'{');
+            let embedded = start.and_then(|start| self.label_documents(&data[start..]));
+            let label = embedded.or_else(|| self.label_documents(content.get().as_bytes()));
+            let label =
+                label.unwrap_or_else(|| Label { head: name, fields: vec![self.field(content.get(), 0)] });
+            return (label, Content::Readable);
+        }
+        let mut fields = vec![format_count(data.len() as u64, "byte")];
+        let strings = printable_strings(&data);
+        if !strings.is_empty() {
+            fields.push(format!("\"{}\"", truncate_chars(&strings.join(" "), MAX_FIELD_CHARS)));
+        } else if (1..=MAX_HEX_BYTES).contains(&data.len()) {
+            fields.push(data.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
+        }
+        (Label { head: name, fields }, Content::Opaque)
+    }
+
+    /// Labels the JSON objects at the start of `data`. Returns `None` if there is none.
+    fn label_documents(self, data: &[u8]) -> Option<Label> {
+        let documents = serde_json::Deserializer::from_slice(data).into_iter::<Fields<'_>>();
+        let mut labels = documents.map_while(Result::ok).take(MAX_LIST_ITEMS).map(|fields| {
+            // Some programs send whole lines of the Maelstrom protocol.
+            let body = fields.get("body").filter(|_| fields.contains_key("src") && fields.len() <= 4);
+            let body = body.and_then(|body| serde_json::from_str::<Fields<'_>>(body.get()).ok());
+            self.label_object(body.as_ref().unwrap_or(&fields), 0)
+        });
+        let mut first = labels.next()?;
+        first.fields.extend(labels.map(|label| format!("then {label}")));
+        Some(first)
+    }
+
+    /// Labels the text of a packet, without HTTP's headers and the length prefixes of Redis' protocol (RESP).
+    fn label_text(self, text: &str) -> Label {
+        let first_line = text.lines().next().unwrap_or_default();
+        if first_line.contains("HTTP/1.") {
+            let head: Vec<&str> = first_line.split(' ').filter(|word| !word.starts_with("HTTP/1.")).collect();
+            let body = text.split_once("\r\n\r\n").map_or("", |(_, body)| body.trim());
+            let fields = (!body.is_empty()).then(|| self.label_body(body).to_string());
+            return Label { head: short_text(&head.join(" ")), fields: fields.into_iter().collect() };
+        }
+        self.label_body(text)
+    }
+
+    fn label_body(self, text: &str) -> Label {
+        // A length in digits may precede JSON.
+        let json = text.trim_start_matches(|c: char| c.is_ascii_digit() || c.is_whitespace() || c == ':');
+        if let Some(label) = self.label_documents(json.as_bytes()) {
+            return label;
+        }
+        let is_length = |line: &str| line.strip_prefix(['*', '$']).is_some_and(|n| n.parse::<i64>().is_ok());
+        let separator = if text.lines().any(is_length) { " " } else { "; " };
+        let lines: Vec<&str> =
+            text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_length(line)).collect();
+        let text = printable(&truncate_chars(&lines.join(separator).replace('\t', " "), MAX_FIELD_CHARS));
+        match text.split_once(' ') {
+            Some((head, rest)) => Label { head: head.to_owned(), fields: vec![rest.to_owned()] },
+            None if text.is_empty() => Label::plain("an empty line"),
+            None => Label::plain(text),
+        }
+    }
+}
+
+/// Iterates over the runs of letters, digits and underscores in a text.
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}
+
+fn as_string(json: &str) -> Option<String> {
+    if json.starts_with('"') { serde_json::from_str(json).ok() } else { None }
+}
+
+fn is_node_name(json: &str) -> bool {
+    as_string(json).is_some_and(|name| name.parse::<NodeId>().is_ok())
+}
+
+fn short_text(text: &str) -> String {
+    printable(&truncate_chars(text, MAX_STRING_CHARS))
+}
+
+/// Returns the runs of printable bytes that contain a word. Random bytes rarely have four letters of the same case in a row.
+fn printable_strings(data: &[u8]) -> Vec<&str> {
+    let is_word =
+        |four: &[u8]| four.iter().all(u8::is_ascii_lowercase) || four.iter().all(u8::is_ascii_uppercase);
+    let runs = data.split(|byte| !(b' '..=b'~').contains(byte)).filter(|run| run.windows(4).any(is_word));
+    runs.filter_map(|run| str::from_utf8(run).ok()).take(MAX_FIELDS).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn label(body: &str) -> String {
+        Labeller { followed: &["40".to_owned()] }.label(body).0.to_string()
+    }
+
+    fn packet(key: &str, data: &str) -> String {
+        label(&serde_json::json!({ "type": "tcp:80", key: data, "packet_header": "" }).to_string())
+    }
+
+    #[test]
+    fn a_body_loses_only_its_envelope() {
+        let body = r#"{"type": "go", "msg_id": 1, "from": "n1", "op": {"type": "put", "value": null, "in_reply_to": 2}, "to": 3}"#;
+        assert_eq!(label(body), "go op {put null}, to 3");
+        assert_eq!(label(r#"{"type": "vote", "term": 3}"#), "vote term 3");
+        assert_eq!(label(r#"{"type": "say\u001b[2J", "text": "a\nb"}"#), r#"say\u{1b}[2J text "a\nb""#);
+    }
+
+    #[test]
+    fn a_long_list_keeps_the_followed_values() {
+        let body = serde_json::json!({ "type": "all", "messages": (0..500).collect::<Vec<_>>() });
+        assert_eq!(label(&body.to_string()), "all [0, .., 40, .., 498, 499]");
+    }
+
+    #[test]
+    fn packets_show_their_printable_content() {
+        assert_eq!(
+            packet("text", "{\"t\": \"ack\", \"z\": 1, \"a\": 2}\n{\"t\": \"bye\"}\n"),
+            "ack z 1, a 2, then bye"
+        );
+        assert_eq!(packet("text", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n4\r\n"), "SET k 4");
+        assert_eq!(packet("text", "PUT /k HTTP/1.1\r\nHost: n1\r\n\r\n{\"v\": 4}"), "PUT /k v 4");
+        assert_eq!(
+            packet("base64", &STANDARD.encode(b"\x80\x04xQ\x8c\x05value\x94")),
+            "tcp:80 12 bytes, \"value\""
+        );
+        assert_eq!(packet("base64", &STANDARD.encode([1, 0xff])), "tcp:80 2 bytes, 0x01ff");
+    }
+}

@@ -1,0 +1,204 @@
+//! Lines of programs' logs: what a diagram need not repeat of them, and whether they report trouble.
+//!
+//! This module knows the habits of logging libraries, but no program.
+
+use super::labels::{Labeller, words};
+use crate::base::id::NodeId;
+use crate::base::text::{printable, truncate_chars};
+use crate::watch::descriptions::Fields;
+
+const MAX_LINE_CHARS: usize = 400;
+/// A timestamp or a level is looked for in this many words at the start of a line.
+const PREFIX_WORDS: usize = 7;
+const QUIET_LEVELS: [&str; 6] = ["trace", "debug", "dbg", "info", "inf", "notice"];
+const LOUD_LEVELS: [&str; 9] =
+    ["warn", "warning", "wrn", "error", "err", "severe", "critical", "fatal", "panic"];
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+const TIME_KEYS: [&str; 5] = ["time", "ts", "timestamp", "@timestamp", "asctime"];
+const LEVEL_KEYS: [&str; 4] = ["level", "lvl", "levelname", "severity"];
+/// Beginnings of the words with which programs say that they leave the usual path.
+const TROUBLE: [&str; 36] = [
+    "abort",
+    "anyway",
+    "assum",
+    "cannot",
+    "conflict",
+    "corrupt",
+    "discard",
+    "drop",
+    "duplicate",
+    "evict",
+    "exception",
+    "expire",
+    "fail",
+    "fallback",
+    "falling",
+    "forc",
+    "gap",
+    "giving",
+    "ignor",
+    "lost",
+    "mismatch",
+    "missing",
+    "overwr",
+    "refus",
+    "reject",
+    "reset",
+    "roll",
+    "skip",
+    "stale",
+    "timed",
+    "timeout",
+    "truncat",
+    "unexpected",
+    "unknown",
+    "unreachable",
+    "without",
+];
+
+/// How alarming a line is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tone {
+    Calm,
+    /// It has a word such as "ignoring" or "stale".
+    Troubled,
+    /// It has a level such as "WARN".
+    Alarmed,
+}
+
+pub(super) fn tone(line: &str) -> Tone {
+    let line = line.to_lowercase();
+    if words(&line).any(|word| LOUD_LEVELS.contains(&word)) {
+        Tone::Alarmed
+    } else if words(&line).any(|word| TROUBLE.iter().any(|start| word.starts_with(start))) {
+        Tone::Troubled
+    } else {
+        Tone::Calm
+    }
+}
+
+/// Returns a line without its timestamp, its node's name and a level below "warning". The result is safe to print.
+pub(super) fn without_prefix(line: &str, node: NodeId) -> String {
+    let text = from_json(line).unwrap_or_else(|| from_words(line, &node.to_string()));
+    printable(&truncate_chars(if text.is_empty() { line.trim() } else { &text }, MAX_LINE_CHARS))
+}
+
+/// Returns the level, the message and the other fields of a structured line.
+fn from_json(line: &str) -> Option<String> {
+    let fields: Fields<'_> = serde_json::from_str(line).ok()?;
+    let (mut head, mut rest) = (Vec::new(), Vec::new());
+    for (key, value) in &fields {
+        let (key, text) = (key.as_str(), serde_json::from_str::<String>(value.get()).ok());
+        match text {
+            _ if TIME_KEYS.contains(&key) || key == "caller" || key == "logger" => {}
+            Some(level) if LEVEL_KEYS.contains(&key) => {
+                if !QUIET_LEVELS.contains(&level.to_lowercase().as_str()) {
+                    head.insert(0, level);
+                }
+            }
+            Some(message) if ["msg", "message", "event"].contains(&key) => head.push(message),
+            Some(_) | None => rest.push(format!("{key}={}", Labeller::default().field(value.get(), 1))),
+        }
+    }
+    head.extend(rest);
+    Some(head.join(" "))
+}
+
+fn from_words(line: &str, node: &str) -> String {
+    let line = split_python_prefix(line);
+    let all: Vec<&str> = line.split_whitespace().collect();
+    let clock = all.iter().take(PREFIX_WORDS).position(|word| is_clock(bare(word)));
+    let mut kept: Vec<String> = Vec::new();
+    // Whether only the prefix has been seen so far, and an opening bracket that was dropped with its word.
+    let (mut is_leading, mut open_bracket) = (true, None);
+    for (index, word) in all.iter().enumerate() {
+        let text = bare(word);
+        let value =
+            |keys: &[&str]| text.split_once('=').filter(|(key, _)| keys.contains(key)).map(|(_, v)| v);
+        let level = value(&LEVEL_KEYS).unwrap_or(text).to_lowercase();
+        let is_marked = value(&LEVEL_KEYS).is_some() || text != *word || !text.contains(char::is_lowercase);
+        let is_level = |levels: &[&str]| is_marked && levels.contains(&level.as_str());
+        let is_part_of_date = clock.is_some_and(|clock| index < clock) && is_date_part(text);
+        let is_time = is_clock(value(&TIME_KEYS).unwrap_or(text))
+            || is_part_of_date
+            || (is_leading && is_seconds(value(&TIME_KEYS).or(value(&["t"])).unwrap_or(text)));
+        let is_own_name = value(&["node", "id"]).unwrap_or(text) == node;
+        let is_filler = is_leading && (is_own_name || text.is_empty());
+        let is_dropped = (is_leading || kept.len() <= 2) && (is_time || is_level(&QUIET_LEVELS)) || is_filler;
+        if index < PREFIX_WORDS && is_dropped {
+            match (word.starts_with('['), word.contains(']')) {
+                (true, false) => open_bracket = Some('['),
+                (false, true) if open_bracket.take().is_none() => {
+                    if let Some(last) = kept.last_mut() {
+                        last.push(']');
+                    }
+                }
+                (true, true) | (false, _) => {}
+            }
+        } else {
+            is_leading &= is_level(&LOUD_LEVELS);
+            kept.push(open_bracket.take().into_iter().chain(word.chars()).collect());
+        }
+    }
+    kept.join(" ")
+}
+
+/// Turns "INFO:name:text", the default format of Python's `logging`, into "INFO text".
+fn split_python_prefix(line: &str) -> String {
+    match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+        [level @ ("DEBUG" | "INFO" | "WARNING" | "ERROR"), name, text] if !name.contains(' ') => {
+            format!("{level} {text}")
+        }
+        _ => line.to_owned(),
+    }
+}
+
+/// Returns a word without the brackets and separators around it.
+fn bare(word: &str) -> &str {
+    word.trim_matches(|c| "[]()<>|:-,*\"".contains(c))
+}
+
+/// Returns whether a word has a time of day, such as "12:00:07,250" or "2024-01-01T12:00:07Z".
+fn is_clock(word: &str) -> bool {
+    let has_time = |part: &[u8]| matches!(part, [a, b':', b, c, b':', d, e] if [a, b, c, d, e].iter().all(|byte| byte.is_ascii_digit()));
+    word.chars().all(|c| c.is_ascii_digit() || "-/:.,+TZ\"".contains(c))
+        && word.as_bytes().windows(7).any(has_time)
+}
+
+fn is_date_part(word: &str) -> bool {
+    MONTHS.contains(&word)
+        || (!word.is_empty() && word.chars().all(|c| c.is_ascii_digit() || "-/.".contains(c)))
+}
+
+/// Returns whether a word is a reading of a clock, such as "12.250", "+12.250s" or "12250ms".
+fn is_seconds(word: &str) -> bool {
+    let number = word.trim_start_matches('+').trim_end_matches(['m', 's']);
+    let is_number = number.starts_with(|c: char| c.is_ascii_digit()) && number.parse::<f64>().is_ok();
+    is_number && (number.contains('.') || word.ends_with("ms") || number.len() >= 10)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timestamps_quiet_levels_and_the_own_name_are_dropped() {
+        for (line, expected) in [
+            ("2024-01-01 12:00:07,250 INFO [n1] won term 3", "won term 3"),
+            ("2024/01/01 12:00:07 n1: won term 3", "won term 3"),
+            ("[  12.250] [WARN] n1 | lease ends at 12:00:09", "[WARN] lease ends at 12:00:09"),
+            ("[12:00:07.250 n1 term=3] won", "[term=3] won"),
+            ("[leader 12:00:07] won", "[leader] won"),
+            ("2024-01-01T12:00:07Z raft DEBUG n2 is slow", "raft n2 is slow"),
+            ("7:M 01 Jan 2024 12:00:07.250 # failover", "7:M # failover"),
+            ("time=2024-01-01T12:00:07Z level=INFO msg=won term=3", "msg=won term=3"),
+            ("WARNING:root:no quorum: 1 of 3", "WARNING no quorum: 1 of 3"),
+            (r#"{"level":"warn","ts":1.5,"msg":"slow disk","took":"2s"}"#, r#"warn slow disk took="2s""#),
+            ("3 votes, info follows", "3 votes, info follows"),
+            ("12:00:07", "12:00:07"),
+        ] {
+            assert_eq!(without_prefix(line, NodeId(1)), expected);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Recognises the messages and log lines that carry what a cited request wrote.
+//!
+//! Workloads write small numbers, and so do protocols: "term 2" does not carry the value 2. So a number counts only after it was written,
+//! and only under a name that requests use, or under which nothing but written numbers has ever appeared.
+
+use super::labels::Content;
+use super::texts::{Number, Texts};
+use super::timeline::{Entry, Event};
+use crate::base::hash::IndexSet;
+use crate::workload::ReadOrWrite;
+
+/// The numbers of a written value, or of a whole request with its key.
+#[derive(Clone, Debug)]
+pub(super) struct Written {
+    /// The position of the request.
+    pub(super) since: usize,
+    /// The hashes of the numbers.
+    pub(super) values: Vec<u64>,
+    /// The value as it appears in labels, if it has no numbers.
+    pub(super) text: Option<String>,
+}
+
+/// Returns for each entry whether it carries one of `followed`: its only number, or two of its numbers.
+pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<bool> {
+    let (mut requested, mut request_names) = (IndexSet::default(), IndexSet::default());
+    // Names that hold other numbers too, and followed numbers that appeared before any request had them.
+    let (mut foreign_names, mut premature) = (IndexSet::default(), IndexSet::default());
+    for (position, entry) in entries.iter().enumerate() {
+        let is_write = matches!(entry.event, Event::Invoke { access: ReadOrWrite::Changes, .. });
+        for number in &texts.at(position).numbers {
+            if matches!(entry.event, Event::Invoke { .. }) {
+                requested.insert(number.value);
+                request_names.extend(is_write.then_some(number.name));
+            } else if entry.event.is_traffic() && !requested.contains(&number.value) {
+                foreign_names.insert(number.name);
+                if followed.iter().any(|written| written.values.contains(&number.value)) {
+                    premature.insert(*number);
+                }
+            }
+        }
+    }
+    let is_data = |number: &Number| {
+        request_names.contains(&number.name)
+            || !foreign_names.contains(&number.name)
+            || (number.is_distinctive && !premature.contains(number))
+    };
+    let mentions = |position: usize| {
+        let text = texts.at(position);
+        let has = |value: &&u64| text.numbers.iter().any(|number| number.value == **value && is_data(number));
+        let carries = |written: &Written| match &written.text {
+            _ if position < written.since => false,
+            Some(value) => text.label.fields.iter().any(|field| field.contains(value.as_str())),
+            None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
+        };
+        text.content == Content::Readable && followed.iter().any(carries)
+    };
+    (0..entries.len()).map(mentions).collect()
+}

@@ -1,0 +1,471 @@
+//! Puts the chosen events into rows and words, in the order of the run.
+//!
+//! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its end, equal lines of several
+//! nodes, equal messages to one node.
+
+use super::analysis::{Analysis, Request, Role};
+use super::fault_words::{describe_beginning, describe_deviation, describe_end};
+use super::labels::{Label, Labeller};
+use super::ranking::{Candidate, SMALL_CLUSTER, Subject};
+use super::repeats::Series;
+use super::timeline::{Event, Fate, Life, Note, Outcome};
+use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
+use crate::base::hash::IndexSet;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rounded::{TimeFormat, format_span};
+use crate::base::text::{format_count, format_thousands};
+use crate::base::time::{Span, Time};
+use crate::node::wire::{JsonBody, Payload as _};
+use crate::sim::{Cause, Envelope};
+
+/// Minimum time between two rows that is worth a row of its own. It must also be a quarter of the whole diagram's time.
+const MIN_GAP: Span = Span::from_secs(1);
+/// The row of an outcome repeats a request up to this length, in characters, and otherwise only its type.
+const MAX_REPEATED_CHARS: usize = 32;
+
+/// A chosen event. A request gives two, if it has an outcome.
+#[derive(Clone, Copy)]
+struct Item<'a> {
+    position: usize,
+    candidate: &'a Candidate,
+}
+
+/// Returns the number of rows that the candidates need.
+pub(super) fn count_rows(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> usize {
+    group(analysis, chosen).len()
+}
+
+/// Returns the items of each row.
+fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+    let mut items = Vec::new();
+    for candidate in chosen {
+        items.push(Item { position: candidate.position, candidate });
+        if let Subject::Request(index) = candidate.subject {
+            items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
+        }
+    }
+    items.sort_by_key(|item| item.position);
+    let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
+    for item in items {
+        match rows.last_mut() {
+            Some(row) if joins(analysis, row, item) => row.push(item),
+            Some(_) | None => rows.push(vec![item]),
+        }
+    }
+    rows
+}
+
+/// Returns whether an item belongs into the row directly above it.
+fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
+    let (first, last) = (row[0], row[row.len() - 1]);
+    let [earlier, later] = [first, item].map(|item| &analysis.entries[item.position]);
+    let is_same_text = analysis.texts.at(first.position).hash == analysis.texts.at(item.position).hash;
+    let is_soon = later.at.since(earlier.at) <= analysis.usual_latency;
+    let is_new_node = row.iter().all(|other| other.candidate.nodes.first() != item.candidate.nodes.first());
+    match (&last.candidate.subject, &item.candidate.subject) {
+        (Subject::Request(a), Subject::Request(b)) => a == b && earlier.event.actor() == later.event.actor(),
+        (Subject::FaultBegins(a), Subject::FaultEnds(b)) => a == b,
+        (Subject::Life(a, Life::Crashes), Subject::Life(b, Life::LosesWrites | Life::LosesDisk))
+        | (
+            Subject::Life(a, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
+            Subject::Life(b, Life::Restarts),
+        )
+        | (Subject::Life(a, Life::Pauses), Subject::Life(b, Life::Resumes)) => {
+            a == b && row.iter().all(|other| other.candidate.nodes == [*a])
+        }
+        (Subject::Life(_, a), Subject::Life(_, b)) => {
+            let is_uniform = matches!(first.candidate.subject, Subject::Life(_, life) if life == *a);
+            a == b && is_uniform && earlier.at == later.at && is_new_node
+        }
+        (Subject::Note(a, Note::Asks(_), asked), Subject::Note(b, Note::Told(_), told)) => {
+            let input = |series: &Series| analysis.origins[series.position].input;
+            a == b && row.len() == 1 && input(asked) == input(told)
+        }
+        (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
+        (Subject::Messages(a), Subject::Messages(b)) => {
+            let (to, fate) = (
+                |item: Item<'_>| item.candidate.nodes[1],
+                |item: Item<'_>| message(analysis, item.position).1,
+            );
+            let is_alike = a.len() == 1 && b.len() == 1 && to(first) == to(item) && fate(first) == fate(item);
+            is_alike && is_same_text && is_soon && is_new_node
+        }
+        _ => false,
+    }
+}
+
+fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
+    match analysis.entries[position].event {
+        Event::Message(envelope, fate) => (envelope, fate),
+        _ => unreachable!("the copies of a message are messages"),
+    }
+}
+
+/// Returns the rows of the candidates. If there are fewer than `max_rows`, long gaps of time get a row, too.
+pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_rows: usize) -> Selection {
+    let groups = group(analysis, chosen);
+    let times: Vec<Time> = groups.iter().map(|row| analysis.entries[row[0].position].at).collect();
+    let mut writer = RowWriter::new(analysis, chosen, &times);
+    let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
+    let mut spare_rows = max_rows.saturating_sub(groups.len());
+    let mut rows: Vec<Row> = Vec::new();
+    let mut previous: Option<usize> = None;
+    for items in &groups {
+        let first = items[0].position;
+        if let Some(previous) = previous.filter(|_| spare_rows > 0) {
+            let gap = analysis.entries[first].at.since(analysis.entries[previous].at);
+            if gap >= MIN_GAP && gap.as_nanos() >= whole.as_nanos() / 4 {
+                rows.push(writer.gap(previous, first, gap));
+                spare_rows -= 1;
+            }
+        }
+        rows.push(writer.row(items));
+        previous = items.last().map(|item| item.position);
+    }
+    let mut latest = String::new();
+    for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
+        let time = writer.format.format(row.at);
+        if time != latest {
+            (row.time, latest) = (time.clone(), time);
+        }
+    }
+    Selection { omitted: writer.describe_omitted(), lanes: writer.lanes, rows }
+}
+
+struct RowWriter<'a> {
+    analysis: &'a Analysis<'a>,
+    lanes: Vec<NodeId>,
+    format: TimeFormat,
+    /// The positions of the chosen candidates.
+    positions: IndexSet<usize>,
+    /// Whether rows name the client of a request.
+    names_clients: bool,
+    shown: Tally,
+}
+
+impl<'a> RowWriter<'a> {
+    fn new(analysis: &'a Analysis<'a>, chosen: &[&Candidate], times: &[Time]) -> RowWriter<'a> {
+        let mut lanes: IndexSet<NodeId> =
+            chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
+        let mut clients = IndexSet::default();
+        for candidate in chosen {
+            match &candidate.subject {
+                Subject::Messages(copies) if analysis.cluster.len() <= SMALL_CLUSTER => {
+                    lanes.extend(copies.iter().map(|copy| message(analysis, copy.position).0.dst));
+                }
+                Subject::Request(index) => _ = clients.insert(analysis.requests[*index].client),
+                _ => {}
+            }
+        }
+        if analysis.cluster.len() <= 3 {
+            lanes.extend(&analysis.cluster);
+        }
+        lanes.sort_unstable();
+        // The order of the rows tells apart what happens within a millisecond.
+        let to_millis =
+            |time: &Time| Time::from_nanos(time.as_nanos().saturating_add(500_000) / 1_000_000 * 1_000_000);
+        RowWriter {
+            analysis,
+            lanes: Vec::from_iter(lanes),
+            format: TimeFormat::telling_apart(times.iter().map(to_millis)),
+            positions: chosen.iter().map(|candidate| candidate.position).collect(),
+            names_clients: clients.len() > 1 && analysis.values.is_empty(),
+            shown: Tally::default(),
+        }
+    }
+
+    fn time(&self, position: usize) -> String {
+        self.format.format(self.analysis.entries[position].at)
+    }
+
+    fn new_row(&self, position: usize, shape: Shape, label: Label, remarks: &[String]) -> Row {
+        Row {
+            at: self.analysis.entries[position].at,
+            time: String::new(),
+            shape,
+            label,
+            remark: remarks.join(", "),
+            operation: None,
+            is_offending: false,
+            states: self.lanes.iter().map(|node| self.analysis.state_at(*node, position)).collect(),
+        }
+    }
+
+    fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
+        let between = &self.analysis.entries[after + 1..before];
+        let is_silent = self.analysis.total.messages > 0
+            && self.analysis.is_whole
+            && !between.iter().any(|entry| matches!(entry.event, Event::Message(..)));
+        let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
+        self.new_row(after, Shape::Gap, Label::plain(text), &[])
+    }
+
+    fn row(&mut self, items: &[Item<'_>]) -> Row {
+        let analysis = self.analysis;
+        let Item { position, candidate } = items[0];
+        match candidate.subject {
+            Subject::Request(index) => self.request(&analysis.requests[index], items),
+            Subject::FaultBegins(index) => self.fault(index, items),
+            Subject::FaultEnds(index) => self.new_row(
+                position,
+                Shape::Fault,
+                Label::plain(describe_end(analysis.faults[&index].fault)),
+                &[],
+            ),
+            Subject::Deviation => {
+                let text = match &analysis.entries[position].event {
+                    Event::Deviates(deviation) => describe_deviation(deviation),
+                    _ => None,
+                };
+                self.new_row(position, Shape::Fault, Label::plain(text.unwrap_or_default()), &[])
+            }
+            Subject::Life(node, life) => self.life(node, life, items),
+            Subject::Note(_, note, series) => self.note(note, series, items),
+            Subject::Messages(_) => self.messages(items),
+        }
+    }
+
+    fn request(&mut self, request: &Request, items: &[Item<'_>]) -> Row {
+        let Analysis { entries, texts, focus, requests, .. } = self.analysis;
+        let position = items[0].position;
+        let has_request = position == request.invoke;
+        let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
+        // The evidence describes an operation as a whole, which fits only if the operation is one request.
+        let is_whole = || requests.iter().filter(|other| other.operation == request.operation).count() == 1;
+        let cited = focus.cited(request.operation).filter(|_| is_whole());
+        let label = &texts.at(request.invoke).label;
+        let mut text = cited.map_or_else(|| label.to_string(), |cited| cited.request_text.clone());
+        if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
+            text.clone_from(&label.head);
+        }
+        if self.names_clients {
+            text = format!("{}: {text}", request.client);
+        }
+        let mut remarks = Vec::new();
+        match end {
+            Some(end) => {
+                text = format!(
+                    "{text} → {}",
+                    self.describe_outcome(request, end, cited.map(|cited| &*cited.outcome_text))
+                );
+                if has_request && entries[end].at.since(entries[position].at) > self.analysis.usual_latency {
+                    remarks.push(format!("at {}", self.time(end)));
+                }
+            }
+            None if request.end.is_none() => remarks.push("no answer yet".to_owned()),
+            None => {}
+        }
+        self.shown.requests += usize::from(has_request);
+        let nodes = Vec::from_iter(entries[position].event.actor());
+        Row {
+            operation: Some(request.operation),
+            is_offending: request.role == Role::Offending && end == request.end,
+            ..self.new_row(position, Shape::Marks(Mark::Request, nodes), Label::plain(text), &remarks)
+        }
+    }
+
+    fn describe_outcome(&self, request: &Request, end: usize, cited: Option<&str>) -> String {
+        let Analysis { entries, texts, focus, values, .. } = self.analysis;
+        let Event::Ends { outcome, .. } = entries[end].event else {
+            unreachable!("a request ends with an outcome")
+        };
+        let body = &*entries[end].body;
+        match (outcome, cited) {
+            (Outcome::TimedOut, _) => "no answer".to_owned(),
+            (Outcome::Dropped, _) => format!("not received by {}", request.node),
+            // A program's own words for an error may name the cause.
+            (Outcome::Error, Some(cited)) if !body.contains(',') => cited.to_owned(),
+            (Outcome::Error, _) => texts.at(end).label.to_string(),
+            (Outcome::Ok, Some(cited)) => cited.to_owned(),
+            (Outcome::Ok, None) if body.is_empty() => "ok".to_owned(),
+            (Outcome::Ok, None) if !request.is_write() && !values.is_empty() => {
+                let response = JsonBody::new(body.to_owned());
+                let lacked = values.iter().zip(&focus.values).filter(|(_, value)| !response.mentions(value));
+                match lacked.map(|(text, _)| text.as_str()).collect::<Vec<_>>()[..] {
+                    [] => format!("has {}", values.join(", ")),
+                    ref lacked => format!("lacks {}", lacked.join(", ")),
+                }
+            }
+            (Outcome::Ok, None) => match Labeller::default().label(body).0 {
+                label if label.head != format!("{}_ok", texts.at(request.invoke).label.head) => {
+                    label.to_string()
+                }
+                label if label.fields.is_empty() => "ok".to_owned(),
+                label => label.fields.join(", "),
+            },
+        }
+    }
+
+    fn fault(&mut self, index: usize, items: &[Item<'_>]) -> Row {
+        let period = self.analysis.faults[&index];
+        let mut text = describe_beginning(period.fault, &self.analysis.cluster).unwrap_or_default();
+        if let Some(end) = period.end.filter(|end| items.len() > 1 || !self.positions.contains(end)) {
+            text += &format!(" until {}", self.time(end));
+        }
+        let dropped = format!("{} messages dropped", format_thousands(period.dropped as u64));
+        let remarks = Vec::from_iter((period.dropped > 1 && self.analysis.is_whole).then_some(dropped));
+        self.shown.faults += 1;
+        self.new_row(period.begin, Shape::Fault, Label::plain(text), &remarks)
+    }
+
+    fn life(&mut self, node: NodeId, life: Life, items: &[Item<'_>]) -> Row {
+        let position = items[0].position;
+        let nodes: IndexSet<NodeId> = items.iter().flat_map(|item| &item.candidate.nodes).copied().collect();
+        let verb = |life| {
+            let (one, several) = match life {
+                Life::Starts => ("starts", "start"),
+                Life::Restarts => ("restarts", "restart"),
+                Life::Crashes => ("crashes", "crash"),
+                Life::LosesDisk => ("crashes and loses its disk", "crash and lose their disks"),
+                Life::LosesWrites => ("loses unsynced writes", "lose unsynced writes"),
+                Life::Pauses => ("is paused", "are paused"),
+                Life::Resumes => ("resumes", "resume"),
+            };
+            if nodes.len() == 1 { one } else { several }
+        };
+        let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
+        let mut text = format!("{} {}", names.join(", "), verb(life));
+        for item in items.iter().skip(1).filter(|_| nodes.len() == 1) {
+            match item.candidate.subject {
+                Subject::Life(_, Life::LosesDisk) => text += ", loses its disk",
+                Subject::Life(_, Life::LosesWrites) => text += ", loses unsynced writes",
+                _ => {}
+            }
+        }
+        let state = self.analysis.state_at(node, position);
+        let is_shown_below =
+            |end: &usize| self.positions.contains(end) && items.iter().all(|item| item.position != *end);
+        if state != LaneState::Up
+            && life != Life::LosesWrites
+            && let Some(end) = self.analysis.recovery_after(node, position).filter(|end| !is_shown_below(end))
+            && let Event::Life(_, recovery) = self.analysis.entries[end].event
+            && nodes.iter().all(|node| {
+                self.analysis
+                    .recovery_after(*node, position)
+                    .is_some_and(|other| self.time(other) == self.time(end))
+            })
+        {
+            text += &format!(", and {} at {}", verb(recovery), self.time(end));
+        }
+        self.shown.faults += if is_fault(life) { nodes.len() } else { 0 };
+        self.new_row(
+            position,
+            Shape::Marks(Mark::Becomes(state), Vec::from_iter(nodes)),
+            Label::plain(text),
+            &[],
+        )
+    }
+
+    fn note(&mut self, note: Note, series: Series, items: &[Item<'_>]) -> Row {
+        let Analysis { entries, texts, .. } = self.analysis;
+        let mut label = texts.at(series.position).label.clone();
+        match (note, items) {
+            (Note::Asks(service), [_, told]) if told.candidate.nodes == items[0].candidate.nodes => {
+                let (service, answer) = (service.name(), &texts.at(told.position).label);
+                label = Label::plain(format!("asks {service}: {label} → {answer}"));
+            }
+            (Note::Asks(service), _) => label.head = format!("asks {}: {}", service.name(), label.head),
+            (Note::Told(service), _) => label.head = format!("{} answers: {}", service.name(), label.head),
+            (Note::MissesAnswer(service), _) => {
+                label.head = format!("misses the answer of {}: {}", service.name(), label.head);
+            }
+            (Note::Log | Note::Emits | Note::BeginsSync | Note::HasSynced, _) => {}
+        }
+        let mut nodes = IndexSet::default();
+        for item in items {
+            if let Subject::Note(node, _, series) = item.candidate.subject {
+                nodes.insert(node);
+                self.shown.add(&entries[item.position].event, series.count);
+            }
+        }
+        let shape =
+            Shape::Marks(if note == Note::Log { Mark::Log } else { Mark::Note }, Vec::from_iter(nodes));
+        self.new_row(series.position, shape, label, &Vec::from_iter(self.describe_repeats(&series)))
+    }
+
+    fn describe_repeats(&self, series: &Series) -> Option<String> {
+        let (count, until) = (format_thousands(series.count as u64), self.format.format(series.until));
+        match series.count {
+            1 => None,
+            _ if until == self.time(series.position) => Some(format!("x{count}")),
+            _ => Some(format!("x{count}, until {until}")),
+        }
+    }
+
+    fn messages(&mut self, items: &[Item<'_>]) -> Row {
+        let (analysis, position) = (self.analysis, items[0].position);
+        let (mut arrows, mut others, mut drops) = (Vec::new(), 0, Vec::new());
+        let mut longest: Option<Series> = None;
+        for item in items {
+            let Subject::Messages(copies) = &item.candidate.subject else { continue };
+            for copy in copies {
+                let (Envelope { src, dst, .. }, fate) = message(analysis, copy.position);
+                self.shown.messages += copy.count;
+                if self.lanes.binary_search(&dst).is_err() {
+                    others += 1;
+                    continue;
+                }
+                arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
+                drops.extend(describe_fate(fate, dst).map(|text| (dst, text)));
+                longest = longest.filter(|longest| longest.count >= copy.count).or(Some(*copy));
+            }
+        }
+        let mut remarks = Vec::new();
+        if analysis.withholds_value(position) {
+            remarks.push(format!("without {}", analysis.values.join(", ")));
+        }
+        match &drops[..] {
+            [] => {}
+            [(_, text), ..]
+                if drops.len() == arrows.len() && drops.iter().all(|(_, other)| other == text) =>
+            {
+                remarks.push(text.clone());
+            }
+            _ => {
+                remarks.push(format!("dropped to {}", NodeSet::from_nodes(drops.iter().map(|(dst, _)| *dst))))
+            }
+        }
+        if others > 0 {
+            remarks.push(format!("also to {}", format_count(others, "other node")));
+        }
+        if analysis.is_late(position) {
+            remarks.push(format!("sent at {}", self.format.format(message(analysis, position).0.sent)));
+        }
+        remarks.extend(longest.and_then(|series| self.describe_repeats(&series)));
+        self.new_row(position, Shape::Arrows(arrows), analysis.texts.at(position).label.clone(), &remarks)
+    }
+
+    fn describe_omitted(&self) -> String {
+        let analysis = self.analysis;
+        let has_row =
+            |period: &&super::analysis::FaultPeriod<'_>| describe_beginning(period.fault, &[]).is_some();
+        let stops = analysis.lives.values().flatten().filter(|(_, life)| is_fault(*life));
+        let total = Tally {
+            faults: analysis.faults.values().filter(has_row).count() + stops.count(),
+            ..analysis.total
+        };
+        let mut text = total.describe_beyond(self.shown);
+        if let Some(at) = analysis.full_at {
+            text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
+        }
+        if text.is_empty() { text } else { format!("not shown: {text}") }
+    }
+}
+
+fn is_fault(life: Life) -> bool {
+    matches!(life, Life::Crashes | Life::LosesDisk | Life::Pauses)
+}
+
+/// Says why a message did not arrive. `None` if it did.
+fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
+    Some(match fate {
+        Fate::Delivered => return None,
+        Fate::Unsent(failure) => failure.describe().to_owned(),
+        Fate::Dropped(Cause::Loss) => "lost".to_owned(),
+        Fate::Dropped(Cause::Cut(_)) => "dropped".to_owned(),
+        Fate::Dropped(Cause::Down | Cause::CrashedWhilePaused) => format!("dropped: {dst} is down"),
+        Fate::Dropped(Cause::Absent) => format!("dropped: there is no {dst}"),
+        Fate::Dropped(Cause::Unread) => format!("dropped: {dst} does not read it"),
+        Fate::Dropped(Cause::UnderWay) => "still in flight at the end".to_owned(),
+    })
+}

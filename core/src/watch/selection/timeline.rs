@@ -1,0 +1,294 @@
+//! The observer that keeps the events from which a diagram is selected.
+//!
+//! It only copies: bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
+//! the history of a run. Messages and log lines are kept up to a limit.
+
+use super::{Focus, Tally};
+use crate::base::id::{ClientId, NodeId};
+use crate::base::text::truncate_chars;
+use crate::base::time::Time;
+use crate::node::service::Service;
+use crate::node::wire::{Payload, SendFailure};
+use crate::sim::deviations::Deviation;
+use crate::sim::fault::Fault;
+use crate::sim::{Cause, Envelope, Observer, TraceEvent};
+use crate::watch::recording::is_about_values;
+use crate::workload::ReadOrWrite;
+
+/// Maximum number of messages and notes that are kept.
+const MAX_TRAFFIC: usize = 100_000;
+/// Maximum total length of their bodies, in bytes. The bodies of operations that are not cited have the same limit.
+const MAX_TEXT_BYTES: usize = 16 << 20;
+/// Number of messages and notes after each event of a cited operation that are not given up for newer ones.
+const PINNED_AFTER_CITED: usize = 500;
+
+/// An observer that keeps the events of a run, for the diagram of its failure.
+#[derive(Clone, Debug, Default)]
+pub struct Timeline {
+    pub(super) entries: Vec<Entry>,
+    /// The messages and log lines that were not kept.
+    pub(super) discarded: Tally,
+    /// The time of the first message or note that was not kept, if all later ones were not kept either.
+    pub(super) full_at: Option<Time>,
+    focus: Option<Focus>,
+    traffic: Usage,
+    pinned: Usage,
+    operation_bytes: usize,
+    /// Number of the next messages and notes that are pinned.
+    pin_next: usize,
+}
+
+/// A number of messages and notes, and the length of their bodies.
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    count: usize,
+    bytes: usize,
+}
+
+impl Usage {
+    fn add(&mut self, body: &str) {
+        (self.count, self.bytes) = (self.count + 1, self.bytes + body.len());
+    }
+
+    /// Returns whether it is below one `share`th of the limits.
+    fn is_below(self, share: usize) -> bool {
+        self.count < MAX_TRAFFIC / share && self.bytes < MAX_TEXT_BYTES / share
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    pub(super) at: Time,
+    pub(super) event: Event,
+    /// JSON, or the text of a log line or an error.
+    pub(super) body: Box<str>,
+    is_pinned: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Event {
+    FaultBegins(usize, Box<Fault>),
+    FaultEnds(usize),
+    Deviates(Box<Deviation>),
+    Life(NodeId, Life),
+    Invoke {
+        operation: usize,
+        client: ClientId,
+        node: NodeId,
+        access: ReadOrWrite,
+    },
+    /// A request arrives at its node.
+    Arrives {
+        operation: usize,
+        node: NodeId,
+    },
+    Ends {
+        operation: usize,
+        node: NodeId,
+        outcome: Outcome,
+    },
+    Message(Envelope, Fate),
+    Note(NodeId, Note),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Life {
+    Starts,
+    Restarts,
+    Crashes,
+    LosesDisk,
+    LosesWrites,
+    Pauses,
+    Resumes,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Ok,
+    Error,
+    TimedOut,
+    /// The node was down, or did not read the request.
+    Dropped,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fate {
+    Delivered,
+    Dropped(Cause),
+    Unsent(SendFailure),
+}
+
+/// What happens at one node, apart from messages and requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Note {
+    Log,
+    Emits,
+    Asks(Service),
+    Told(Service),
+    MissesAnswer(Service),
+    BeginsSync,
+    HasSynced,
+}
+
+impl Event {
+    /// Returns the node that acts: for a message, its sender.
+    pub(super) fn actor(&self) -> Option<NodeId> {
+        match self {
+            Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) => None,
+            Event::Message(envelope, _) => Some(envelope.src),
+            Event::Life(node, _)
+            | Event::Invoke { node, .. }
+            | Event::Arrives { node, .. }
+            | Event::Ends { node, .. }
+            | Event::Note(node, _) => Some(*node),
+        }
+    }
+
+    pub(super) fn is_traffic(&self) -> bool {
+        matches!(self, Event::Message(..) | Event::Note(..))
+    }
+}
+
+impl Timeline {
+    /// Creates a timeline for a run whose failure is known. If the run is long, it keeps the events near the failure, not the first ones.
+    pub fn focused(focus: &Focus) -> Timeline {
+        Timeline { focus: Some(focus.clone()), ..Timeline::default() }
+    }
+
+    /// Returns false if the end of the run had no room, so that a [`focused`](Timeline::focused) timeline would give a better diagram.
+    pub fn is_complete(&self) -> bool {
+        self.full_at.is_none()
+    }
+
+    fn push(&mut self, at: Time, event: Event) {
+        self.entries.push(Entry { at, event, body: Box::default(), is_pinned: false });
+    }
+
+    fn push_operation(&mut self, at: Time, operation: usize, event: Event, body: &dyn Fn() -> String) {
+        let is_cited = self.focus.as_ref().is_some_and(|focus| focus.cited(operation).is_some());
+        if is_cited {
+            self.pin_next = PINNED_AFTER_CITED;
+        }
+        // Requests are short. Responses can grow with the run, as the reads of a set do.
+        let is_request = matches!(event, Event::Invoke { .. });
+        let has_room = self.operation_bytes < MAX_TEXT_BYTES;
+        let body = if is_cited || is_request || has_room { body() } else { String::new() };
+        self.operation_bytes += body.len();
+        if !has_room && self.focus.is_none() {
+            self.full_at.get_or_insert(at);
+        }
+        self.entries.push(Entry { at, event, body: body.into(), is_pinned: false });
+    }
+
+    fn push_traffic(&mut self, at: Time, event: Event, body: Result<&dyn Payload, &str>) {
+        if !self.traffic.is_below(1) && self.focus.is_some() {
+            self.discard_oldest();
+        }
+        if !self.traffic.is_below(1) || self.full_at.is_some() {
+            self.full_at.get_or_insert(at);
+            return self.discarded.add(&event, 1);
+        }
+        let has_value = |focus: &Focus| body.is_ok_and(|body| focus.values.iter().any(|v| body.mentions(v)));
+        let is_pinned =
+            self.pinned.is_below(4) && (self.pin_next > 0 || self.focus.as_ref().is_some_and(has_value));
+        self.pin_next = self.pin_next.saturating_sub(1);
+        let body = body.map_or_else(str::to_owned, Payload::body);
+        self.traffic.add(&body);
+        if is_pinned {
+            self.pinned.add(&body);
+        }
+        self.entries.push(Entry { at, event, body: body.into(), is_pinned });
+    }
+
+    /// Discards the oldest messages and notes that are not pinned, until half of the room is free.
+    fn discard_oldest(&mut self) {
+        self.entries.retain(|entry| {
+            if !entry.event.is_traffic() || entry.is_pinned || self.traffic.is_below(2) {
+                return true;
+            }
+            self.traffic =
+                Usage { count: self.traffic.count - 1, bytes: self.traffic.bytes - entry.body.len() };
+            self.discarded.add(&entry.event, 1);
+            false
+        });
+    }
+}
+
+impl Observer for Timeline {
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if self.focus.as_ref().and_then(|focus| focus.until).is_some_and(|until| now > until) {
+            return;
+        }
+        let ends = |operation, node, outcome| Event::Ends { operation, node, outcome };
+        match *event {
+            TraceEvent::Deviates(_, deviation) => self.push(now, Event::Deviates(Box::new(*deviation))),
+            TraceEvent::FaultBegins(index, fault) => {
+                self.push(now, Event::FaultBegins(index, Box::new(fault.clone())));
+            }
+            TraceEvent::FaultEnds(index, _) => self.push(now, Event::FaultEnds(index)),
+            TraceEvent::Start(node, 0) => self.push(now, Event::Life(node, Life::Starts)),
+            TraceEvent::Start(node, _) => self.push(now, Event::Life(node, Life::Restarts)),
+            TraceEvent::Crash(node) => self.push(now, Event::Life(node, Life::Crashes)),
+            TraceEvent::Wipe(node) => self.push(now, Event::Life(node, Life::LosesDisk)),
+            TraceEvent::WritesLost(node) => self.push(now, Event::Life(node, Life::LosesWrites)),
+            TraceEvent::Pause(node) => self.push(now, Event::Life(node, Life::Pauses)),
+            TraceEvent::Resume(node) => self.push(now, Event::Life(node, Life::Resumes)),
+            TraceEvent::Invoke(operation, client, node, request, access) => {
+                let event = Event::Invoke { operation, client, node, access };
+                self.push_operation(now, operation, event, &|| request.body());
+            }
+            TraceEvent::Request(operation, _, node) => self.push(now, Event::Arrives { operation, node }),
+            TraceEvent::RequestDropped(operation, _, node)
+            | TraceEvent::RequestUnread(operation, _, node) => {
+                self.push(now, ends(operation, node, Outcome::Dropped));
+            }
+            TraceEvent::TimedOut(operation, _, node) => {
+                self.push(now, ends(operation, node, Outcome::TimedOut))
+            }
+            TraceEvent::Response(operation, _, node, Ok(response)) => {
+                self.push_operation(now, operation, ends(operation, node, Outcome::Ok), &|| response.body());
+            }
+            TraceEvent::Response(operation, _, node, Err(rejection)) => {
+                let describe = || match rejection.code_and_text() {
+                    (code, "") => format!("error {code}"),
+                    (code, text) => format!("error {code}, {}", truncate_chars(text, 200)),
+                };
+                self.push_operation(now, operation, ends(operation, node, Outcome::Error), &describe);
+            }
+            TraceEvent::Deliver(envelope, message) => {
+                self.push_traffic(now, Event::Message(envelope, Fate::Delivered), Ok(message));
+            }
+            TraceEvent::Drop(envelope, cause, message) => {
+                let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
+                self.push_traffic(now, Event::Message(envelope, fate), Ok(message));
+            }
+            TraceEvent::Log(node, line) if !line.trim().is_empty() => {
+                self.push_traffic(now, Event::Note(node, Note::Log), Err(line));
+            }
+            TraceEvent::Event(node, event) if self.full_at.is_none() && !is_about_values(event) => {
+                self.push_traffic(now, Event::Note(node, Note::Emits), Ok(event));
+            }
+            TraceEvent::Asks(node, service, request) => {
+                self.push_traffic(now, Event::Note(node, Note::Asks(service)), Ok(request));
+            }
+            TraceEvent::Told(node, service, answer) => {
+                self.push_traffic(now, Event::Note(node, Note::Told(service)), Ok(answer));
+            }
+            TraceEvent::AnswerDropped(node, service, answer) => {
+                self.push_traffic(now, Event::Note(node, Note::MissesAnswer(service)), Ok(answer));
+            }
+            TraceEvent::Sync { node, .. } => {
+                self.push_traffic(now, Event::Note(node, Note::BeginsSync), Err(""))
+            }
+            TraceEvent::Synced { node, .. } => {
+                self.push_traffic(now, Event::Note(node, Note::HasSynced), Err(""))
+            }
+            // A timer is known by its effects: they follow no input of their node.
+            TraceEvent::Timer(..)
+            | TraceEvent::PauseEnds(_)
+            | TraceEvent::Late(..)
+            | TraceEvent::Log(..)
+            | TraceEvent::Event(..) => {}
+        }
+    }
+}

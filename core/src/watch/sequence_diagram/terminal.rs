@@ -1,0 +1,53 @@
+//! The diagram that fits the room which a report has for it.
+
+use super::draw;
+use crate::watch::selection::{Focus, Selector, Timeline};
+
+/// A diagram with fewer lines than this has no legend, and does not count what it leaves out.
+pub(super) const MIN_LINES_FOR_FOOTER: usize = 9;
+
+/// The room and the colours of a diagram.
+#[derive(Clone, Copy, Debug)]
+pub struct DiagramStyle {
+    /// Maximum width, in columns.
+    pub width: usize,
+    /// Maximum number of lines, with the names of the lanes and the last line. Only cited operations can exceed it.
+    pub lines: usize,
+    /// Whether the text has colours.
+    pub colour: Colour,
+}
+
+/// Whether text has colours.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Colour {
+    /// It has none.
+    Plain,
+    /// It has ANSI escape sequences.
+    Ansi,
+}
+
+impl Default for DiagramStyle {
+    fn default() -> DiagramStyle {
+        DiagramStyle { width: 100, lines: 24, colour: Colour::Plain }
+    }
+}
+
+/// Draws the events that explain a failure. Returns "" if there are none.
+pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> String {
+    let selector = Selector::new(timeline, focus);
+    let has_footer = style.lines >= MIN_LINES_FOR_FOOTER;
+    let mut max_rows = style.lines.saturating_sub(1 + usize::from(has_footer));
+    // Rows that wrap take the room of others.
+    loop {
+        let mut selection = selector.select(max_rows);
+        if !has_footer {
+            selection.omitted.clear();
+        }
+        let lines = draw::draw(&selection, style);
+        let excess = lines.len().saturating_sub(style.lines);
+        if excess == 0 || max_rows == 0 {
+            return lines.into_iter().map(|line| line + "\n").collect();
+        }
+        max_rows = max_rows.min(selection.rows.len()).saturating_sub(excess.div_ceil(3));
+    }
+}
