@@ -8,8 +8,8 @@ use rumormill::node::{Call, Context, Interface, Node};
 use rumormill::rng::Key;
 use rumormill::time::{Span, Time};
 use rumormill::workload::load::Load;
+use rumormill::workload::{Citation, ReadOrWrite, RunContext, Workload};
 use rumormill::workload::{EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem};
-use rumormill::workload::{ReadOrWrite, RunContext, Workload};
 use rumormill::{Members, NodeId, cli, protocol};
 use serde::{Deserialize, Serialize};
 
@@ -65,24 +65,25 @@ impl Workload for Auction {
         Vec::new()
     }
 
-    fn judge(history: &[EntryOf<Self>], raised: &Self::Witness, _: &RunContext<'_>) -> Judged<()> {
+    fn judge(history: &[EntryOf<Self>], raised: &Self::Witness, context: &RunContext<'_>) -> Judged<()> {
         let accepted = history.iter().filter_map(|entry| match (&entry.request, &entry.outcome) {
-            (Request::Bid { price }, Outcome::Ok(_)) => Some((*price, entry.invoked.at)),
+            (Request::Bid { price }, Outcome::Ok(_)) => Some((*price, entry.invoked)),
             _ => None,
         });
-        let (highest, at) = accepted.max().unwrap_or_default();
+        let Some((highest, bid)) = accepted.max() else { return Judged::new(Vec::new()) };
         let mut problems = Vec::new();
         for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
             if let Outcome::Ok(Response::HighestOk { price }) = entry.outcome
                 && price < highest
             {
-                problems
-                    .push(Problem::new("missed bid", format!("{} names {price}, not {highest}", entry.node)));
+                let text = format!("{} names {price}, not {highest}", entry.node);
+                let problem = Problem::new("missed bid", text);
+                problems.push(context.cite(problem, || Citation::of(entry.invoked).with(bid)));
             }
         }
         let last = raised.iter().map(|(at, ..)| *at).max();
         Judged::new(problems)
-            .with("known_after", last.map_or(Metric::None, |last| Metric::Span(last.since(at))))
+            .with("known_after", last.map_or(Metric::None, |last| Metric::Span(last.since(bid.at))))
     }
 }
 

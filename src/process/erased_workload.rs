@@ -19,7 +19,7 @@ use crate::sim::fault::FaultHistory;
 use crate::watch::lost_values::LostValueTraces;
 use crate::watch::recording::Recording;
 use crate::workload::{
-    ClientSession, Entry, EntryOf, Operation, Outcome, Phase, Problem, ReadOrWrite, ResponseAction,
+    ClientSession, Entry, EntryOf, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, ResponseAction,
     RunContext, Verdict, Workload,
 };
 
@@ -175,6 +175,23 @@ fn complete_summary(mut summary: Summary, observed: Observed, mut violations: Ve
     violations.append(&mut summary.problems);
     let Observed { faults, cut_by, ended, observations, .. } = observed;
     Summary { problems: violations, faults, cut_by, ended, idle: observations.idle(), ..summary }
+}
+
+/// What the evidence of a run needs from its engine, because the judge does not know it.
+pub(crate) struct EngineEvidence {
+    /// The number that traces give to each operation of the history.
+    pub(super) operation_indices: Vec<usize>,
+    /// The violations of the process protocol, and the problem that stopped the run.
+    pub(super) problems: Vec<(Problem, Evidence)>,
+}
+
+impl EngineEvidence {
+    pub(crate) fn add_to(self, summary: &mut Summary) {
+        summary.number_operations(|| self.operation_indices);
+        for (problem, evidence) in self.problems {
+            summary.set_evidence(problem, evidence);
+        }
+    }
 }
 
 /// Adds explanations of lost values to a summary. Uses the recorded events, because a real-time run cannot be replayed.

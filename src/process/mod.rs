@@ -75,6 +75,7 @@ pub use virtual_time::{ProgramPool, UnsupportedProgram};
 pub(crate) use virtual_time::{STOP_COUNTS, StartError};
 
 use child::{NodeOutput, RealTimeProcess};
+use erased_workload::EngineEvidence;
 use failures::LastInput;
 use observer::RealTimeObserver;
 use open_requests::OpenRequests;
@@ -162,10 +163,10 @@ pub fn run<'a>(
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<RealTimeResult> {
     run_with_incidents(setup, judge, program, &program.log_settings(), interrupt, observer)
-        .map(|(result, _)| result)
+        .map(|(result, ..)| result)
 }
 
-/// Like [`run`], but logs what `logs` asks for, and also returns the failures and errors of the processes.
+/// Like [`run`], but logs what `logs` asks for, and also returns the failures and errors of the processes, and what the evidence needs.
 pub(crate) fn run_with_incidents<'a>(
     setup: Setup<ExternalNode>,
     judge: &'a dyn ErasedWorkload,
@@ -173,7 +174,7 @@ pub(crate) fn run_with_incidents<'a>(
     logs: &LogSettings,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<(RealTimeResult, ProgramIncidents)> {
+) -> io::Result<(RealTimeResult, ProgramIncidents, EngineEvidence)> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
@@ -392,8 +393,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Kills all nodes. Returns the result of the run, and the failures and errors of the processes.
-    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, ProgramIncidents) {
+    /// Kills all nodes. Returns the result of the run, the failures and errors of the processes, and what the evidence needs.
+    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, ProgramIncidents, EngineEvidence) {
         let now = self.now();
         self.report_undelivered_messages(now);
         while self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
@@ -413,6 +414,10 @@ impl Runner<'_> {
         let Clients { late, stand_ins, .. } = self.clients;
         let counters = Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters };
         let history = self.clients.history().to_vec();
+        let evidence = EngineEvidence {
+            operation_indices: self.clients.operation_indices(),
+            problems: self.violations.evidence(),
+        };
         let observations = Observations::default();
         let Self { members, drops_by_fault: cut_by, faults, wipes, crashes, .. } = self;
         let observed =
@@ -425,6 +430,6 @@ impl Runner<'_> {
             too_busy,
             interrupted: was_interrupted,
         };
-        (result, self.incidents)
+        (result, self.incidents, evidence)
     }
 }

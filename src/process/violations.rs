@@ -2,8 +2,9 @@
 //! would do.
 
 use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::rounded::format_time;
 use crate::base::time::Time;
-use crate::workload::Problem;
+use crate::workload::{Evidence, Problem};
 
 rumormill_core::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
@@ -57,6 +58,8 @@ struct ViolationGroup {
     kind: ViolationKind,
     /// The nodes that committed this violation, earliest first.
     nodes: Vec<NodeId>,
+    /// The time of the first occurrence.
+    first_at: Time,
     /// The description of the first occurrence.
     text: String,
     repeat_count: u64,
@@ -183,8 +186,14 @@ impl ViolationLog {
                 }
             }
             None => {
-                let text = format!("{node}, {time}: {text}");
-                self.0.push(ViolationGroup { kind, nodes: vec![node], text, repeat_count: 0 });
+                let text = format!("{node}, {}: {text}", format_time(time));
+                self.0.push(ViolationGroup {
+                    kind,
+                    nodes: vec![node],
+                    first_at: time,
+                    text,
+                    repeat_count: 0,
+                });
             }
         }
     }
@@ -200,6 +209,13 @@ impl ViolationLog {
         failing_groups.map(|group| Problem::new(group.kind, group.describe())).collect()
     }
 
+    /// Returns each of the [`problems`](ViolationLog::problems) with its first time and its nodes.
+    pub(super) fn evidence(&self) -> Vec<(Problem, Evidence)> {
+        let failing_groups = self.0.iter().filter(|group| !group.is_warning());
+        let evidence = failing_groups.map(|group| Evidence::at(group.first_at, group.nodes.clone()));
+        self.problems().into_iter().zip(evidence).collect()
+    }
+
     /// Returns the violations that do not fail the run.
     pub(super) fn warnings(&self) -> Vec<String> {
         self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
@@ -213,7 +229,7 @@ impl ViolationGroup {
     }
 
     fn describe(&self) -> String {
-        let ViolationGroup { kind, nodes, text, repeat_count } = self;
+        let ViolationGroup { kind, nodes, text, repeat_count, .. } = self;
         let repetitions = match (nodes.len(), repeat_count) {
             (1, 0) => String::new(),
             (1, _) => format!(" (and {repeat_count} more like this)"),

@@ -101,7 +101,7 @@ fn a_failing_run_names_the_lost_values() {
     let workspace = Workspace::with("s.json", &broken);
     let output = workspace.run_verbose(["run", "s.json"]);
     assert!(output.code == 1 && output.has_header("FAIL", "small"), "{output:?}");
-    assert!(output.contains("was acknowledged, but is not in the final read of n"), "{output:?}");
+    assert!(output.contains("acknowledged value "), "{output:?}");
     assert!(output.contains("! expected the verdict pass, but it is fail"), "{output:?}");
     assert!(output.contains("! expected lost = 0, but it is "), "{output:?}");
     assert!(output.contains("last message dropped: n"), "the story of a lost value: {output:?}");

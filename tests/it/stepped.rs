@@ -489,7 +489,7 @@ fn forked_processes_survive_the_replacement_of_their_parent() {
     let output = workspace.run_verbose(test.into_iter().chain(program));
     // The node does not send values to others, but all nodes run to the end.
     assert!(skip_without(&[TRACING]) || !output.contains("ended (signal"), "{output:?}");
-    assert!(skip_without(&[TRACING]) || output.contains("was acknowledged, but"), "{output:?}");
+    assert!(skip_without(&[TRACING]) || output.contains("acknowledged value "), "{output:?}");
 }
 
 /// Programs that look for input from time to time, folders, and scripts that were saved on Windows.

@@ -8,6 +8,7 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::base::id::NodeId;
+use crate::base::rounded::format_time;
 use crate::base::time::Time;
 use crate::sim::RunOutcome;
 use crate::workload::Problem;
@@ -27,12 +28,13 @@ impl RunEnd {
         match self.outcome {
             Ok(RunOutcome::Done) => None,
             Ok(RunOutcome::Livelock(time)) => {
+                let time = format_time(time);
                 let cause = "events cause each other without end, so the virtual time does not advance";
                 let advice = "Look for messages or timers without delay that are repeated forever";
                 Some(Problem::new(ProblemKind::Livelock, format!("livelock: at {time}, {cause}. {advice}")))
             }
             Ok(RunOutcome::MaxEvents(time)) => {
-                let limit = self.max_events;
+                let (time, limit) = (format_time(time), self.max_events);
                 let text = format!(
                     "the run was stopped at {time}, after max_events = {limit} events. If the run needs more, increase max_events"
                 );
@@ -46,7 +48,7 @@ impl RunEnd {
                 let handling = handler.unwrap_or_default();
                 let message = panic_message(&*panic);
                 let kind = ProblemKind::Panic.with_detail(&without_numbers(&message));
-                Some(Problem::new(kind, format!("panic: {message} ({handling}at {})", self.now)))
+                Some(Problem::new(kind, format!("panic: {message} ({handling}at {})", format_time(self.now))))
             }
         }
     }

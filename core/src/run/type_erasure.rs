@@ -23,7 +23,7 @@ use crate::sim::fault::{Fault, FaultHistory};
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{EventCollector, Phase, Problem, RunContext, Verdict, Workload};
+use crate::workload::{EventCollector, Evidence, Phase, Problem, RunContext, Verdict, Workload};
 
 /// Returns the protocol for a node type.
 pub fn of<N: Node<Workload: Workload>>() -> &'static dyn Protocol {
@@ -179,6 +179,9 @@ impl RunPlan {
             summary.pass_by_invariants();
         }
         summary.set_disk_counters(sim.disk_counters());
+        if let Some(problem) = &problem {
+            summary.set_evidence(problem.clone(), stop_evidence(sim, problem, settled));
+        }
         let ended_normally = problem.is_none();
         // For Maelstrom, a node that panics is a process that has exited.
         let aborts = problem.as_ref().and_then(ProblemKind::of) == Some(ProblemKind::Panic);
@@ -321,6 +324,21 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let summary = summarize_run::<N>(scenario, RunPlan::from_setup(setup), run, Detail::NoDigest);
         Ok(summary.fingerprint(scenario))
     }
+}
+
+/// Returns the evidence for the problem that has just stopped a run. The final requests are sent at `settled`.
+pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &Sim<'_, N, W>,
+    problem: &Problem,
+    settled: Time,
+) -> Evidence {
+    let is_of_whole_cluster = match ProblemKind::of(problem) {
+        Some(ProblemKind::MaxEvents | ProblemKind::Interrupted) => true,
+        // The last event of a run is not the cause of an invariant that fails at its end.
+        Some(ProblemKind::Invariant) => sim.now() >= settled,
+        Some(_) | None => false,
+    };
+    Evidence::at(sim.now(), if is_of_whole_cluster { Vec::new() } else { sim.active_nodes() })
 }
 
 /// A cluster after its run.

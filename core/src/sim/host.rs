@@ -142,6 +142,11 @@ impl<N: Node> Host<N> {
         if std::mem::replace(&mut self.last_input, now) == now { MayRepeat::Possibly } else { MayRepeat::No }
     }
 
+    /// Returns whether the host's last input arrived at this time.
+    pub(crate) fn had_input_at(&self, time: Time) -> bool {
+        self.last_input == time
+    }
+
     /// Returns the timestamp for a fault that happens now: `now`, or 1 ns later if the host has already received an input at this instant.
     /// With equal timestamps, judges would wrongly order the fault before that input.
     pub(crate) fn timestamp_after_inputs(&self, now: Time) -> Time {

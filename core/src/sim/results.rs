@@ -77,6 +77,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.active_handler
     }
 
+    /// Returns the node whose handler is running, or else the first few nodes that have handled an input at this instant.
+    pub(crate) fn active_nodes(&self) -> Vec<NodeId> {
+        const MAX_NODES: usize = 100;
+        if let Some((node, _)) = self.active_handler {
+            return vec![node];
+        }
+        let nodes = self.env.members.iter().filter(|node| self.hosts[node.index()].had_input_at(self.now));
+        nodes.take(MAX_NODES).collect()
+    }
+
     crate::former_name!(handling => running_handler(self: &Self) -> Option<(NodeId, &'static str)>);
 
     /// Returns the nodes that lost their disks, with the times.

@@ -11,14 +11,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
+use crate::base::rounded::format_time;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{
-    Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext, Verdict,
-    Workload,
+    Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
+    Verdict, Workload,
 };
 
 /// The echo workload.
@@ -109,7 +110,7 @@ impl Workload for Echo {
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<Echo>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
+    fn judge(history: &[EntryOf<Echo>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         let (attempts, mut acknowledged) = (history.len() as u64, 0);
         let (mut wrong, mut rejected, mut problems) = (Vec::new(), Vec::new(), Vec::new());
         for Entry { node, request, invoked, completed, outcome, .. } in history {
@@ -120,11 +121,11 @@ impl Workload for Echo {
                     acknowledged += 1;
                     if sent != received {
                         wrong.push(mismatch(Some(received.clone())));
-                        let (start, end) = (invoked.at, completed.at);
-                        let text = format!(
-                            "{node} was asked at {start} to echo {sent}, and answered {received} at {end}"
-                        );
-                        problems.push(Problem::new(ProblemKind::WrongEcho, text));
+                        let end = format_time(completed.at);
+                        let text =
+                            format!("{node} was asked to echo {sent}, and answered {received} at {end}");
+                        let problem = Problem::new(ProblemKind::WrongEcho, text);
+                        problems.push(run_context.cite(problem, || Citation::of(*invoked)));
                     }
                 }
                 Outcome::Fail(_) => rejected.push(mismatch(None)),

@@ -14,6 +14,7 @@ use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::{ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, Workload};
 
+mod citations;
 mod client_state;
 mod committed;
 mod descriptions;

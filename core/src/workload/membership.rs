@@ -152,7 +152,7 @@ impl Workload for Membership {
         let log = log_from_reads.as_ref().unwrap_or(log);
         let liveness = NodeLiveness::new(&faults, history, log, context.members);
         let Agreement { answer_count, missing_count, ghost_count, problems } =
-            agreement::check(history, &liveness, &faults);
+            agreement::check(history, &liveness, &faults, context);
         let mut judged = Judged::new(problems);
         if judged.strict == Verdict::Pass && answer_count == 0 {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);

@@ -15,6 +15,7 @@ use crate::node::Interface;
 use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 pub mod append;
+mod citations;
 pub mod config;
 mod constraints;
 mod cycle;
@@ -140,17 +141,17 @@ impl<S: Store> Workload for Txn<S> {
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<Self>], (): &(), _: &RunContext<'_>) -> Judged<Figures<S>> {
-        judge::judge(&Config::default(), history)
+    fn judge(history: &[EntryOf<Self>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures<S>> {
+        judge::judge(&Config::default(), history, run_context)
     }
 
     fn judge_by(
         config: &Config,
         history: &[EntryOf<Self>],
         (): &(),
-        _: &RunContext<'_>,
+        run_context: &RunContext<'_>,
     ) -> Judged<Figures<S>> {
-        judge::judge(config, history)
+        judge::judge(config, history, run_context)
     }
 }
 

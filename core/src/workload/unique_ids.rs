@@ -11,14 +11,15 @@ use serde_json::Value as Json;
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
+use crate::base::rounded::TimeFormat;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::Validity;
 use crate::workload::{
-    EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
-    Verdict, Workload,
+    Citation, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite,
+    RunContext, Verdict, Workload,
 };
 
 /// The unique-ids workload.
@@ -90,12 +91,12 @@ impl Workload for UniqueIds {
 
     fn witness(_: &Members) {}
 
-    fn judge(history: &[EntryOf<UniqueIds>], (): &(), _: &RunContext<'_>) -> Judged<Figures> {
+    fn judge(history: &[EntryOf<UniqueIds>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         let mut receipts_by_id: IndexMap<&Value, Vec<IdReceipt>> = IndexMap::default();
         let (attempts, mut acknowledged) = (history.len() as u64, 0);
         for op in history {
             if let Outcome::Ok(Response::GenerateOk { id }) = &op.outcome {
-                let receipt = IdReceipt { node: op.node, received: op.completed };
+                let receipt = IdReceipt { node: op.node, invoked: op.invoked, received: op.completed };
                 receipts_by_id.entry(id).or_default().push(receipt);
                 acknowledged += 1;
             }
@@ -115,7 +116,10 @@ impl Workload for UniqueIds {
         Judged {
             strict: if acknowledged == 0 { Verdict::Unknown } else { verdict },
             maelstrom,
-            problems: duplicates.iter().map(|(id, receipts)| duplicate_problem(id, receipts)).collect(),
+            problems: duplicates
+                .iter()
+                .map(|(id, receipts)| duplicate_problem(id, receipts, run_context))
+                .collect(),
             figures: Figures {
                 valid: maelstrom.into(),
                 attempted_count: attempts,
@@ -142,6 +146,7 @@ impl Workload for UniqueIds {
 #[derive(Clone, Copy)]
 struct IdReceipt {
     node: NodeId,
+    invoked: HistoryIndex,
     received: HistoryIndex,
 }
 
@@ -210,14 +215,20 @@ fn compare_types(a: &Json, b: &Json) -> Ordering {
     rank(a).cmp(&rank(b))
 }
 
-fn duplicate_problem(id: &Value, receipts: &[IdReceipt]) -> Problem {
+fn duplicate_problem(id: &Value, receipts: &[IdReceipt], run_context: &RunContext<'_>) -> Problem {
     let times = if receipts.len() == 2 { "twice".to_owned() } else { format!("{} times", receipts.len()) };
     let (first, second) = (receipts[0], receipts[1]);
+    let format = TimeFormat::telling_apart([first.received.at, second.received.at]);
     let text = format!(
         "id {id} was given {times}, first by {} at {} and again by {} at {}",
-        first.node, first.received.at, second.node, second.received.at
+        first.node,
+        format.format(first.received.at),
+        second.node,
+        format.format(second.received.at)
     );
-    Problem::new(ProblemKind::RepeatedId, text)
+    run_context.cite(Problem::new(ProblemKind::RepeatedId, text), || {
+        Citation::of(second.invoked).with(first.invoked)
+    })
 }
 
 #[cfg(test)]

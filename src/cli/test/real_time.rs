@@ -145,7 +145,7 @@ impl RealTimeTest<'_> {
             self.interrupt.flag(),
             observers.as_observer(),
         );
-        let (result, incidents) = result.map_err(|error| spawn_failure(&program.path, &error))?;
+        let (result, incidents, evidence) = result.map_err(|error| spawn_failure(&program.path, &error))?;
         let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
@@ -155,6 +155,7 @@ impl RealTimeTest<'_> {
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
         let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
+        evidence.add_to(&mut judgement);
         if let Some(text) = overload_reason.filter(|_| judgement.verdict == Verdict::Fail) {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));

@@ -30,7 +30,7 @@ use crate::process::stderr::Destination;
 use crate::process::violations::{ViolationKind, ViolationLog};
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::workload::Problem;
+use crate::workload::{Evidence, Problem};
 
 mod answers;
 mod node_io;
@@ -171,6 +171,11 @@ impl SharedRunState {
         ctx: &mut Context<'_, ExternalNode>,
     ) {
         self.lock().handle_reply(client, body, ctx);
+    }
+
+    /// Returns the violations that fail the run, with their times and nodes.
+    pub(super) fn violation_evidence(&self) -> Vec<(Problem, Evidence)> {
+        self.lock().violations.evidence()
     }
 
     /// Returns the number of bytes that programs have sent so far, counted as for the limit on bytes in flight.

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard};
+use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard, stop_evidence};
 
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
@@ -14,7 +14,7 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation::Cancellation;
-use crate::process::erased_workload::{ErasedWorkload, with_stories};
+use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::{Observed, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
@@ -229,9 +229,16 @@ impl ExternalProtocol {
             observations: Observations::default(),
             crashes: sim.kills().to_vec(),
         };
-        let (digest, operation_indices) = (sim.final_digest(), sim.operation_indices());
+        let digest = sim.final_digest();
         let ProgramDiagnostics { mut problems, mut warnings, mut caveats, incidents, shortage } =
             state.finish();
+        let mut evidence = EngineEvidence {
+            operation_indices: sim.operation_indices(),
+            problems: state.violation_evidence(),
+        };
+        evidence
+            .problems
+            .extend(abort_reason.iter().map(|reason| (reason.clone(), stop_evidence(&sim, reason, settled))));
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = abort_reason.is_none()
             && injection_window.is_none()
@@ -243,7 +250,7 @@ impl ExternalProtocol {
         let is_aborted = abort_reason.is_some();
         problems.splice(..0, abort_reason);
         let mut summary = self.judge.judged(scenario, observed, problems.clone(), REPLICATION_GRACE);
-        summary.number_operations(|| operation_indices);
+        evidence.add_to(&mut summary);
         if is_aborted {
             summary.problems = problems;
         }

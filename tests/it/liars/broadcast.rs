@@ -106,12 +106,12 @@ impl Node for FaultyBroadcast {
 
 impl Liar for FaultyBroadcast {
     const MISTAKES: &'static [Mistake] = &[
-        Mistake::new(FORGETS, "acknowledges and forgets", &["it never arrived there"]),
+        Mistake::new(FORGETS, "acknowledges and forgets", &["never got it"]),
         Mistake::new(READS_TWICE, "reads twice", &["twice"]),
         Mistake::new(INVENTS, "invents a value", &["which no client sent"]),
         Mistake::new(NEVER_ANSWERS, "never answers", &["n2 did not answer its final read"]),
-        Mistake::new(LOSES_ITS_DISK, "loses its disk", &["it had arrived there earlier"]),
-        Mistake::new(READS_STALE, "reads stale values", &["of n2; it had arrived there earlier"]),
+        Mistake::new(LOSES_ITS_DISK, "loses its disk", &["had it and then lost it"]),
+        Mistake::new(READS_STALE, "reads stale values", &["but n2 had it and then lost it"]),
         Mistake::new(ANSWERS_ANOTHER, "answers another request", &["answered `broadcast` with `read_ok`"]),
         Mistake::new(PANICS, "panics", &["panic: this node has had enough (n"]),
     ];

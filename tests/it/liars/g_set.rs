@@ -83,7 +83,7 @@ impl Node for FaultySet {
 
 impl Liar for FaultySet {
     const MISTAKES: &'static [Mistake] =
-        &[Mistake::new(ACKNOWLEDGES_EARLY, "acknowledges before it is on disk", &["it never arrived there"])];
+        &[Mistake::new(ACKNOWLEDGES_EARLY, "acknowledges before it is on disk", &["never got it"])];
     const TIME_LIMIT: &'static str = "4s";
     const LOAD: &'static str = r#""rate": 20"#;
     /// Two nodes crash just before they write to their disks.

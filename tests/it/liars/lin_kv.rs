@@ -152,7 +152,8 @@ impl Node for FaultyKv {
     }
 }
 
-const NO_ORDER: &[&str] = &["but the key cannot have held", "but the key must have held"];
+const NO_ORDER: &[&str] =
+    &["had been written at", "had already returned", "but no order of the operations allows that"];
 
 impl Liar for FaultyKv {
     const MISTAKES: &'static [Mistake] = &[

@@ -27,6 +27,11 @@ macro_rules! test_liars {
         }
 
         #[test]
+        fn each_problem_has_sound_evidence() {
+            $(super::evidence::check::<$liar>();)+
+        }
+
+        #[test]
         fn each_mistake_shrinks_to_a_small_scenario() {
             $(super::check_shrinking::<$liar>();)+
         }
@@ -38,6 +43,7 @@ pub(crate) mod counter;
 pub(crate) mod counter_retries;
 pub(crate) mod counter_service;
 pub(crate) mod echo_ids;
+mod evidence;
 mod final_answers;
 pub(crate) mod g_set;
 pub(crate) mod kafka;

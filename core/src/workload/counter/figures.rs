@@ -18,7 +18,9 @@ use crate::base::time::Span;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::time_to_all::{self, PropagationTimes, header_line};
 use crate::workload::validity::{Validity, strict_verdict};
-use crate::workload::{Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict};
+use crate::workload::{
+    Citation, Entry, Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Verdict,
+};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] =
@@ -206,8 +208,8 @@ pub(super) fn judge(
     let strict_errors = reads.values_outside(&strict_sums);
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
-    let mut problems = problems(&adds, &reads, &strict_errors, &strict_sums);
-    let load_reads = load_reads::check(history);
+    let mut problems = problems(history, (&adds, &reads), &strict_errors, &strict_sums, run_context);
+    let load_reads = load_reads::check(history, run_context);
     problems.extend(load_reads.problems);
     let omission = (!load_reads.is_exact || !strict_sums.is_exact()).then(|| {
         "whether each read is exactly a sum of adds, because the adds have too many different sums. A read between two possible sums may \
@@ -252,28 +254,62 @@ pub(super) fn judge(
 }
 
 /// Reports final reads that show an impossible sum, disagree, or were not answered.
-fn problems(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue], acceptable: &Sums) -> Vec<Problem> {
+fn problems(
+    history: &[Entry<Request, Response>],
+    (adds, reads): (&Adds, &FinalReads),
+    invalid: &[FinalValue],
+    acceptable: &Sums,
+    run_context: &RunContext<'_>,
+) -> Vec<Problem> {
+    let first_read_of = |value: i64| {
+        let shows_value = |op: &&Entry<_, _>| {
+            op.phase == Phase::Final && op.outcome == Outcome::Ok(Response::ReadOk { value })
+        };
+        history
+            .iter()
+            .filter(shows_value)
+            .min_by_key(|op| op.completed)
+            .expect("a final read shows the value")
+    };
     let mut problems = Vec::new();
     for FinalValue { value, nodes } in invalid {
+        let is_sum_exact = acceptable.clamped().all(|(min, max)| min == max && i128::from(min) == adds.sum);
+        let ranges =
+            if is_sum_exact { String::new() } else { format!("; acceptable: {}", format_ranges(acceptable)) };
         let text = format!(
-            "the final read of {} shows {value}, but the acknowledged adds sum up to {}; acceptable: {}{}",
+            "the final read of {} shows {value}, but the acknowledged adds sum up to {}{ranges}{}",
             abbreviate_nodes(nodes),
             adds.sum,
-            format_ranges(acceptable),
             adds.rejected_adds_hint(*value)
         );
-        problems.push(Problem::new(ProblemKind::Unacceptable, text));
+        problems.push(run_context.cite(Problem::new(ProblemKind::Unacceptable, text), || {
+            let citation = Citation::of(first_read_of(*value).invoked).with_nodes(nodes.iter().copied());
+            with_adds(citation, history.iter())
+        }));
     }
-    if reads.by_value.len() > 1 {
-        problems.push(Problem::new(
-            ProblemKind::Disagree,
-            format!("final reads disagree: {}", reads.describe_values()),
-        ));
+    if let [lowest, .., highest] = &reads.by_value[..] {
+        let text = format!("final reads disagree: {}", reads.describe_values());
+        problems.push(run_context.cite(Problem::new(ProblemKind::Disagree, text), || {
+            let mut pair = [lowest, highest].map(|read| first_read_of(read.value));
+            // If one of them is exactly the sum, the other one is the offending read.
+            if i128::from(lowest.value) == adds.sum {
+                pair.reverse();
+            }
+            with_adds(Citation::of(pair[0].invoked).with(pair[1].invoked), history.iter())
+        }));
     }
-    for node in &reads.silent {
-        problems.push(Problem::new(ProblemKind::Silent, format!("{node} did not answer its final read")));
-    }
+    problems.extend(reads.silent.iter().map(|node| run_context.silence(*node, "read")));
     problems
+}
+
+/// Adds the adds among `operations` to a citation, if they are few. A sum depends on all of them, so a selection would prove nothing.
+pub(super) fn with_adds<'a>(
+    citation: Citation,
+    operations: impl Iterator<Item = &'a Entry<Request, Response>>,
+) -> Citation {
+    let adds = operations.filter(|op| matches!(op.request, Request::Add { .. }));
+    let adds: Vec<_> = adds.take(MAX_LISTED_ITEMS + 1).map(|add| add.invoked).collect();
+    if adds.len() > MAX_LISTED_ITEMS { citation } else { citation.with_all(adds) }
 }
 
 fn count_metrics(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {

@@ -1,13 +1,14 @@
 //! Strict rule for the reads before the cluster has settled. Such a read may miss any add, but it must show the sum of some of the adds
 //! that were requested before it ended and were not rejected.
 
-use super::figures::format_ranges;
+use super::figures::{format_ranges, with_adds};
 use super::sums::Sums;
 use super::{Request, Response};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
+use crate::base::rounded::format_time;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Entry, Outcome, Phase, Problem};
+use crate::workload::{Citation, Entry, Outcome, Phase, Problem, RunContext};
 
 /// The result of checking the reads of the load.
 pub(super) struct LoadReads {
@@ -17,7 +18,7 @@ pub(super) struct LoadReads {
     pub(super) is_exact: bool,
 }
 
-pub(super) fn check(history: &[Entry<Request, Response>]) -> LoadReads {
+pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunContext<'_>) -> LoadReads {
     let (mut adds, mut reads) = (Vec::new(), Vec::new());
     for entry in history {
         match (&entry.request, &entry.outcome) {
@@ -39,7 +40,12 @@ pub(super) fn check(history: &[Entry<Request, Response>]) -> LoadReads {
             sums.add_optional(delta.into());
         }
         if !sums.contains(value) {
-            problems.entry(read.node).or_insert_with(|| describe(read, value, &sums));
+            problems.entry(read.node).or_insert_with(|| {
+                run_context.cite(describe(read, value, &sums), || {
+                    let earlier = history.iter().filter(|entry| entry.invoked < read.completed);
+                    with_adds(Citation::of(read.invoked), earlier)
+                })
+            });
         }
     }
     LoadReads { problems: problems.into_values().collect(), is_exact: sums.is_exact() }
@@ -49,7 +55,7 @@ fn describe(read: &Entry<Request, Response>, value: i64, sums: &Sums) -> Problem
     let text = format!(
         "a read of {} at {} shows {value}, but no set of the adds that were requested by then and not rejected has this sum; possible: {}",
         read.node,
-        read.completed.at,
+        format_time(read.completed.at),
         format_ranges(sums)
     );
     Problem::new(ProblemKind::ImpossibleRead, text)

@@ -2,10 +2,11 @@
 //! allowed, since it only makes the client reread messages.
 
 use super::log::KeyLogs;
-use super::{Entry, Request, Response, max_offset, polled_messages};
+use super::{Entry, Request, Response, key_to_value, max_offset, polled_messages};
 use crate::base::hash::IndexMap;
+use crate::base::rounded::format_time;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Outcome, Problem};
+use crate::workload::{Citation, Outcome, Problem, RunContext};
 
 /// The commit attempts for one key.
 #[derive(Default)]
@@ -33,7 +34,7 @@ impl Commits {
 }
 
 /// Returns a problem for each committed offset that a node returned although no client had committed it.
-pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
+pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunContext<'_>) -> Vec<Problem> {
     let (mut commits, mut problems) = (None, Vec::new());
     let no_commits = Commits::default();
     for op in history {
@@ -44,13 +45,16 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>) -> Vec<Problem> {
             let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
             let (before_index, is_in_log) = (op.completed.index, logs.has_offset(key, *offset));
             if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
-                let (node, client, time) = (op.node, op.client, op.completed.at);
+                let (node, client, time) = (op.node, op.client, format_time(op.completed.at));
                 let hint = bug_hint(key_commits, *offset, before_index);
                 let text = format!(
                     "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \
                      committed it{hint}"
                 );
-                problems.push(Problem::new(ProblemKind::InventedCommit, text));
+                problems.push(run_context.cite(Problem::new(ProblemKind::InventedCommit, text), || {
+                    let citation = Citation::of(op.invoked).noting(format!("offset {offset} of key {key:?}"));
+                    citation.about_key(key_to_value(key))
+                }));
             }
         }
     }

@@ -3,6 +3,7 @@
 use super::log::KeyLog;
 use super::rules::{Finding, LogAnomaly};
 use super::{Entry, Response};
+use crate::base::rounded::format_time;
 use crate::workload::Outcome;
 
 /// Maximum number of skipped messages that a sentence lists.
@@ -16,7 +17,7 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let with_offsets = |position: usize| format_with_offsets(log, indexes[position]);
     let (offsets, send) = (|| format_offsets(log, index), describe_send(log, index));
     let poll = operation.map_or(String::new(), |poll| {
-        format!("{}'s poll of {} at {}", poll.client, poll.node, poll.invoked.at)
+        format!("{}'s poll of {} at {}", poll.client, poll.node, format_time(poll.invoked.at))
     });
     match kind {
         LogAnomaly::Invented => {
@@ -103,10 +104,12 @@ fn format_offsets(log: &KeyLog<'_>, index: usize) -> String {
     }
 }
 
-/// Describes how the message at `index` was sent, like "c1 sent it to n0 at 1.234s".
+/// Describes how the message at `index` was sent, like "c1 sent it to n0 at 1.23 s".
 fn describe_send(log: &KeyLog<'_>, index: usize) -> String {
     match log.message(index).send {
-        Some(Entry { client, node, invoked, .. }) => format!("{client} sent it to {node} at {}", invoked.at),
+        Some(Entry { client, node, invoked, .. }) => {
+            format!("{client} sent it to {node} at {}", format_time(invoked.at))
+        }
         None => "no client sent it".to_owned(),
     }
 }

@@ -4,6 +4,7 @@
 //! acknowledged messages in the end. It relaxes one rule: after a failed poll, the client's next poll may skip messages, because the failed
 //! poll may have returned them.
 
+use super::citations::KeyOperations;
 use super::descriptions::describe;
 use super::lag::lags;
 use super::log::KeyLogs;
@@ -84,7 +85,12 @@ impl<'a> StrictFindings<'a> {
     }
 
     /// Describes each finding in a sentence, worst kinds first. A lost message appears only once, even if it breaks two rules.
-    fn problems(&self, logs: &KeyLogs<'_>) -> Vec<Problem> {
+    fn problems(
+        &self,
+        history: &'a [Entry],
+        logs: &'a KeyLogs<'a>,
+        run_context: &RunContext<'_>,
+    ) -> Vec<Problem> {
         let mut findings = self.findings.clone();
         findings.sort_by_key(|finding| finding.kind);
         let (mut problems, mut lost_writes) = (Vec::new(), IndexSet::default());
@@ -96,7 +102,9 @@ impl<'a> StrictFindings<'a> {
             } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
                 continue;
             }
-            problems.push(Problem::new(finding.kind.name(), describe(finding, logs.log(finding.key))));
+            let (key, log) = (finding.key, logs.log(finding.key));
+            let problem = Problem::new(finding.kind.name(), describe(finding, log));
+            problems.push(run_context.cite(problem, || KeyOperations { history, key, log }.cite(finding)));
         }
         problems
     }
@@ -104,8 +112,8 @@ impl<'a> StrictFindings<'a> {
 
 /// The nodes that fail the check of the final polls, which clients send after the cluster has settled.
 struct FinalPolls<'a> {
-    /// The nodes whose final polls lack messages, in ascending order, each with the missing messages as `(key, message index)`.
-    behind: Vec<(NodeId, Vec<(&'a str, usize)>)>,
+    /// The last final poll of each node whose final polls lack messages, by node, with the missing messages as `(key, message index)`.
+    behind: Vec<(&'a Entry, Vec<(&'a str, usize)>)>,
     /// Surviving nodes that did not answer their final poll.
     silent: Vec<NodeId>,
 }
@@ -119,7 +127,7 @@ impl<'a> FinalPolls<'a> {
         for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
             let missing = missing_messages(node_polls, logs);
             if !missing.is_empty() {
-                behind.push((node_polls[0].node, missing));
+                behind.push((node_polls[node_polls.len() - 1], missing));
             }
         }
         let is_silent = |node: &NodeId| polls.binary_search_by_key(node, |poll| poll.node).is_err();
@@ -127,9 +135,15 @@ impl<'a> FinalPolls<'a> {
     }
 
     /// Adds a problem for each node that is behind or silent.
-    fn add_problems(&self, logs: &KeyLogs<'_>, problems: &mut Vec<Problem>) {
-        for (node, missing) in &self.behind {
-            let (key, index) = missing[0];
+    fn add_problems(
+        &self,
+        history: &[Entry],
+        logs: &KeyLogs<'_>,
+        run_context: &RunContext<'_>,
+        problems: &mut Vec<Problem>,
+    ) {
+        for (last_poll, missing) in &self.behind {
+            let (node, (key, index)) = (last_poll.node, missing[0]);
             let example = format!("message {} of key {key:?}", logs.log(key).payload(index));
             let text = match missing.len() {
                 1 => format!("the final polls of {node} lack {example}, which other polls showed"),
@@ -137,11 +151,11 @@ impl<'a> FinalPolls<'a> {
                     "the final polls of {node} lack {count} messages that other polls showed, for example {example}"
                 ),
             };
-            problems.push(Problem::new(ProblemKind::Behind, text));
+            let operations = KeyOperations { history, key, log: logs.log(key) };
+            let problem = Problem::new(ProblemKind::Behind, text);
+            problems.push(run_context.cite(problem, || operations.cite_missing(last_poll, index)));
         }
-        for node in &self.silent {
-            problems.push(Problem::new(ProblemKind::Silent, format!("{node} did not answer its final poll")));
-        }
+        problems.extend(self.silent.iter().map(|node| run_context.silence(*node, "poll")));
     }
 }
 
@@ -152,16 +166,16 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
     let findings = StrictFindings::new(&all_findings, &logs, run_context);
     let final_polls = FinalPolls::new(history, &logs, run_context);
     let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
-    let mut problems = findings.problems(&logs);
-    problems.append(&mut committed::problems(history, &logs));
-    final_polls.add_problems(&logs, &mut problems);
+    let mut problems = findings.problems(history, &logs, run_context);
+    problems.append(&mut committed::problems(history, &logs, run_context));
+    final_polls.add_problems(history, &logs, run_context, &mut problems);
     let sends = || history.iter().filter(|op| matches!(op.request, Request::Send { .. }));
     let counts = StrictKafkaFigures {
         attempt_count: sends().count() as u64,
         acknowledged_count: sends().filter(|send| matches!(send.outcome, Outcome::Ok(_))).count() as u64,
         invented_count: findings.count(&[LogAnomaly::Invented]),
         forgiven_count: findings.forgiven_count,
-        behind: final_polls.behind.iter().map(|(node, missing)| (*node, missing.len())).collect(),
+        behind: final_polls.behind.iter().map(|(poll, missing)| (poll.node, missing.len())).collect(),
         silent: final_polls.silent,
     };
     let strict = strict_verdict(problems.len(), counts.acknowledged_count);

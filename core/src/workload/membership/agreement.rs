@@ -6,7 +6,7 @@ use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::time::Time;
 use crate::workload::fault_period::FaultPeriod;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{EntryOf, Outcome, Phase, Problem};
+use crate::workload::{Citation, EntryOf, Outcome, Phase, Problem, RunContext};
 
 /// The result of comparing each live node's final member list with the nodes that are really alive.
 #[derive(Debug, Default)]
@@ -29,6 +29,7 @@ pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
     faults: &[FaultPeriod],
+    run_context: &RunContext<'_>,
 ) -> Agreement {
     let live: Listed = liveness.survivors().collect();
     let permanent_cuts: Vec<&FaultPeriod> =
@@ -39,8 +40,8 @@ pub(super) fn check(
     for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
         let node = read.node;
         let Outcome::Ok(Response::MembersOk { alive, suspect }) = &read.outcome else {
-            silence_problems
-                .push(Problem::new(ProblemKind::NoMemberList, format!("{node} did not return its list")));
+            let problem = Problem::new(ProblemKind::NoMemberList, format!("{node} did not return its list"));
+            silence_problems.push(run_context.cite(problem, || Citation::of(read.invoked)));
             continue;
         };
         agreement.answer_count += 1;
@@ -57,15 +58,21 @@ pub(super) fn check(
         ghosts.retain(|peer| !may_list(*peer));
         agreement.missing_count += missing.len() as u64;
         agreement.ghost_count += ghosts.len() as u64;
+        let cite = |verb: &str, peers: &[NodeId]| {
+            let citation = Citation::of(read.invoked).noting(format!("{verb} {}", abbreviate_nodes(peers)));
+            citation.with_nodes(peers.iter().copied())
+        };
         if !missing.is_empty() {
             let text =
                 format!("{node} does not list {}, although it can reach them", abbreviate_nodes(&missing));
-            missing_problems.push(Problem::new(ProblemKind::LiveNodeMissing, text));
+            let problem = Problem::new(ProblemKind::LiveNodeMissing, text);
+            missing_problems.push(run_context.cite(problem, || cite("lacks", &missing)));
         }
         if !ghosts.is_empty() {
             let text =
                 format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&ghosts));
-            ghost_problems.push(Problem::new(ProblemKind::GhostListed, text));
+            let problem = Problem::new(ProblemKind::GhostListed, text);
+            ghost_problems.push(run_context.cite(problem, || cite("lists", &ghosts)));
         }
     }
     for mut problems in [missing_problems, ghost_problems, silence_problems] {

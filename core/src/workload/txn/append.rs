@@ -22,6 +22,7 @@ impl Store for Lists {
     const WRITE: &'static str = "append";
     const WROTE: &'static str = "appended";
     const EMPTY: Verdict = Verdict::Unknown;
+    const READS_SHOW_ORDER: bool = true;
     type Held = Vec<Value>;
 
     fn written(current: Option<Vec<Value>>, value: Value) -> Vec<Value> {
@@ -198,6 +199,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                     self.txns[write.txn], self.key
                 );
                 evidence.report_with(Kind::IncompatibleOrder, &[write.txn], text, InElle::Missed);
+                evidence.add_revealing_read(self.key, value);
             }
         }
     }
@@ -216,6 +218,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                         self.txns[write.txn], self.key, self.txns[failed_txn]
                     );
                     evidence.report(Kind::DirtyUpdate, &[write.txn, failed_txn], text);
+                    evidence.add_revealing_read(self.key, value);
                     last_failed_append = None;
                 }
             }

@@ -7,6 +7,7 @@ use super::kind::Kind;
 use super::step::Store;
 use crate::base::hash::IndexMap;
 use crate::base::value::Value;
+use crate::workload::evidence::CycleProof;
 
 /// Dependencies and anomalies of a history.
 #[derive(Clone, Debug, Default)]
@@ -80,6 +81,21 @@ pub(super) struct Anomaly {
     /// Description: one sentence, and for a cycle one more for each step.
     pub(super) description: Vec<String>,
     pub(super) in_elle: InElle,
+    /// What else is needed to see the anomaly.
+    pub(super) witnesses: Vec<Witness>,
+    /// The edges of a cycle. They refer to positions in `txns`.
+    pub(super) cycle: Option<CycleProof>,
+}
+
+/// A part of the history that shows the order of two versions.
+#[derive(Clone, Debug)]
+pub(super) enum Witness {
+    /// The transaction with this index.
+    Txn(usize),
+    /// A read of this key that shows this value, in a store whose reads show the order of writes.
+    Read(Value, Value),
+    /// The write of this value to this key, in a store whose reads do not show the order of writes.
+    Write(Value, Value),
 }
 
 /// A dependency: one transaction came before another.
@@ -138,7 +154,15 @@ impl<'a> Evidence<'a> {
 
     /// Adds an anomaly of the transactions `txns`. `in_elle` says whether Elle would report it, too.
     pub(super) fn report_with(&mut self, kind: Kind, txns: &[usize], text: String, in_elle: InElle) {
-        self.anomalies.push(Anomaly { kind, txns: txns.to_vec(), description: vec![text], in_elle });
+        let (txns, description) = (txns.to_vec(), vec![text]);
+        self.anomalies.push(Anomaly { kind, txns, description, in_elle, witnesses: Vec::new(), cycle: None });
+    }
+
+    /// Notes that the anomaly that was added last shows only in a read of `value`.
+    pub(super) fn add_revealing_read(&mut self, key: &Value, value: &Value) {
+        if let Some(anomaly) = self.anomalies.last_mut() {
+            anomaly.witnesses.push(Witness::Read(key.clone(), value.clone()));
+        }
     }
 
     /// Adds a dependency. If it leads from a transaction to itself, only sets `has_self_link`.

@@ -1,11 +1,12 @@
 //! Collects all anomalies of a history, with and without cycles, and describes each in sentences. It computes no verdict.
 
 use super::cycle::{Cycle, CycleEdge, find_cycles};
-use super::evidence::{Anomaly, Dependency, Evidence, InElle, OrderProof, TxnLink};
+use super::evidence::{Anomaly, Dependency, Evidence, InElle, OrderProof, TxnLink, Witness};
 use super::graph::Graph;
 use super::history::Transaction;
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Model;
+use crate::workload::evidence::{CycleProof, DependencyEdge, DependencyKind};
 
 /// All anomalies of a history.
 pub(super) struct TxnFindings {
@@ -28,10 +29,15 @@ impl TxnFindings {
         let mut anomalies = evidence.anomalies;
         for component in graph.cyclic_components(txns, ordering) {
             for cycle in find_cycles(&component, ordering) {
+                let members: Vec<usize> = cycle.steps.iter().map(|(txn, _)| *txn).collect();
+                let steps: Vec<_> = cycle.steps.iter().map(|(_, edge)| *edge).enumerate().collect();
+                let edges = to_edges(txns, &steps, ordering, write_verb);
                 anomalies.push(Anomaly {
                     kind: cycle.kind,
-                    txns: cycle.steps.iter().map(|(txn, _)| *txn).collect(),
-                    description: describe_cycle(txns, &cycle, ordering, write_verb),
+                    description: describe_cycle(txns, &members, &edges),
+                    txns: members,
+                    witnesses: witnesses(&steps),
+                    cycle: Some(CycleProof { operations: Vec::new(), edges, premises: Vec::new() }),
                     in_elle: cycle_in_elle(&graph, &cycle),
                 });
             }
@@ -81,28 +87,69 @@ fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
 }
 
 /// Returns one sentence that names the transactions, and one for each step of the cycle.
-fn describe_cycle(
+fn describe_cycle(txns: &[Transaction], members: &[usize], edges: &[DependencyEdge]) -> Vec<String> {
+    let label = |(index, txn): (usize, &usize)| format!("T{} ({})", index + 1, txns[*txn]);
+    let labels: Vec<String> = members.iter().enumerate().map(label).collect();
+    let summary = match &labels[..] {
+        [first, second] => format!("{first} and {second} must each come before the other"),
+        labels => {
+            format!("{} must each come before the next, and the last before the first", labels.join(", "))
+        }
+    };
+    std::iter::once(summary).chain(edges.iter().map(describe_step)).collect()
+}
+
+/// Returns the sentence for a step of a cycle.
+pub(super) fn describe_step(edge: &DependencyEdge) -> String {
+    format!("T{} came before T{}: {}", edge.from + 1, edge.to + 1, edge.reason)
+}
+
+/// Returns the edges of a cycle. Each step has the position of its transaction among T1, T2, and so on.
+pub(super) fn to_edges(
     txns: &[Transaction],
-    cycle: &Cycle<'_>,
+    steps: &[(usize, CycleEdge<'_>)],
     ordering: TxnOrdering,
     write_verb: &str,
-) -> Vec<String> {
-    let (mut names, mut labels) = (Vec::new(), Vec::new());
-    for (index, (txn, _)) in cycle.steps.iter().enumerate() {
-        names.push(format!("T{}", index + 1));
-        labels.push(format!("{} ({})", names[index], txns[*txn]));
+) -> Vec<DependencyEdge> {
+    let mut edges = Vec::new();
+    for (&(from, edge), &(to, _)) in steps.iter().zip(steps.iter().cycle().skip(1)) {
+        let (kind, key) = match edge {
+            CycleEdge::Link(TxnLink { dependency, key, .. }) => {
+                let kind = match dependency {
+                    Dependency::Ww => DependencyKind::WriteWrite,
+                    Dependency::Wr => DependencyKind::WriteRead,
+                    Dependency::Rw => DependencyKind::ReadWrite,
+                };
+                (kind, Some(key.clone()))
+            }
+            CycleEdge::Order if ordering == TxnOrdering::Process => (DependencyKind::Process, None),
+            CycleEdge::Order => (DependencyKind::Realtime, None),
+        };
+        let names = (&format!("T{}", from + 1)[..], &format!("T{}", to + 1)[..]);
+        let reason = describe_edge(txns, &edge, ordering, names, write_verb);
+        edges.push(DependencyEdge { from, to, kind, key, reason });
     }
-    let summary = match names.len() {
-        2 => "each of these transactions must come before the other",
-        _ => "each of these transactions must come before the next, and the last before the first",
-    };
-    let mut lines = vec![format!("{summary}: {}", labels.join(", "))];
-    for (index, (_, edge)) in cycle.steps.iter().enumerate() {
-        let (from, to) = (&names[index], &names[(index + 1) % names.len()]);
-        let reason = describe_edge(txns, edge, ordering, (from, to), write_verb);
-        lines.push(format!("{from} came before {to}: {reason}"));
+    edges
+}
+
+/// Returns what shows the order of the versions on which the steps of a cycle rely.
+pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
+    let mut witnesses = Vec::new();
+    for (_, edge) in steps {
+        let CycleEdge::Link(link) = edge else { continue };
+        if let Some(OrderProof { earlier_txn, later_txn }) = link.proof {
+            witnesses.extend([earlier_txn, later_txn].map(Witness::Txn));
+        }
+        // Without a proof of its own, the order of two versions is that of their writers.
+        if let (Dependency::Rw, Some(before), None) = (link.dependency, link.before, link.proof) {
+            witnesses.push(Witness::Write(link.key.clone(), before.clone()));
+        }
+        if link.dependency == Dependency::Ww {
+            let shown = link.before.filter(|_| link.is_unread).unwrap_or(link.after);
+            witnesses.push(Witness::Read(link.key.clone(), shown.clone()));
+        }
     }
-    lines
+    witnesses
 }
 
 /// Explains one edge of a cycle. `from` and `to` are the names of its transactions, such as "T1".

@@ -9,6 +9,7 @@ use super::step::{Step, Store};
 use super::{Request, Response};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
+use crate::base::rounded::format_time;
 use crate::base::value::Value;
 use crate::workload::{Entry, HistoryIndex, Outcome};
 
@@ -131,13 +132,13 @@ impl Transaction {
     }
 }
 
-/// Identifies a transaction in reports by its client, node and time.
+/// Identifies a transaction in reports by its client, node and start.
 impl fmt::Display for Transaction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Transaction { client, node, status, .. } = self;
-        let (start, end) = (self.invoked.at, self.completed.at);
+        let start = format_time(self.invoked.at);
         match status {
-            TxnStatus::Ok | TxnStatus::Fail => write!(f, "{client} at {node}, {start} to {end}"),
+            TxnStatus::Ok | TxnStatus::Fail => write!(f, "{client} at {node}, {start}"),
             TxnStatus::Info => write!(f, "{client} at {node}, {start}, unanswered"),
         }
     }

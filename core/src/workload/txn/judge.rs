@@ -5,6 +5,9 @@
 //! [`InElle::Missed`]. For registers, it orders versions by real time or session order if a consistency model guarantees that order.
 //! If that shows no anomaly, it searches an order of the remaining versions.
 
+use std::cell::LazyCell;
+
+use super::citations::{cite, cite_writers};
 use super::config::Config;
 use super::constraints::Constraints;
 use super::evidence::{Anomaly, Evidence, InElle, Rigour, VersionOrder};
@@ -19,9 +22,8 @@ use super::search::{NoOrder, find_order};
 use super::step::Store;
 use super::{Request, Response};
 use crate::base::figure::Times;
-use crate::base::value::Value;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Entry, Figure, Judged, Metric, Problem, Verdict};
+use crate::workload::{Entry, Figure, Judged, Metric, Problem, RunContext, Verdict};
 
 /// Figures for which the scenario key `expect` may set bounds.
 pub(super) const METRICS: &[Figure] = &[
@@ -59,9 +61,10 @@ const SEARCH_STEPS_PER_ACCESS: u64 = 1_000;
 pub(super) fn judge<S: Store>(
     config: &Config,
     entries: &[Entry<Request<S>, Response<S>>],
+    run_context: &RunContext<'_>,
 ) -> Judged<Figures<S>> {
     let accesses = entries.iter().map(|Entry { request: Request::Txn { txn }, .. }| txn.len() as u64);
-    judge_within(config, entries, SEARCH_STEPS + SEARCH_STEPS_PER_ACCESS * accesses.sum::<u64>())
+    judge_within(config, entries, SEARCH_STEPS + SEARCH_STEPS_PER_ACCESS * accesses.sum::<u64>(), run_context)
 }
 
 /// Like [`judge`], with at most `search_steps` steps for each model that needs a search.
@@ -69,6 +72,7 @@ pub(super) fn judge_within<S: Store>(
     config: &Config,
     entries: &[Entry<Request<S>, Response<S>>],
     search_steps: u64,
+    run_context: &RunContext<'_>,
 ) -> Judged<Figures<S>> {
     let history = History::from_entries(entries);
     let models = &config.consistency_models[..];
@@ -96,7 +100,7 @@ pub(super) fn judge_within<S: Store>(
             true => Verdict::Pass,
         },
         maelstrom,
-        problems: problems(&violations, history.duplicate_write),
+        problems: problems(&history, &violations, run_context),
         metrics: vec![
             ("attempts", Metric::Count(history.txns.len() as u64)),
             ("acknowledged", Metric::Count(acknowledged as u64)),
@@ -213,7 +217,11 @@ fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, models: 
 
 /// Returns one problem for each kind of anomaly, which describes its smallest example.
 /// If the worst kind is a cycle, each of its steps follows as a problem of its own.
-fn problems(violations: &[&Anomaly], duplicate_write: Option<(&Value, &Value)>) -> Vec<Problem> {
+fn problems<S: Store>(
+    history: &History<'_, S>,
+    violations: &[&Anomaly],
+    run_context: &RunContext<'_>,
+) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     for anomalies in violations.chunk_by(|a, b| a.kind == b.kind) {
         let kind = anomalies[0].kind.to_string();
@@ -225,14 +233,17 @@ fn problems(violations: &[&Anomaly], duplicate_write: Option<(&Value, &Value)>) 
             anomalies[0].description.split_first().expect("every anomaly has a description");
         let is_worst_kind = problems.is_empty();
         let steps = if is_worst_kind { steps } else { &[] };
-        problems.push(Problem::new(kind.clone(), format!("{kind}: {summary}{more_note}")));
-        steps.iter().for_each(|step| problems.push(Problem::new(kind.clone(), step.clone())));
+        let citation = LazyCell::new(|| cite(history, anomalies[0]));
+        for text in std::iter::once(format!("{kind}: {summary}{more_note}")).chain(steps.iter().cloned()) {
+            problems.push(run_context.cite(Problem::new(kind.clone(), text), || (*citation).clone()));
+        }
     }
-    if let Some((key, value)) = duplicate_write {
+    if let Some((key, value)) = history.duplicate_write {
         let text = format!(
             "{value} is written to key {key} twice, so it is unknown which of the writes a read saw; write a different value each time"
         );
-        problems.push(Problem::new(ProblemKind::WrittenTwice, text));
+        let problem = Problem::new(ProblemKind::WrittenTwice, text);
+        problems.push(run_context.cite(problem, || cite_writers(history, key, value)));
     }
     problems
 }

@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 use super::constraints::{Constraints, EdgeCause, VersionPair};
 use super::cycle::CycleEdge;
 use super::evidence::{Anomaly, Dependency, InElle, TxnLink};
-use super::findings::describe_edge;
+use super::findings::{describe_edge, describe_step, to_edges, witnesses};
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Isolation;
 use super::ordered_graph::{Edge, EdgeCycle};
 use super::search::{NoOrder, find_order};
+use crate::workload::evidence::CycleProof;
 
 /// Maximum number of steps for reducing the transactions, and again for deriving the cycle.
 const EXPLANATION_STEPS: u64 = 5_000_000;
@@ -43,17 +44,31 @@ pub(super) fn explain(constraints: Constraints<'_>, write_verb: &str) -> Anomaly
     let txns = constraints.graph.txn_ids.clone();
     let label = |(index, txn): (usize, &usize)| format!("T{} ({})", index + 1, constraints.txns[*txn]);
     let mut labels: Vec<String> = txns.iter().enumerate().map(label).collect();
-    let ((ordering, shape), steps) = match refute(&constraints) {
-        Some(refutation) => refutation.describe(&constraints, write_verb),
-        None => (mildest_kind(&constraints), Vec::new()),
+    let ((ordering, shape), cycle, witnesses) = match refute(&constraints) {
+        Some(refutation) => {
+            let (kind, premises) = refutation.describe_lemmas(&constraints, write_verb);
+            let steps = steps_of(&constraints, &refutation.lemmas, None, &refutation.cycle);
+            let edges = to_edges(constraints.txns, &steps, constraints.ordering, write_verb);
+            (kind, Some(CycleProof { operations: Vec::new(), edges, premises }), witnesses(&steps))
+        }
+        None => (mildest_kind(&constraints), None, Vec::new()),
     };
-    if steps.is_empty() && labels.len() > MAX_NAMED_TXNS {
+    if cycle.is_none() && labels.len() > MAX_NAMED_TXNS {
         labels.truncate(MAX_NAMED_TXNS);
         labels.push(format!("and {} more", txns.len() - MAX_NAMED_TXNS));
     }
     let mut description = vec![format!("these transactions fit into no order: {}", labels.join(", "))];
-    description.extend(steps);
-    Anomaly { kind: Kind::Cycle(ordering, shape), txns, description, in_elle: InElle::Missed }
+    if let Some(CycleProof { edges, premises, .. }) = &cycle {
+        description.extend(premises.iter().cloned().chain(edges.iter().map(describe_step)));
+    }
+    Anomaly {
+        kind: Kind::Cycle(ordering, shape),
+        txns,
+        description,
+        in_elle: InElle::Missed,
+        witnesses,
+        cycle,
+    }
 }
 
 /// Removes transactions as long as the rest fit into no order: first halves, at last single ones.
@@ -132,8 +147,8 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
 }
 
 impl Refutation {
-    /// Returns the mildest kind among the cycles that are used, and a sentence for each lemma that is used and each step of the last cycle.
-    fn describe(&self, constraints: &Constraints<'_>, write_verb: &str) -> (CycleKind, Vec<String>) {
+    /// Returns the mildest kind among the cycles that are used, and a sentence for each lemma that is used.
+    fn describe_lemmas(&self, constraints: &Constraints<'_>, write_verb: &str) -> (CycleKind, Vec<String>) {
         let name = |txn: usize| format!("T{}", txn + 1);
         let reason = |steps: &[CycleStep<'_>], index: usize| {
             let ((from, edge), (to, _)) = (&steps[index], &steps[(index + 1) % steps.len()]);
@@ -168,10 +183,6 @@ impl Refutation {
             let reasons: Vec<String> = (1..steps.len()).map(|index| reason(&steps, index)).collect();
             let reasons = reasons.join("; ");
             lines.push(format!("{claim}: otherwise {source}{role} would come before {first}, but {reasons}"));
-        }
-        for (index, (from, _)) in last_steps.iter().enumerate() {
-            let (to, _) = last_steps[(index + 1) % last_steps.len()];
-            lines.push(format!("{} came before {}: {}", name(*from), name(to), reason(&last_steps, index)));
         }
         (kind, lines)
     }

@@ -35,6 +35,9 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     const FUTURE_READ_IN_ELLE: InElle = InElle::Reported;
     /// Whether the strict judge infers more about the order of a key's versions than Elle, Maelstrom's checker, does.
     const INFERS_BEYOND_ELLE: bool = false;
+    /// Whether a read shows the order of all earlier writes of its key.
+    #[doc(hidden)]
+    const READS_SHOW_ORDER: bool = false;
     /// Unused; kept for backward compatibility.
     #[doc(hidden)]
     const INVENTED_IS_FATAL: bool = false;

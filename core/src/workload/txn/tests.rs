@@ -9,10 +9,10 @@ use super::model::Model;
 use super::register::Registers;
 use super::results::Figures;
 use super::step::{Step, Store};
-use super::{Request, Response, judge};
-use crate::base::id::{ClientId, NodeId};
+use super::{Request, Response, Txn, judge};
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
-use crate::workload::{Entry, HistoryIndex, Judged, Outcome, Phase, Reason, Verdict};
+use crate::workload::{Entry, EntryOf, HistoryIndex, Judged, Outcome, Phase, Reason, RunContext, Verdict};
 
 mod models;
 mod orders;
@@ -63,7 +63,7 @@ fn history<S: Store>(text: &str) -> History<S> {
 
 fn judge_with<S: Store>(model: Model, text: &str) -> Judged<Figures<S>> {
     let config = Config { consistency_models: vec![model], ..Config::default() };
-    judge::judge(&config, &history::<S>(text))
+    judge_history(&config, &history::<S>(text))
 }
 
 /// Returns both verdicts with their kinds of anomalies, Maelstrom's first.
@@ -279,7 +279,12 @@ fn unread_appends_to_one_key_must_not_overlap_under_snapshot_isolation() {
 fn a_pass_says_what_it_leaves_out() {
     let unchecked = |models: &[Model], steps| {
         let config = Config { consistency_models: models.to_vec(), ..Config::default() };
-        let judged = judge::judge_within(&config, &history::<Registers>(WRITE_SKEW), steps);
+        let judged = judge::judge_within(
+            &config,
+            &history::<Registers>(WRITE_SKEW),
+            steps,
+            &RunContext::new(&Members::all(1)),
+        );
         assert_eq!(judged.strict, Verdict::Pass);
         omissions(&judged)
     };
@@ -350,7 +355,7 @@ fn the_strict_verdict_catches_anomalies_that_elle_misses() {
     assert_eq!(judge_registers(text), "pass | fail G-single-item");
     let mut entries = history::<Lists>("0 0 10 ok [[\"r\",1,null]]\n0 11 12 ok [[\"r\",2,null]]");
     entries[0].request = Request::Txn { txn: serde_json::from_str(r#"[["append",1,1]]"#).unwrap() };
-    let judged = judge::judge(&Config::default(), &entries);
+    let judged = judge_history(&Config::default(), &entries);
     assert_eq!((judged.maelstrom, judged.strict), (Verdict::Pass, Verdict::Fail));
     assert_eq!(judged.problems[0].kind, "other-steps");
 }
@@ -522,4 +527,8 @@ fn a_cycle_is_described_step_by_step_under_maelstroms_names() {
         anomalies: 1 x G-single-item
         answers: 50 % within 10 ms, 99 % within 13 ms, all within 13 ms
         {"valid":false,"anomaly_types":["G-single-item"],"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["each of these transactions must come before the other: T1 (c2 at n2, 0.012s to 0.025s), T2 (c1 at n1, 0.011s to 0.020s)","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]},"not":["consistent-view","repeatable-read"],"also_not":["forward-consistent-view","serializable","snapshot-isolation","strong-serializable","strong-session-serializable","strong-session-snapshot-isolation","strong-snapshot-isolation","update-serializable"],"strict":{"counts":{"G-single-item":1},"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["each of these transactions must come before the other: T1 (c2 at n2, 0.012s to 0.025s), T2 (c1 at n1, 0.011s to 0.020s)","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]}}}"#]].assert_eq(&all.join("\n"));
+}
+
+fn judge_history<S: Store>(config: &Config, history: &[EntryOf<Txn<S>>]) -> Judged<Figures<S>> {
+    judge::judge(config, history, &RunContext::new(&Members::all(1)))
 }

@@ -10,10 +10,10 @@ use super::super::model::Model;
 use super::super::register::Registers;
 use super::super::serial::Serial;
 use super::super::step::{Step, Store};
-use super::super::{Request, Response, judge};
+use super::super::{Request, Response};
 use super::stores::Reads::{Committed, Latest, Prefix, Snapshot, Uncommitted};
 use super::stores::{Guarantee, Size, history_of};
-use super::{History, omissions};
+use super::{History, judge_history, omissions};
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::workload::{Outcome, Verdict, case_count};
@@ -109,7 +109,7 @@ fn compare_all_models<S: Store>() {
             for seed in 0..case_count(if *store == guarantee { 20 } else { 100 }) {
                 let history = history_of::<S>(*store, &size, &mut Key::new(seed, "models").stream());
                 let is_valid = can_complete(&history, guarantee, &[], &[Serial::default()]);
-                let judged = judge::judge(&config_of(model), &history);
+                let judged = judge_history(&config_of(model), &history);
                 let details =
                     || format!("{model:?} on {store:?}, seed {seed}: {:?}\n{history:#?}", judged.problems);
                 assert!(is_valid || *store != guarantee, "the store is wrong: {}", details());
@@ -221,7 +221,7 @@ fn snapshot_isolation_fails_serializable_in_every_run_without_a_serial_order() {
     for seed in 0..case_count(20) {
         let history =
             history_of::<Registers>((Snapshot, Realtime), &size, &mut Key::new(seed, "skew").stream());
-        let judged = judge::judge(&config_of(Model::Serializable), &history);
+        let judged = judge_history(&config_of(Model::Serializable), &history);
         let expected = if is_serializable(&history) { Verdict::Pass } else { Verdict::Fail };
         assert_eq!((judged.strict, omissions(&judged)), (expected, String::new()), "seed {seed}");
         assert!(judged.problems.iter().all(|problem| problem.kind == "G2-item"), "{:?}", judged.problems);
@@ -237,8 +237,8 @@ fn long_histories_of_right_stores_pass_with_nothing_left_out() {
             let size = Size { config: Config::default(), txns: 400, lag: [3, 30][seed as usize % 2] };
             let mut stream = Key::new(seed, "right").stream();
             let registers =
-                judge::judge(&config_of(model), &history_of::<Registers>(guarantee, &size, &mut stream));
-            let lists = judge::judge(&config_of(model), &history_of::<Lists>(guarantee, &size, &mut stream));
+                judge_history(&config_of(model), &history_of::<Registers>(guarantee, &size, &mut stream));
+            let lists = judge_history(&config_of(model), &history_of::<Lists>(guarantee, &size, &mut stream));
             let unchecked = omissions(&registers) + &omissions(&lists);
             let problems = [registers.problems, lists.problems].concat();
             assert!(

@@ -8,8 +8,8 @@ use super::super::model::{self, Model};
 use super::super::register::Registers;
 use super::super::serial::Serial;
 use super::super::step::{Step, Store};
-use super::super::{Request, Response, judge};
-use super::{History, entry};
+use super::super::{Request, Response};
+use super::{History, entry, judge_history};
 use crate::base::id::ClientId;
 use crate::base::rng::{Key, Stream};
 use crate::base::value::Value;
@@ -209,7 +209,7 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
         if ordering == TxnOrdering::Process {
             share_clients(&mut history);
         }
-        let judged = judge::judge(&config, &history);
+        let judged = judge_history(&config, &history);
         let details = || format!("{name} {seed}: {:?}\n{history:#?}", judged.problems);
         match (is_serializable(&history, ordering), judged.strict) {
             (true, Verdict::Pass | Verdict::Unknown) => valid += 1,

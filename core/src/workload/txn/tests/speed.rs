@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 use super::super::append::Lists;
 use super::super::config::Config;
 use super::super::draw::TxnKeyPool;
-use super::super::judge;
 use super::super::register::Registers;
 use super::super::step::{Step, Store};
-use super::{History, entry};
+use super::{History, entry, judge_history};
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::workload::Verdict;
@@ -63,8 +62,8 @@ fn long_histories_get_the_right_verdict_in_every_read_mode() {
     for mode in [ReadMode::Fresh, ReadMode::Stale, ReadMode::Alternating, ReadMode::NodeLocal] {
         let expected = if mode == ReadMode::Fresh { Verdict::Pass } else { Verdict::Fail };
         let config = Config::default();
-        assert_eq!(judge::judge(&config, &long_history::<Lists>(mode)).strict, expected, "lists {mode:?}");
-        let judged = judge::judge(&config, &long_history::<Registers>(mode));
+        assert_eq!(judge_history(&config, &long_history::<Lists>(mode)).strict, expected, "lists {mode:?}");
+        let judged = judge_history(&config, &long_history::<Registers>(mode));
         assert_eq!(judged.strict, expected, "registers {mode:?}");
     }
 }

@@ -1,0 +1,78 @@
+//! Cites the transactions that prove an anomaly: those that have it, and the reads that reveal it.
+
+use super::evidence::{Anomaly, Witness};
+use super::history::{History, TxnStatus};
+use super::kind::Kind;
+use super::step::{Step, Store};
+use crate::base::value::{Value, mentions};
+use crate::workload::Citation;
+use crate::workload::evidence::Proof;
+
+pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Citation {
+    let invoked = |txn: &usize| history.txns[*txn].invoked;
+    let (members, offending) = match anomaly.kind {
+        // Any two of the updates prove it.
+        Kind::LostUpdate => (&anomaly.txns[..2], last_acknowledged(history, &anomaly.txns[..2])),
+        Kind::Cycle(..) | Kind::CyclicVersions | Kind::IncompatibleOrder => {
+            (&anomaly.txns[..], last_acknowledged(history, &anomaly.txns))
+        }
+        Kind::OtherSteps
+        | Kind::Invented
+        | Kind::Internal
+        | Kind::DuplicateElements
+        | Kind::FutureRead
+        | Kind::G1a
+        | Kind::G1b
+        | Kind::DirtyUpdate => (&anomaly.txns[..], anomaly.txns[0]),
+    };
+    let mut cited = members.to_vec();
+    for witness in &anomaly.witnesses {
+        match witness {
+            Witness::Txn(txn) => cited.push(*txn),
+            Witness::Write(..) if S::READS_SHOW_ORDER => {}
+            Witness::Write(key, value) => {
+                cited.extend(history.keys[key].writes.get(value).map(|write| write.txn))
+            }
+            Witness::Read(..) if !S::READS_SHOW_ORDER => {}
+            Witness::Read(key, value) => cited.extend(first_reader(history, key, value, &cited)),
+        }
+    }
+    // Only a read shows that a transaction without an answer took effect.
+    for txn in members.iter().filter(|txn| history.txns[**txn].status == TxnStatus::Info) {
+        let readers = history.steps[*txn].iter().filter_map(|step| match step {
+            Step::Write { key, value } => first_reader(history, key, value, &cited),
+            Step::Read { .. } => None,
+        });
+        cited.extend(readers.min_by_key(|reader| (!cited.contains(reader), history.txns[*reader].completed)));
+    }
+    let citation = Citation::of(invoked(&offending)).with_all(cited.iter().map(invoked));
+    match &anomaly.cycle {
+        Some(cycle) => {
+            citation.with_proof(Proof::Cycle(cycle.clone()), members.iter().map(invoked).collect())
+        }
+        None => citation,
+    }
+}
+
+/// Cites the transactions that write `value` to `key`.
+pub(super) fn cite_writers<S: Store>(history: &History<'_, S>, key: &Value, value: &Value) -> Citation {
+    let write = Step::Write { key: key.clone(), value: value.clone() };
+    let writers = history.txns.iter().zip(&history.steps).filter(|(_, steps)| steps.contains(&write));
+    Citation::default().with_all(writers.take(2).map(|(txn, _)| txn.invoked)).about_key(key.clone())
+}
+
+fn last_acknowledged<S: Store>(history: &History<'_, S>, txns: &[usize]) -> usize {
+    let last = txns.iter().max_by_key(|txn| history.txns[**txn].acknowledged_at());
+    *last.expect("an anomaly has a transaction")
+}
+
+/// Returns a transaction that read `value` in `key`: one of `cited` if possible, otherwise the first to end.
+fn first_reader<S: Store>(
+    history: &History<'_, S>,
+    key: &Value,
+    value: &Value,
+    cited: &[usize],
+) -> Option<usize> {
+    let reads = history.keys.get(key)?.reads.iter().filter(|read| mentions(&read.seen, value));
+    reads.map(|read| read.txn).min_by_key(|txn| (!cited.contains(txn), history.txns[*txn].completed))
+}
