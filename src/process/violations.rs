@@ -169,8 +169,10 @@ impl MaelstromBehaviour {
                 ". Maelstrom then does not know whether the operation happened"
             }
             MaelstromBehaviour::Mutes => ". After that, Maelstrom ignores all further output of this node",
-            MaelstromBehaviour::Aborts => ". Maelstrom aborts such a test without a result",
-            MaelstromBehaviour::Undetected | MaelstromBehaviour::NotApplicable => "",
+            // The verdict line says that Maelstrom would abort.
+            MaelstromBehaviour::Aborts
+            | MaelstromBehaviour::Undetected
+            | MaelstromBehaviour::NotApplicable => "",
         }
     }
 }

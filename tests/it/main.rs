@@ -22,6 +22,7 @@ mod differential;
 mod digests;
 mod disks;
 mod epidemic;
+mod evidence;
 mod explore;
 mod fault_tolerance;
 mod flood;

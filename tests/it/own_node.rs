@@ -157,6 +157,11 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
     for part in ["known_after (ms)", "auction: missed bid", "n2: raised 980985"] {
         assert!(told.contains(part), "{part}: {told}");
     }
+    let told = run(&format!("test {load} --settle 0.001 --latency 10000 --json"));
+    assert!(
+        told.contains(r#""request_text": "highest""#) && told.contains(r#""request_text": "bid "#),
+        "{told}"
+    );
     let told = run(&format!("test {load} --html page.html"));
     assert!(told.contains("PASS") && told.contains("known_after"), "{told}");
     let page = std::fs::read_to_string(folder.path().join("page.html")).unwrap();

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::id::{Members, NodeId};
+use crate::base::rounded::format_time;
 use crate::base::text::printable;
 use crate::base::time::Time;
 
@@ -121,7 +122,7 @@ pub(crate) struct Violation {
 impl Violation {
     fn new(name: &'static str, when: &str, time: Time, reason: &str) -> Violation {
         let colon = if reason.is_empty() { "" } else { ": " };
-        let reason = printable(reason);
+        let (reason, time) = (printable(reason), format_time(time));
         let text = format!("the invariant \"{name}\" does not hold {when} at {time}{colon}{reason}");
         Violation { name, text }
     }

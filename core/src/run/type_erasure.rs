@@ -590,9 +590,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(
-        expected = "\"no node has more than 5 values\" does not hold after the event at 0.010000005s"
-    )]
+    #[should_panic(expected = "\"no node has more than 5 values\" does not hold after the event at 0.010 s")]
     fn a_manual_cluster_checks_invariants() {
         let mut cluster = Cluster::<Shout>::new(2).latency(ms(10)).start();
         (0..6).for_each(|value| {

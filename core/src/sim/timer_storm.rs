@@ -7,6 +7,7 @@ use std::fmt;
 
 use super::Sim;
 use crate::base::id::NodeId;
+use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
@@ -55,6 +56,7 @@ pub(crate) struct TimerStorm {
 impl fmt::Display for TimerStorm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let TimerStorm { at, node, delay, projected, max_events } = *self;
+        let at = format_time(at);
         write!(
             f,
             "timer storm: at {at}, {node} keeps setting a timer for {delay}. At this pace the run needs at least {:.1e} more timers, and max_events is \

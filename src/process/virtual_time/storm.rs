@@ -4,6 +4,7 @@
 use rumormill_core::internal::{count_in_flight, for_each_undelivered};
 
 use crate::base::id::NodeId;
+use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
 use crate::node::ClusterState as _;
 use crate::process::external_node::{Body, ExternalNode};
@@ -77,7 +78,7 @@ impl MessageStormLimit {
         let text = format!(
             "message storm: at {}, more than {} MiB of messages are in flight or wait for a paused node, which is the limit; {sender} sent {} \
              MiB of them. Send fewer or shorter messages, or wait for replies",
-            sim.now(),
+            format_time(sim.now()),
             MAX_BYTES_IN_FLIGHT >> 20,
             bytes >> 20
         );
@@ -100,6 +101,7 @@ impl MessageStormLimit {
         } else {
             return None;
         };
+        let now = format_time(now);
         let text = format!(
             "message storm: at {now}, {exceeded_limit}, which is the limit for this number of nodes and requests. Look for a message that nodes \
              forward or answer although they have seen it before"
