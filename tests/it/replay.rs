@@ -60,14 +60,13 @@ fn events_can_be_limited_to_a_window_and_a_node() {
 
         4 of 29 events
 
-        FAIL (as expected)  Value 3 was acknowledged, but is not in the final read of
-              n2; it never arrived there, after a partition for 1 s.
+        FAIL (as expected)  n0 acknowledged value 3, but n2 never got it,
+              after a partition for 1 s.
               line: flood under broadcast, 3 nodes, seed 5
               strict verdict fail (decisive); Maelstrom says pass,
               since it looks for a value only in the last read, not in the final read of
               every node
-          - value 3 was acknowledged, but is not in the final read of n2;
-            it never arrived there
+          - n0 acknowledged value 3, but n2 never got it
             value 3: c0 sent it to n0 at 1.000s; it reached 2 of 3 nodes, all but n2
               last message dropped: n1 to n2, sent at 1.010s: the link was cut by
                 faults[0], a partition

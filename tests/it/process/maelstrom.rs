@@ -87,7 +87,7 @@ fn mistakes_that_maelstrom_refuses_are_reported_with_their_effect() {
     for (mistake, expected) in [
         ("extra-key", "Maelstrom then does not know whether the operation happened"),
         ("blank", "After that, Maelstrom ignores all further output of this node"),
-        ("exit", "Maelstrom aborts such a test without a result"),
+        ("exit", "Maelstrom would have aborted"),
     ] {
         let output = run_faulty(mistake, &[]);
         assert!(output.code == 1 && output.contains(expected), "{mistake}: {output:?}");
