@@ -10,8 +10,8 @@ pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
 pub use crate::run::summary::programs::{
     MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents, format_stderr_tail,
 };
-pub use crate::run::warnings::WarningTopic;
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
+pub use crate::run::warnings::WarningTopic;
 use crate::scenario::document::Document;
 pub use crate::scenario::saved_program::SavedProgram;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};

@@ -188,7 +188,7 @@ impl ViolationLog {
                 }
             }
             None => {
-                let text = format!("{node}, {}: {text}", format_time(time));
+                let text = format!("at {}, {node} {text}", format_time(time));
                 self.0.push(ViolationGroup {
                     kind,
                     nodes: vec![node],

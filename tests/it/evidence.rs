@@ -198,7 +198,7 @@ for line in sys.stdin:
             let cited = &wrong["operations"][0];
             let trace: Vec<Json> =
                 workspace.read("t.jsonl").lines().map(|line| line.parse().unwrap()).collect();
-            let invocation = trace.iter().find(|line| line["op"] == cited["op"]).unwrap();
+            let invocation = trace.iter().find(|line| line["operation"] == cited["operation"]).unwrap();
             assert_eq!((&invocation["body"], &cited["node"]), (&cited["request"], &json!("n1")), "{time}");
             let stored =
                 &trace.last().unwrap()["result"]["problems"][wrong["problem"].as_u64().unwrap() as usize];

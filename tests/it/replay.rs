@@ -125,7 +125,7 @@ fn a_saved_trace_is_compared_event_by_event() {
     let failing = ["replay", "line.json", "--against", "kept", "--set", "expect.verdict=pass"];
     let output = workspace.run_verbose(failing);
     assert!(
-        output.code == 0 && output.contains("\nFAIL  Value 3 "),
+        output.code == 0 && output.contains("\nFAIL  n0 acknowledged value 3,"),
         "the verdict is not what was asked: {output:?}"
     );
 

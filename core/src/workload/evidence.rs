@@ -48,7 +48,7 @@ impl Evidence {
 #[non_exhaustive]
 pub struct CitedOperation {
     /// The number of the operation in traces: its position among the planned operations, which the final requests follow.
-    #[serde(rename = "op")]
+    #[serde(rename = "operation")]
     pub index: usize,
     /// The client that sent the request.
     #[serde(with = "client_name")]

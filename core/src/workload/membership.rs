@@ -185,6 +185,6 @@ mod tests {
         let history = [Entry { client, node, request, phase: Phase::Final, invoked, completed, outcome }];
         let members = Members::all(1);
         let liveness = NodeLiveness::new(&[], &history, &Log::default(), &members);
-        assert_eq!(agreement::check(&history, &liveness, &[]).ghost_count, 1);
+        assert_eq!(agreement::check(&history, &liveness, &[], &RunContext::new(&members)).ghost_count, 1);
     }
 }
