@@ -9,6 +9,7 @@ use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
 pub use crate::run::summary::programs::{
     MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents, format_stderr_tail,
+    looks_like_error,
 };
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
 pub use crate::run::warnings::WarningTopic;

@@ -17,7 +17,9 @@ use super::line::MAX_EXCERPT_BYTES;
 use super::process_handle::ProcessHandle;
 use super::rate_limit::{LineAction, OutputRateLimiter};
 use super::semaphore::{Permit, Semaphore};
-use super::stderr::{Destination, copy_stderr, looks_like_error};
+use rumormill_core::internal::looks_like_error;
+
+use super::stderr::{Destination, copy_stderr};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, clean_log_line, decode_log_line,
-    describe_left_out,
+    describe_left_out, looks_like_error,
 };
 
 use crate::base::id::NodeId;
@@ -224,12 +224,6 @@ impl StderrLog {
 
 fn to_texts(lines: &[Vec<u8>]) -> Vec<String> {
     lines.iter().map(|line| clean_log_line(&decode_log_line(line))).collect()
-}
-
-/// Returns whether a line of stderr looks like the cause of an error. Indented lines do not count: they belong to stack traces.
-pub(super) fn looks_like_error(line: &str) -> bool {
-    let is_indented = line.starts_with([' ', '\t']);
-    !is_indented && ["panic", "Error", "Exception", "fatal", "error:"].iter().any(|word| line.contains(word))
 }
 
 /// Returns the line of a log that names the cause of a program's exit.

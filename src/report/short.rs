@@ -17,6 +17,7 @@ use crate::workload::Verdict;
 mod failure;
 mod figures;
 mod pass;
+mod programs;
 mod seeds;
 
 pub(crate) use failure::Findings;

@@ -112,7 +112,7 @@ fn a_lost_datagram_is_shrunk_drawn_and_replayed() {
     );
     let value = line(&output, "was acknowledged").split_whitespace().nth(2).unwrap().to_owned();
     assert!(line(&output, "cut by fault 0").contains(&format!("udp:7000 {value}")), "{output:?}");
-    let replayed = workspace.shell(line(&output, "replay").trim_start_matches("replay"));
+    let replayed = workspace.shell_verbose(output.row("replay"));
     assert_eq!(line(&replayed, "digest"), line(&output, "digest"));
 }
 

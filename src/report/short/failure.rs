@@ -9,7 +9,7 @@ use super::pass::warning_rows;
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
 use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
-use crate::base::text::{format_count, printable, truncate_chars};
+use crate::base::text::{format_count, truncate_chars};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::report::{FIXED_BUG_ADVICE, Report, describe_missed_bounds, sentence, warnings};
 use crate::run::Summary;
@@ -72,11 +72,6 @@ impl Report<'_> {
             && !self.is_small_run()
     }
 
-    /// Returns whether a program has exited, or did not start.
-    pub(crate) fn has_crash(&self) -> bool {
-        self.summary.aborts
-    }
-
     pub(crate) fn seed(&self) -> u64 {
         self.scenario.seed
     }
@@ -84,10 +79,10 @@ impl Report<'_> {
     /// Returns the short report of a run that is not a [plain pass](Report::is_plain_pass).
     pub(crate) fn failure_text(&self, terminal: Terminal, findings: &Findings<'_>) -> String {
         let is_small = self.is_small_run() || findings.shrunk_from.is_some();
-        let excerpt = self.format_stderr(terminal);
+        let excerpt = self.quote_program(terminal);
         // A missed bound has no evidence. The stderr of a crashed program says more than a part of a large run.
         let is_drawn = match self.summary.verdict {
-            Verdict::Fail => is_small || excerpt.is_empty(),
+            Verdict::Fail => is_small || !self.has_crash(),
             Verdict::Pass | Verdict::Unknown => findings.shrunk_from.is_some(),
         };
         let diagram = findings.diagram.filter(|_| is_drawn).map_or_else(String::new, |draw| {
@@ -110,7 +105,10 @@ impl Report<'_> {
         let name =
             if self.summary.verdict == Verdict::Fail { name_problem(self.summary) } else { String::new() };
         let heading = join_facts([count, name, describe_subject(self.scenario), seed]);
-        let (origin, sentence) = (self.describe_origin(findings), self.describe_first_problem());
+        let (origin, sentence) = (
+            self.describe_origin(findings),
+            self.describe_crashes().unwrap_or_else(|| self.describe_first_problem()),
+        );
         if diagram.is_empty() && excerpt.is_empty() {
             screen.verdict_with_sentence(
                 verdict,
@@ -131,10 +129,10 @@ impl Report<'_> {
         for step in self.steps_of_first_problem().iter().take(MAX_STEPS) {
             screen.row("because", &step.text);
         }
-        for text in self.missed_expectations(findings) {
+        for text in self.missed_expectations() {
             screen.marked_row(Style::Bad, "expected", &text);
         }
-        screen.add_rows(self.other_problems_row());
+        screen.add_rows(self.other_problems_row().or_else(|| self.other_crash_row()));
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
         screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
@@ -224,11 +222,11 @@ impl Report<'_> {
     }
 
     /// Describes each expectation that the scenario states and the run misses, in words that continue "expected".
-    fn missed_expectations(&self, findings: &Findings<'_>) -> Vec<String> {
+    fn missed_expectations(&self) -> Vec<String> {
         let (expect, verdict) = (&self.scenario.expect, self.summary.verdict);
         let mut texts = Vec::new();
         if let Some(expected) =
-            expect.verdict.filter(|expected| *expected != verdict && findings.seeds.is_none())
+            expect.verdict.filter(|expected| *expected != verdict && *expected != Verdict::Pass)
         {
             let advice =
                 if (expected, verdict) == (Verdict::Fail, Verdict::Pass) { FIXED_BUG_ADVICE } else { "" };
@@ -263,12 +261,6 @@ impl Report<'_> {
             Verdict::Fail => warnings::about_nodes(self.summary),
             Verdict::Pass | Verdict::Unknown => warnings::by_importance(self.summary),
         })
-    }
-
-    /// Formats what the programs wrote to stderr before they ended. Returns "" if there is nothing.
-    fn format_stderr(&self, _: Terminal) -> String {
-        let story = self.summary.stories.first().filter(|_| self.summary.aborts);
-        story.iter().flat_map(|story| story.lines()).map(|line| format!("  {}\n", printable(line))).collect()
     }
 }
 

@@ -35,7 +35,7 @@ fn it_reports_the_fewest_deviations_and_saves_the_first_failure() {
         settle          1s after the storm
     "#]]
     .assert_eq(&output.stdout[..output.stdout.find("written").unwrap()]);
-    let again = workspace.run(output.row("replay").split(' ').skip(1));
+    let again = workspace.run_verbose(output.row("replay").split(' ').skip(1));
     assert!(again.code == 1 && again.contains("deviations: 2 x lose"), "{again:?}");
     let told = workspace.run(["replay", output.row("written")]);
     assert!(told.contains("deviation     deviation 1, lose n0 -> n2 at 0.000s"), "{told:?}");

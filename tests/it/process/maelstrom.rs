@@ -322,7 +322,7 @@ fn verdicts(output: &CommandOutput) -> (String, i32, String, String) {
 fn headline_exit_code_and_map_agree() {
     let simulated = |more: &[&str]| {
         let test = ["test", "--time-limit", "5", "--node-count", "3", "--edn"];
-        Workspace::new().run(test.iter().chain(more).copied())
+        Workspace::new().run_verbose(test.iter().chain(more).copied())
     };
     let cut = ["--nemesis", "partition", "--nemesis-interval", "30", "--profile", "maelstrom"];
     let forgets = ["-w", "broadcast", "--set", "protocol.gossip.anti_entropy=null", "--settle", "1"];

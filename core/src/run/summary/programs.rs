@@ -80,6 +80,12 @@ impl ProgramError {
     }
 }
 
+/// Returns whether a line of stderr looks like the cause of an error. Indented lines do not count: they belong to stack traces.
+pub fn looks_like_error(line: &str) -> bool {
+    let is_indented = line.starts_with([' ', '\t']);
+    !is_indented && ["panic", "Error", "Exception", "fatal", "error:"].iter().any(|word| line.contains(word))
+}
+
 /// Formats the last lines on stderr, if there are several. `owner` is a possessive, such as "n0's" or "its".
 pub fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
     (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
