@@ -64,6 +64,8 @@ mod saved;
 mod scenario;
 mod scenarios;
 mod services;
+#[cfg(unix)]
+mod short_reports;
 mod shrink;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod sockets;

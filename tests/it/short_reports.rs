@@ -1,0 +1,230 @@
+//! The short reports of `run`, `test` and `shrink`: what they say, what they leave out, and how long they get.
+
+use expect_test::expect;
+
+use crate::program::{CommandOutput, TRACING, Workspace, program, skip_without};
+use crate::support::{few_or_many, root};
+
+/// Options of `test` under which gossip loses values in some seeds.
+const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";
+
+/// A node for `echo` that logs each request. With the argument `wrong` it answers wrongly, and with `crash` it raises an exception.
+const NODE: &str = r#"
+import json, sys
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "echo":
+        print("using the cache", file=sys.stderr, flush=True)
+        if sys.argv[1] == "crash":
+            sys.exit("Traceback:\n  in handle\nKeyError: \x1b[2J" + message["dest"])
+        if sys.argv[1] == "prints":
+            print("got one", flush=True)
+        reply["echo"] = "cached" if sys.argv[1] == "wrong" else body["echo"]
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+"#;
+
+fn run(workspace: &Workspace, line: &str) -> CommandOutput {
+    workspace.run(line.split_whitespace())
+}
+
+fn run_in_columns(workspace: &Workspace, columns: usize, line: &str) -> CommandOutput {
+    workspace.shell(&format!("COLUMNS={columns} \"$RUMORMILL\" {line}"))
+}
+
+/// Returns all that a command prints, with the program's name in place of its path.
+fn text(output: &CommandOutput) -> String {
+    format!("{}{}", output.stdout, output.stderr).replace(program().to_str().unwrap(), "rumormill")
+}
+
+fn line_count(output: &CommandOutput) -> usize {
+    text(output).lines().count()
+}
+
+#[test]
+fn a_pass_shows_only_what_is_unusual() {
+    expect![[""]].assert_eq(&text(&run(&Workspace::new(), "run quickstart")));
+    let seeds = "test -w broadcast --time-limit 5 --nemesis partition --nemesis-interval 1 --seeds 0..10";
+    expect![[""]].assert_eq(&text(&run(&Workspace::new(), seeds)));
+}
+
+#[test]
+fn a_pass_of_any_workload_has_at_most_8_lines() {
+    let workloads = "echo unique-ids broadcast g-set g-counter pn-counter lin-kv txn-list-append txn-rw-register kafka membership";
+    for workload in workloads.split(' ') {
+        for (columns, seeds) in [(100, "--seed 1"), (80, "--seeds 0..3")] {
+            let faults = "--nemesis partition,pause,flaky,slow --nemesis-interval 2 --bytes";
+            let line =
+                format!("test -w {workload} --time-limit 4 --node-count 3 --settle 30 {faults} {seeds}");
+            let output = run_in_columns(&Workspace::new(), columns, &line);
+            assert!(
+                output.stdout.starts_with("PASS  ") && output.stdout.lines().count() <= 8,
+                "{line}: {output:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_reports_of_built_in_scenarios_fit_a_screen() {
+    let slow = ["failure-detector", "mesh", "thousand-nodes"];
+    for file in std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path()) {
+        let name = file.file_stem().unwrap().to_str().unwrap();
+        if file.is_file() && (!slow.contains(&name) || few_or_many(0, 1) == 1) {
+            let output = Workspace::new().run(["run", name]);
+            let limit = if output.stdout.starts_with("PASS") { 8 } else { 30 };
+            assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");
+        }
+    }
+}
+
+#[test]
+fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
+    let scenario = r#"{ "name": "s", "nodes": 3, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "4s" } },
+        "faults": [{ "at": "0s", "fault": { "partition": "halves" } }, { "at": "0s", "for": "3500ms", "fault": { "crash": ["n0..n2"] } },
+                   { "at": "0s", "fault": { "cut": { "from": ["n0"], "to": ["n1"] } } }],
+        "nemesis": { "kinds": ["pause"], "interval": "1000s" }, "regions": { "nodes": { "a": "n0" } } }"#;
+    let workspace = Workspace::with("s.json", scenario);
+    let output = run(&workspace, "run s.json");
+    expect![[""]].assert_eq(&text(&output));
+    let shown = output.stdout.matches("  warning  ").count();
+    let all = run(&workspace, "run s.json --json").json()["warnings"].as_array().unwrap().len();
+    assert!(output.contains(&format!("--verbose has {} more warning", all - shown)), "{output:?}");
+}
+
+#[test]
+fn results_without_evidence_have_no_diagram() {
+    let workspace = Workspace::new();
+    let lines = [
+        r#"run quickstart --set expect={"time_to_all_max":"<1s","msgs_per_value":"<10"}"#,
+        "run quickstart --set expect.verdict=fail",
+        "test -w broadcast --rate 0",
+        "test -w broadcast --rate 0 --seeds 0..3",
+    ];
+    let outputs = lines.map(|line| run(&workspace, line));
+    assert_eq!(outputs.each_ref().map(|output| output.code), [1, 1, 2, 2]);
+    expect![[""]].assert_eq(&outputs.each_ref().map(text).join("\n"));
+}
+
+#[test]
+fn a_failure_begins_and_ends_with_its_verdict_and_can_be_repeated() {
+    for options in ["", "--seeds 0..10", "--shrink --budget 1h", "--seeds 0..10 --shrink --budget 1h"] {
+        let workspace = Workspace::new();
+        let output = run(&workspace, &format!("{LOSSY} {options}"));
+        let verdicts: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("FAIL  ")).collect();
+        assert!(output.stdout.starts_with("FAIL  ") && verdicts.len() == 2, "{output:?}");
+        assert!(verdicts[0].contains("value lost") && verdicts[1].contains("never got it"), "{output:?}");
+        let is_shrunk = options.contains("--shrink");
+        assert!(output.contains("╳") && line_count(&output) <= if is_shrunk { 30 } else { 25 }, "{output:?}");
+        assert_eq!(output.contains("add --shrink"), !is_shrunk, "{output:?}");
+        assert_eq!(output.row("saved").ends_with(".small.json"), is_shrunk, "{output:?}");
+        assert!(!output.contains("digest") && !output.contains("expected the verdict"), "{output:?}");
+        let again = workspace.shell(output.row("rerun"));
+        assert!(again.stdout.contains(verdicts[1]) && again.contains("╳"), "{again:?}");
+    }
+}
+
+#[test]
+fn an_unfinished_search_says_how_to_continue() {
+    let workspace = Workspace::new();
+    let output = run(&workspace, "shrink lossy-without-repair --budget 0s");
+    assert!(output.stdout.starts_with("FAIL  ") && output.contains("used up its budget"), "{output:?}");
+    let finished = workspace.shell(output.row("continue"));
+    assert!(finished.contains("to 1 request") && !finished.contains("continue"), "{finished:?}");
+}
+
+#[test]
+fn the_page_of_a_shrunk_failure_shows_the_small_run() {
+    for seeds in ["", "--seeds 0..3"] {
+        let workspace = Workspace::new();
+        let output = run(&workspace, &format!("{LOSSY} {seeds} --shrink --budget 1h --html page.html"));
+        let small = workspace.run(["run", output.row("saved"), "--json"]).json();
+        assert!(workspace.read("page.html").contains(small["digest"].as_str().unwrap()), "{output:?}");
+    }
+}
+
+#[test]
+fn text_wraps_at_the_width_of_the_terminal_but_commands_do_not() {
+    let workspace = Workspace::new();
+    for line in ["run quickstart", "run lossy-without-repair", "run two-losses"] {
+        for columns in [60, 170] {
+            let output = run_in_columns(&workspace, columns, line);
+            let is_command = |line: &str| line.contains(program().to_str().unwrap());
+            let fits = |line: &str| line.chars().count() <= columns || is_command(line);
+            assert!(output.stdout.lines().all(fits), "{output:?}");
+            let commands = |output: &CommandOutput| -> Vec<String> {
+                output.stdout.lines().filter(|line| is_command(line)).map(str::to_owned).collect()
+            };
+            assert_eq!(commands(&output), commands(&run(&workspace, line)));
+        }
+        assert_eq!(run_in_columns(&workspace, 1, line).code, 0);
+    }
+}
+
+#[test]
+fn colours_and_real_time_appear_only_where_they_are_wanted() {
+    let workspace = Workspace::new();
+    let plain = run(&workspace, "run two-losses").stdout;
+    let mut coloured = run(&workspace, "run two-losses --color always").stdout;
+    assert!(coloured.starts_with("\x1b[1;31mFAIL") && !plain.contains('\x1b') && !plain.contains("took"));
+    while let Some(start) = coloured.find('\x1b') {
+        coloured.replace_range(start..=start + coloured[start..].find('m').unwrap(), "");
+    }
+    assert_eq!(coloured, plain, "colours add nothing that the text does not say");
+    if cfg!(target_os = "linux") && !skip_without(&["script"]) {
+        let output = workspace.shell("NO_COLOR=1 script -qc '\"$RUMORMILL\" run two-losses' /dev/null");
+        assert!(output.row("took").ends_with(" s") && !output.stdout.contains("\x1b[1"), "{output:?}");
+    }
+}
+
+#[test]
+fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = Workspace::with("node.py", NODE);
+    let test = "test -w echo --node-count 3 --time-limit 2 --virtual --bin python3 -- node.py";
+    expect![[""]].assert_eq(&text(&run(&workspace, &format!("{test} crash"))));
+    let stray = run(&workspace, &format!("{test} prints"));
+    assert!(stray.stdout.starts_with("FAIL  stray output") && line_count(&stray) <= 25, "{stray:?}");
+}
+
+#[test]
+fn a_failure_shows_the_log_of_its_node_and_no_later_fault() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let scenario = r#"{ "name": "s", "nodes": 2, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "4s" } },
+        "faults": [{ "at": "3s", "for": "500ms", "fault": { "pause": ["n1"] } }] }"#;
+    let workspace = Workspace::with("node.py", NODE);
+    workspace.write("s.json", scenario);
+    let program = "--virtual --bin python3 -- node.py wrong";
+    let output = run(&workspace, &format!("run s.json {program}"));
+    assert!(output.contains("using the cache") && !output.contains("pause"), "{output:?}");
+    assert_eq!(output.stdout.matches("more like this").count(), 1, "{output:?}");
+    let verbose = run(&workspace, &format!("run s.json --verbose {program}"));
+    assert!(!verbose.contains("after a pause") && verbose.contains("pause n1"), "{verbose:?}");
+}
+
+#[test]
+fn a_failure_in_real_time_is_explained_too() {
+    if skip_without(&["python3"]) {
+        return;
+    }
+    let workspace = Workspace::with("node.py", NODE);
+    for seeds in ["--seed 0", "--seeds 0..2"] {
+        let test = format!(
+            "test -w echo --node-count 1 --time-limit 1 --settle 0 {seeds} --bin python3 -- node.py wrong"
+        );
+        let output = run(&workspace, &test);
+        assert!(
+            output.stdout.starts_with("FAIL  ") && output.contains("●") && line_count(&output) <= 25,
+            "{output:?}"
+        );
+        assert!(
+            output.row("rerun").contains("--seed 0") && output.row("next").contains("--virtual"),
+            "{output:?}"
+        );
+    }
+}
