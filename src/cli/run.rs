@@ -11,7 +11,7 @@ use super::load::LoadedScenario;
 use super::output_paths::check_conflicts;
 use super::page::{Html, RunPage};
 use super::progress::now;
-use super::shrink::{SMALL_RUN_HINT, draw_sequence_diagram};
+use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::RunArgs;
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, determinism, format_row, print};
@@ -63,9 +63,13 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
     let interrupt = Interrupt::install()?;
     let page_window = html.map(|_| Window::ALL);
-    let options =
-        RecordOptions { trace: args.trace.as_deref(), final_report: Some(loaded.overridden), page_window };
-    let TracedRun { summary, trace_result, recording } = run_traced(&loaded, options, &interrupt)?;
+    let options = RecordOptions {
+        trace: args.trace.as_deref(),
+        final_report: Some(loaded.overridden),
+        page_window,
+        wants_timeline: !args.json && !terminal.is_verbose(),
+    };
+    let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
     let difference =
@@ -96,11 +100,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &["--open"]));
             report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
         } else {
-            let diagram = |_| draw_sequence_diagram(loaded.protocol(), &loaded.scenario, &summary);
             let commands =
                 vec![Row::command("rerun", &loaded.command("run", &[])), next_step(&loaded, &report)];
             let findings =
-                Findings { diagram: Some(&diagram), remarks, commands, elapsed, ..Findings::default() };
+                Findings { timeline: timeline.as_ref(), remarks, commands, elapsed, ..Findings::default() };
             report.failure_text(terminal, &findings)
         };
         print(out, &text)?;

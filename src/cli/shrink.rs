@@ -3,14 +3,13 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
-
 use super::interrupt::Interrupt;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::now;
 use super::save::FailingRun;
 use super::tested_program::RunArgs;
+use super::tracing::record_timeline;
 use super::{CliResult, Exit, Failure, format_row, print};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable, wrapped};
@@ -19,8 +18,7 @@ use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::run::{Protocol, QuietPanics, Summary};
-use crate::scenario::Scenario;
+use crate::run::{Protocol, QuietPanics};
 
 mod search;
 
@@ -98,7 +96,7 @@ pub(super) fn write_page(protocol: &dyn Protocol, result: &ShrinkResult, html: &
     if html.html.is_none() {
         return Ok(());
     }
-    let note = &describe_in_full(protocol, result, Terminal::PIPE);
+    let note = &describe_search(result);
     let annotations = Annotations { note, ..Annotations::default() };
     rerun_for_page(protocol, &result.after.scenario, Overridden::No, &result.rerun_command, annotations, html)
 }
@@ -134,10 +132,10 @@ pub(super) fn describe_briefly(
         let tried = format_count(result.candidates_tried, "scenario");
         Row::warning(&format!("the search {reason} after {tried}, so a smaller failure may exist"))
     }));
-    let diagram = |_| draw_sequence_diagram(protocol, scenario, summary);
+    let timeline = record_timeline(protocol, scenario, summary);
     let shrunk_from = Some((&result.before.scenario, &result.before.summary));
     let Findings { seeds, elapsed, .. } = findings;
-    let findings = Findings { seeds, shrunk_from, diagram: Some(&diagram), remarks, commands, elapsed };
+    let findings = Findings { seeds, shrunk_from, timeline: timeline.as_ref(), remarks, commands, elapsed };
     Report::new(scenario, summary, Overridden::Yes, "").failure_text(terminal, &findings)
         + &format_unwritten(result)
 }
@@ -150,12 +148,8 @@ fn format_unwritten(result: &ShrinkResult) -> String {
     }
 }
 
-/// Returns the result of a search with all of its figures.
-pub(super) fn describe_in_full(
-    protocol: &dyn Protocol,
-    result: &ShrinkResult,
-    _terminal: Terminal,
-) -> String {
+/// Returns the kind of failure, the sizes before and after the search, and how the search ended.
+fn describe_search(result: &ShrinkResult) -> String {
     let size_rows = |run: &ScenarioRun| {
         [
             ("faults", run.fault_count().to_string()),
@@ -182,12 +176,19 @@ pub(super) fn describe_in_full(
         SearchEnd::Interrupted => ", then the search was interrupted; a smaller scenario may exist",
     };
     row("search", &format!("{} scenarios tried{outcome}", result.candidates_tried));
-    text.push('\n');
+    text
+}
+
+/// Returns the result of a search with all of its figures.
+pub(super) fn describe_in_full(protocol: &dyn Protocol, result: &ShrinkResult, terminal: Terminal) -> String {
+    const DIAGRAM_LINES: usize = 120;
+    let mut text = describe_search(result) + "\n";
     let ScenarioRun { scenario, summary } = &result.after;
     for problem in &summary.problems {
         text += &(wrapped(&format!("  - {}", printable(&problem.text)), 4) + "\n");
     }
-    let diagram = draw_sequence_diagram(protocol, scenario, summary);
+    let timeline = record_timeline(protocol, scenario, summary).unwrap_or_default();
+    let diagram = terminal.draw_diagram(&timeline, summary, DIAGRAM_LINES);
     text += &format!("\n{diagram}\n{}", format_row("digest", &summary.digest.to_string()));
     if result.write_result.is_err() {
         return text + &format_unwritten(result);
@@ -198,16 +199,4 @@ pub(super) fn describe_in_full(
         .continue_command
         .as_ref()
         .map_or_else(String::new, |command| format_row("continue", command))
-}
-
-/// Repeats a failing run, and returns the sequence diagram of its first problem.
-pub(super) fn draw_sequence_diagram(
-    protocol: &dyn Protocol,
-    scenario: &Scenario,
-    summary: &Summary,
-) -> String {
-    let focus = Focus::new(summary.evidence(), &summary.problems);
-    let mut timeline = Timeline::focused(&focus);
-    protocol.run(scenario, None, Some(&mut timeline));
-    draw_diagram(&timeline, &focus, DiagramStyle { lines: 19, ..DiagramStyle::default() })
 }

@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Focus, Timeline};
 
 use super::Failure;
 use super::interrupt::{Interrupt, WorkerOutput};
@@ -16,6 +16,7 @@ use crate::sim::{MultiObserver, Observer};
 use crate::watch::recording::{Recorder, Recording};
 use crate::watch::trace::{FORMAT, Header, Tracer};
 use crate::watch::transcript::Window;
+use crate::workload::Verdict;
 
 /// What to record of a run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -27,6 +28,8 @@ pub(super) struct RecordOptions<'a> {
     pub(super) final_report: Option<Overridden>,
     /// If `Some`, the run is recorded in memory for an HTML page. The contents of messages are kept only within this window.
     pub(super) page_window: Option<Window>,
+    /// Whether a run that fails gets a timeline, for the diagram of a short report.
+    pub(super) wants_timeline: bool,
 }
 
 /// A finished run. An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
@@ -34,6 +37,7 @@ pub(super) struct TracedRun {
     pub(super) summary: Summary,
     pub(super) trace_result: Result<(), Failure>,
     pub(super) recording: Option<Recording>,
+    pub(super) timeline: Option<Timeline>,
 }
 
 /// Runs a scenario in virtual time, and records what `options` asks for. After an interrupt, the trace keeps the events so far.
@@ -54,13 +58,16 @@ pub(super) fn run_with_requests(
     mut requests: Option<ExplicitRecorder>,
     interrupt: &Interrupt,
 ) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
-    let RecordOptions { trace, final_report, page_window } = options;
+    let RecordOptions { trace, final_report, page_window, wants_timeline } = options;
     let mut draft = trace.map(open_draft).transpose()?;
     let (scenario, is_traced) = (scenario.clone(), draft.is_some());
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(Recorder::for_page);
+        // Repeating a run of an external program takes long. A built-in protocol is faster without an observer, and most runs pass.
+        let mut timeline = (wants_timeline && scenario.program.is_some()).then(Timeline::default);
         let mut observers = combine_observers(&mut tracer, &mut recorder);
+        observers.0.extend(timeline.as_mut().map(|timeline| timeline as &mut dyn Observer));
         observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
         let summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
@@ -69,7 +76,17 @@ pub(super) fn run_with_requests(
         }
         // Passing lines to the writing thread cannot fail. File errors come back in `write_result` below.
         _ = tracer.map(Tracer::finish);
-        (summary, recorder.map(Recorder::finish), requests.map(|requests| requests.finish(&scenario)))
+        let timeline = match timeline {
+            _ if !wants_timeline || summary.verdict != Verdict::Fail => None,
+            Some(timeline) if timeline.is_complete() => Some(timeline),
+            partial => record_timeline(protocol, &scenario, &summary).or(partial),
+        };
+        (
+            summary,
+            recorder.map(Recorder::finish),
+            timeline,
+            requests.map(|requests| requests.finish(&scenario)),
+        )
     };
     let mut sink = io::sink();
     let out = draft.as_mut().map_or(&mut sink as &mut dyn Write, |draft| draft);
@@ -80,7 +97,7 @@ pub(super) fn run_with_requests(
         }
         (None, _) | (_, None) => Ok(()),
     };
-    let Some((summary, recording, explicit)) = result else {
+    let Some((summary, recording, timeline, explicit)) = result else {
         let trace_note = match (trace, trace_result) {
             (Some(path), Ok(())) => format!("; the events until then are in {}", path.display()),
             (_, Err(failure)) => format!("\n{}", failure.text),
@@ -88,7 +105,17 @@ pub(super) fn run_with_requests(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
-    Ok((TracedRun { summary, trace_result, recording }, explicit))
+    Ok((TracedRun { summary, trace_result, recording, timeline }, explicit))
+}
+
+/// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
+pub(super) fn record_timeline(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> Option<Timeline> {
+    let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
+    (protocol.run(scenario, None, Some(&mut timeline)).digest == summary.digest).then_some(timeline)
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

@@ -1,12 +1,14 @@
 //! Text for a terminal: its width, its colours, and the lines that short reports are made of.
 //!
-//! This module knows no run and no command. It escapes the text that it is given, so that text of users stays text.
+//! This module knows no command. It escapes the text that it is given, so that text of users stays text.
 
+use rumormill_core::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
 use unicode_width::UnicodeWidthStr as _;
 
 use super::ColourMode;
 use super::sentence::trim_decimal_zeros;
 use crate::base::text::printable;
+use crate::run::Summary;
 use crate::workload::Verdict;
 
 /// Width of output that does not go to a terminal, in columns.
@@ -58,6 +60,16 @@ impl Terminal {
 
     pub(crate) fn is_verbose(self) -> bool {
         self.detail == Detail::Verbose
+    }
+
+    /// Draws the events that explain the first problem of a run, in about this many lines.
+    pub(crate) fn draw_diagram(self, timeline: &Timeline, summary: &Summary, lines: usize) -> String {
+        let colour = match self.colours {
+            ColourMode::Colour => Colour::Ansi,
+            ColourMode::Plain => Colour::Plain,
+        };
+        let focus = Focus::new(summary.evidence(), &summary.problems);
+        draw_diagram(timeline, &focus, DiagramStyle { width: self.width, lines, colour })
     }
 
     /// Returns `text` in the colour of `style`, if colours are on.

@@ -44,9 +44,27 @@ fn line_count(output: &CommandOutput) -> usize {
 
 #[test]
 fn a_pass_shows_only_what_is_unusual() {
-    expect![[""]].assert_eq(&text(&run(&Workspace::new(), "run quickstart")));
+    expect![[r#"
+        PASS  quickstart · gossip · broadcast · 25 nodes · seed 7
+              All 96 values reached all 25 nodes. Everything in `expect` holds.
+
+          time to all  median 606 ms · max 5.96 s
+          messages     71.7 per value · 364 lost · 301 dropped at cut links
+          faults       n0..n11 cut off from 5 s to 9 s
+          more         add --verbose, or see it: rumormill view quickstart --open
+    "#]]
+    .assert_eq(&text(&run(&Workspace::new(), "run quickstart")));
     let seeds = "test -w broadcast --time-limit 5 --nemesis partition --nemesis-interval 1 --seeds 0..10";
-    expect![[""]].assert_eq(&text(&run(&Workspace::new(), seeds)));
+    expect![[r#"
+        PASS  10 of 10 seeds · gossip · broadcast · 5 nodes
+              A bug that shows in 27.8 % of the seeds or more would have been found (95 % sure).
+
+          faults       messages dropped at cut links in all 10 seeds
+          time to all  slowest value: 2.03 s in the median seed, 3.01 s in the worst
+          messages     15.6 per value in the median seed, 17.8 in the worst
+          more         add --verbose for all figures
+    "#]]
+    .assert_eq(&text(&run(&Workspace::new(), seeds)));
 }
 
 #[test]
@@ -72,7 +90,7 @@ fn the_reports_of_built_in_scenarios_fit_a_screen() {
     for file in std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path()) {
         let name = file.file_stem().unwrap().to_str().unwrap();
         if file.is_file() && (!slow.contains(&name) || few_or_many(0, 1) == 1) {
-            let output = Workspace::new().run(["run", name]);
+            let output = Workspace::new().run(["run".as_ref(), file.as_os_str()]);
             let limit = if output.stdout.starts_with("PASS") { 8 } else { 30 };
             assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");
         }
@@ -87,7 +105,17 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
         "nemesis": { "kinds": ["pause"], "interval": "1000s" }, "regions": { "nodes": { "a": "n0" } } }"#;
     let workspace = Workspace::with("s.json", scenario);
     let output = run(&workspace, "run s.json");
-    expect![[""]].assert_eq(&text(&output));
+    expect![[r#"
+        PASS  s · echo · 3 nodes · seed 0
+              All 3 answers of the 3 nodes are right.
+          warning   only 3 of 19 operations had a result; 16 requests arrived while the node was down. The
+                    verdict covers only these
+          warning   faults[0] (partition) had no effect: the nodes send each other no messages
+          warning   faults[2] (cut) had no effect: the nodes send each other no messages (--verbose has 2
+                    more warnings)
+          requests  3 ok · 16 without an answer
+    "#]]
+    .assert_eq(&text(&output));
     let shown = output.stdout.matches("  warning  ").count();
     let all = run(&workspace, "run s.json --json").json()["warnings"].as_array().unwrap().len();
     assert!(output.contains(&format!("--verbose has {} more warning", all - shown)), "{output:?}");
@@ -104,7 +132,37 @@ fn results_without_evidence_have_no_diagram() {
     ];
     let outputs = lines.map(|line| run(&workspace, line));
     assert_eq!(outputs.each_ref().map(|output| output.code), [1, 1, 2, 2]);
-    expect![[""]].assert_eq(&outputs.each_ref().map(text).join("\n"));
+    expect![[r#"
+        FAIL (2 expectations are not met)  quickstart · gossip · broadcast · 25 nodes · seed 7
+              All 96 values reached all 25 nodes.
+
+          expected  msgs_per_value < 10, but it is 71.7
+          expected  time_to_all_max < 1s, but it is 5.96 s
+          rerun     rumormill run quickstart --seed 7 --set 'expect={"time_to_all_max":"<1s","msgs_per_value":"<10"}'
+          next      rumormill shrink quickstart --seed 7 --set 'expect={"time_to_all_max":"<1s","msgs_per_value":"<10"}'
+
+        PASS (a failure was expected)  quickstart · gossip · broadcast · 25 nodes · seed 7
+              All 96 values reached all 25 nodes.
+
+          expected  the verdict fail, but it is pass. If you fixed the bug, change `expect` in the file to {
+                    "verdict": "pass" }; the scenario is then a regression test
+          rerun     rumormill run quickstart --seed 7 --set expect.verdict=fail
+          more      `view` in place of `run` draws it; `replay` lists every event; --verbose has all figures
+
+        UNKNOWN  gossip · broadcast · 5 nodes · seed 0
+                 This run proves nothing: no value from a client was acknowledged, so there is nothing to
+                 judge.
+
+          saved  failures/broadcast-gossip-seed-0.json
+          rerun  rumormill test -w broadcast --rate 0 --seed 0
+          next   add --verbose for all figures
+
+        UNKNOWN  3 of 3 seeds · gossip · broadcast · 5 nodes
+                 This is seed 0. This run proves nothing: no value from a client was acknowledged, so there
+                 is nothing to judge.
+
+          rerun  rumormill test -w broadcast --rate 0 --seed 0
+    "#]].assert_eq(&outputs.each_ref().map(text).join("\n"));
 }
 
 #[test]
@@ -185,7 +243,23 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
     }
     let workspace = Workspace::with("node.py", NODE);
     let test = "test -w echo --node-count 3 --time-limit 2 --virtual --bin python3 -- node.py";
-    expect![[""]].assert_eq(&text(&run(&workspace, &format!("{test} crash"))));
+    expect![[r#"
+        FAIL  node exited · python3 · echo · 3 nodes · seed 0
+
+          n0 exited with status 1 at 0.348 s. It last received:
+            {"id":3,"src":"c0","dest":"n0","body":{"type":"echo","echo":"Please echo 97","msg_id":1}}
+          Its stderr ends with:
+            using the cache
+            Traceback:
+              in handle
+            KeyError: n0
+
+        FAIL  All 3 nodes exited with this error.
+
+          saved  failures/echo-python3-seed-0.json
+          rerun  rumormill test -w echo --node-count 3 --time-limit 2 --virtual --bin python3 --seed 0 -- node.py crash
+          next   add --log-stderr for all that the nodes write, or --shrink for the smallest such run
+    "#]].assert_eq(&text(&run(&workspace, &format!("{test} crash"))));
     let stray = run(&workspace, &format!("{test} prints"));
     assert!(stray.stdout.starts_with("FAIL  stray output") && line_count(&stray) <= 25, "{stray:?}");
 }

@@ -11,7 +11,7 @@ use super::{ExploreScope, brief, left_out};
 use crate::base::text::{format_count, printable};
 use crate::cli::load::run_command;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
-use crate::cli::shrink::draw_sequence_diagram;
+use crate::cli::tracing::record_timeline;
 use crate::cli::{CliResult, Failure, format_row, print, save, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::report::Overridden;
@@ -115,6 +115,9 @@ fn missing_program_error(scope: &ExploreScope<'_>) -> String {
     )
 }
 
+/// Height of the diagram of a run that breaks the protocol, in lines.
+const DIAGRAM_LINES: usize = 19;
+
 /// Repeats a run to record its digest and its messages, and saves the scenario.
 fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
     let protocol = scope.loaded.protocol();
@@ -125,7 +128,8 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> Breaki
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
     scenario.expect.pin(summary.digest.to_string());
-    let diagram = draw_sequence_diagram(protocol, &scenario, &summary);
+    let timeline = record_timeline(protocol, &scenario, &summary).unwrap_or_default();
+    let diagram = Terminal::PIPE.draw_diagram(&timeline, &summary, DIAGRAM_LINES);
     let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));

@@ -26,13 +26,12 @@ impl VirtualTest<'_> {
         &self,
         failing: &mut FailingRun,
         report: &Report<'_>,
-        findings: Findings<'_>,
+        mut findings: Findings<'_>,
         out: &mut dyn Write,
     ) -> Result<FollowUp, Failure> {
         let saved = failing.save(self.interrupt);
         let repeatability = failing.check_repeatability(self.interrupt);
-        let remarks = repeatability.iter().filter_map(|repeatability| repeatability.to_row()).collect();
-        let mut findings = Findings { remarks, ..findings };
+        findings.remarks.extend(repeatability.iter().filter_map(|repeatability| repeatability.to_row()));
         let path = saved.as_ref().ok().filter(|_| self.args.shrink && repeatability.is_ok());
         let search_result = path.map(|path| self.shrink(failing, path)).transpose();
         findings.elapsed = now() - self.started_at;

@@ -16,11 +16,12 @@ use crate::cli::load;
 use crate::cli::page::{Annotations, rerun_for_page};
 use crate::cli::progress::{ProgressBar, now};
 use crate::cli::save::FailingRun;
-use crate::cli::shrink::draw_sequence_diagram;
+use crate::cli::tracing::RecordOptions;
 use crate::cli::{CliResult, Failure, format_row, print};
 use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
-use crate::report::terminal::Terminal;
+use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
+use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Column, Quantiles, distributions, in_json};
@@ -44,44 +45,83 @@ pub(super) fn test(test: &VirtualTest<'_>, seeds: Range<u64>, out: &mut dyn Writ
     let (stats, report) =
         (&tally.stats, SeedsReport { scenario: base, tally: &tally, columns, requested_runs });
     let scenario = with_seed(example.as_ref().map_or(seeds.start, |(seed, _)| *seed));
-    let mut failing = stats.first.as_ref().map(|_| FailingRun::new(protocol, &scenario));
     let complete = check_complete(stats, requested_runs);
-    let example = example.filter(|_| !args.json && !terminal.is_verbose());
-    let example =
-        example.as_ref().map(|(_, summary)| (summary, Report::new(&scenario, summary, Overridden::Yes, "")));
-    let follow_up = match (&example, &mut failing) {
-        (Some((summary, first_failure)), Some(failing)) if complete.is_ok() => {
-            let diagram = |_| draw_sequence_diagram(protocol, &scenario, summary);
-            let findings = Findings { seeds: Some(report), diagram: Some(&diagram), ..Findings::default() };
-            let follow_up = test.explain_failure(failing, first_failure, findings, out)?;
-            print(out, &format_requested_figures(args, terminal, report))?;
-            Some(follow_up)
+    let example = example.map(|(_, summary)| summary).filter(|_| !args.json && !terminal.is_verbose());
+    let FollowUp { status, has_small_page } = match example {
+        Some(summary) if complete.is_ok() && stats.first.is_some() => {
+            explain_first_failure(test, report, &scenario, &summary, out)?
         }
-        (example, failing) => {
-            let saved = failing.as_mut().map(|failing| failing.save(interrupt)).transpose();
-            let path = saved.as_ref().ok().and_then(Option::as_deref);
-            match example {
-                Some((_, example)) => test.report_without_follow_up(example, report, path, out)?,
-                None => print(out, &format_summary(args, terminal, report, path, now() - test.started_at))?,
-            }
-            print(out, &format_requested_figures(args, terminal, report))?;
-            match (failing, saved) {
-                (_, Err(error)) => Some(FollowUp { status: Err(error), has_small_page: false }),
-                (Some(failing), Ok(Some(path))) if complete.is_ok() => {
-                    Some(test.follow_up_in_full(failing, &path, out)?)
-                }
-                (_, Ok(_)) => None,
-            }
-        }
+        example => summarize(test, report, &scenario, example.as_ref(), out)?,
     };
-    let FollowUp { status, has_small_page } =
-        follow_up.unwrap_or(FollowUp { status: Ok(()), has_small_page: false });
+    print(out, &format_requested_figures(args, terminal, report))?;
     if complete.is_ok() && !has_small_page && !interrupt.is_set() {
         // The page shows the first failure, or else the first unknown verdict, or else the first seed.
         let replay = replay_command(scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
     status.and(complete).map(|()| stats.exit_code())
+}
+
+/// Prints the short report of seeds of which some fail. It explains the first one, whose run is `summary`.
+fn explain_first_failure(
+    test: &VirtualTest<'_>,
+    seeds: SeedsReport<'_>,
+    scenario: &Scenario,
+    summary: &Summary,
+    out: &mut dyn Write,
+) -> Result<FollowUp, Failure> {
+    let protocol = test.loaded.protocol();
+    // Seeds run without observers. The run for the diagram also serves to save the scenario, and to check that it is repeatable.
+    let options = RecordOptions { wants_timeline: !test.args.shrink, ..RecordOptions::default() };
+    let (run, mut failing) = match FailingRun::from_first_run(protocol, scenario, options, test.interrupt) {
+        Ok((run, failing)) => (Some(run), failing),
+        Err(_) => (None, FailingRun::new(protocol, scenario)),
+    };
+    let mut findings = Findings { seeds: Some(seeds), ..Findings::default() };
+    let summary = match &run {
+        Some(run) if run.summary.verdict == summary.verdict => {
+            findings.timeline = run.timeline.as_ref();
+            &run.summary
+        }
+        Some(run) => {
+            let text =
+                format!("not repeatable: a second run of this seed had the verdict {}", run.summary.verdict);
+            findings.remarks.push(Row::warning(&text));
+            summary
+        }
+        None => summary,
+    };
+    test.explain_failure(&mut failing, &Report::new(scenario, summary, Overridden::Yes, ""), findings, out)
+}
+
+/// Prints the result of all seeds without a diagram, and follows up on the first failure. `example` is given for a short report of seeds
+/// that do not all pass.
+fn summarize(
+    test: &VirtualTest<'_>,
+    seeds: SeedsReport<'_>,
+    scenario: &Scenario,
+    example: Option<&Summary>,
+    out: &mut dyn Write,
+) -> Result<FollowUp, Failure> {
+    let stats = &seeds.tally.stats;
+    let mut failing = stats.first.as_ref().map(|_| FailingRun::new(test.loaded.protocol(), scenario));
+    let saved = failing.as_mut().map(|failing| failing.save(test.interrupt)).transpose();
+    let path = saved.as_ref().ok().and_then(Option::as_deref);
+    match example {
+        Some(summary) => test.report_without_follow_up(
+            &Report::new(scenario, summary, Overridden::Yes, ""),
+            seeds,
+            path,
+            out,
+        )?,
+        None => print(out, &format_summary(test.args, test.terminal, seeds, path, now() - test.started_at))?,
+    }
+    match (&mut failing, path) {
+        (Some(failing), Some(path)) if stats.runs == seeds.requested_runs => {
+            test.follow_up_in_full(failing, path, out)
+        }
+        (_, _) => Ok(FollowUp { status: saved.map(drop), has_small_page: false }),
+    }
 }
 
 /// Returns the names of all figures that the outcome of a seed depends on.

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_core::internal::{ProblemKind, Timeline};
 
 use super::many_seeds::{self, SeedRun};
 use super::{Args, replay_command};
@@ -52,6 +52,7 @@ struct RealTimeTest<'a> {
 struct RecordedRun {
     summary: Summary,
     recording: Recording,
+    timeline: Timeline,
 }
 
 /// Runs the program in real time. `--seeds` runs many seeds in parallel and prints a summary. Otherwise the seeds run one after the
@@ -133,7 +134,9 @@ impl RealTimeTest<'_> {
         let mut recorder = Some(Recorder::for_page(Window::ALL));
         let new_traffic = || Traffic::new(members.id_count(), setup.network.regions.clone(), None);
         let mut traffic = self.loaded.scenario.measures_bytes().then(new_traffic);
+        let mut timeline = Timeline::default();
         let mut observers = tracing::combine_observers(tracer, &mut recorder);
+        observers.0.push(&mut timeline);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
@@ -168,7 +171,7 @@ impl RealTimeTest<'_> {
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
         let summary = summary
             .check_endless_messages(|| has_endless_chain(&recording, idle_since, members.present_count()));
-        Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording }))
+        Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording, timeline }))
     }
 
     /// Runs one seed, and prints its report. With a `log_seed`, the nodes log to the subfolder `seed-N` of `--logs`.
@@ -180,7 +183,7 @@ impl RealTimeTest<'_> {
         let mut tracer = tracing::begin_trace(trace, scenario)?;
         let result = self.run(seed, &program, &mut tracer)?;
         let out = &mut *tracing::choose_report_writer(trace, out);
-        let Some(RecordedRun { mut summary, recording }) = result else {
+        let Some(RecordedRun { mut summary, recording, timeline }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
             tracing::end_trace(tracer, trace, None)?;
             return Err(Failure::interrupted("interrupted; all nodes were stopped"));
@@ -193,7 +196,7 @@ impl RealTimeTest<'_> {
         let replay = replay_command(seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
         let text = self.args.format_report(&report, self.terminal, started_at);
-        print(out, &text.unwrap_or_else(|| self.explain_failure(&report, None, started_at)))?;
+        print(out, &text.unwrap_or_else(|| self.explain_failure(&report, &timeline, None, started_at)))?;
         print(out, &self.args.format_edn(&report))?;
         let report_summary = report.to_summary();
         let trace_result = tracing::end_trace(tracer, trace, Some((summary.ended, &report_summary)));
@@ -220,12 +223,12 @@ impl RealTimeTest<'_> {
         let columns = &load::columns(&figures, self.loaded)?;
         let run_seed = |seed| {
             let (scenario, program) = (self.scenario(seed), self.args.bin.program(Some(seed))?);
-            let Some(RecordedRun { summary, .. }) = self.run(seed, &program, &mut None)? else {
+            let Some(RecordedRun { summary, timeline, .. }) = self.run(seed, &program, &mut None)? else {
                 return Ok(None);
             };
             let report = Report::new(&scenario, &summary, Overridden::Yes, "");
             let outcome = SeedOutcome::new(seed, &summary, report.unmet_expectations(), columns);
-            Ok(Some(SeedRun::new(outcome, SeedDetails::new(&summary), summary)))
+            Ok(Some(SeedRun::new(outcome, SeedDetails::new(&summary), (summary, timeline))))
         };
         let (requested, base) = (seeds.end - seeds.start, self.scenario(seeds.start));
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
@@ -234,10 +237,11 @@ impl RealTimeTest<'_> {
         let (tally, example) = many_seeds::run_seeds(seeds, Some(jobs), &self.interrupt, &run_seed)?;
         let report = SeedsReport { scenario: &base, tally: &tally, columns, requested_runs: requested };
         let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
-            Some((seed, summary)) => {
+            Some((seed, (summary, timeline))) => {
                 let scenario = self.scenario(seed);
                 self.explain_failure(
                     &Report::new(&scenario, &summary, Overridden::Yes, ""),
+                    &timeline,
                     Some(report),
                     started_at,
                 )
@@ -252,6 +256,7 @@ impl RealTimeTest<'_> {
     fn explain_failure(
         &self,
         report: &Report<'_>,
+        timeline: &Timeline,
         seeds: Option<SeedsReport<'_>>,
         started_at: Instant,
     ) -> String {
@@ -260,7 +265,13 @@ impl RealTimeTest<'_> {
             false => "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk",
         };
         let commands = vec![Row::command("rerun", &replay_command(report.seed())), Row::text("next", next)];
-        let findings = Findings { seeds, commands, elapsed: now() - started_at, ..Findings::default() };
+        let findings = Findings {
+            seeds,
+            timeline: Some(timeline),
+            commands,
+            elapsed: now() - started_at,
+            ..Findings::default()
+        };
         report.failure_text(self.terminal, &findings)
     }
 }

@@ -6,7 +6,6 @@ use super::{VirtualTest, replay_command};
 use crate::cli::load;
 use crate::cli::page::RunPage;
 use crate::cli::save::FailingRun;
-use crate::cli::shrink::draw_sequence_diagram;
 use crate::cli::tracing::{self, RecordOptions, TracedRun};
 use crate::cli::{CliResult, format_row, print};
 use crate::report::short::Findings;
@@ -20,9 +19,13 @@ pub(super) fn test(test: &VirtualTest<'_>, out: &mut dyn Write) -> CliResult {
     let (protocol, scenario) = (loaded.protocol(), &loaded.scenario);
     let columns = if args.figures.is_empty() { Vec::new() } else { load::columns(&args.figures, loaded)? };
     let page_window = args.html.html.as_ref().map(|_| Window::ALL);
-    let options =
-        RecordOptions { trace: args.trace.as_deref(), final_report: Some(Overridden::Yes), page_window };
-    let (TracedRun { summary, trace_result, recording }, mut failing) =
+    let options = RecordOptions {
+        trace: args.trace.as_deref(),
+        final_report: Some(Overridden::Yes),
+        page_window,
+        wants_timeline: !args.json && !terminal.is_verbose(),
+    };
+    let (TracedRun { summary, trace_result, recording, timeline }, mut failing) =
         FailingRun::from_first_run(protocol, scenario, options, interrupt)?;
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     let replay = replay_command(scenario.seed);
@@ -31,8 +34,7 @@ pub(super) fn test(test: &VirtualTest<'_>, out: &mut dyn Write) -> CliResult {
     match args.format_report(&report, terminal, test.started_at) {
         Some(text) => print(out, &text)?,
         None => {
-            let diagram = |_| draw_sequence_diagram(protocol, scenario, &summary);
-            let findings = Findings { diagram: Some(&diagram), ..Findings::default() };
+            let findings = Findings { timeline: timeline.as_ref(), ..Findings::default() };
             follow_up = Some(test.explain_failure(&mut failing, &report, findings, out)?);
         }
     }

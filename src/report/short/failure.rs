@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use rumormill_core::internal::Timeline;
+
 use super::pass::warning_rows;
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
 use crate::base::figure::{Figure, Unit};
@@ -31,9 +33,6 @@ const MAX_STEPS: usize = 8;
 /// Maximum number of warnings, of missed expectations, and of other kinds of problems.
 const MAX_ITEMS: usize = 3;
 
-/// Draws the diagram of a run in at most this many lines. Returns "" if there is nothing to draw.
-pub(crate) type Diagram<'a> = &'a dyn Fn(usize) -> String;
-
 /// What a command knows about a failure, besides the report of the run.
 #[derive(Default)]
 pub(crate) struct Findings<'a> {
@@ -41,7 +40,8 @@ pub(crate) struct Findings<'a> {
     pub(crate) seeds: Option<SeedsReport<'a>>,
     /// The original run, if the run is the result of shrinking.
     pub(crate) shrunk_from: Option<(&'a Scenario, &'a Summary)>,
-    pub(crate) diagram: Option<Diagram<'a>>,
+    /// The events of the run, for its diagram.
+    pub(crate) timeline: Option<&'a Timeline>,
     /// What further runs have shown, such as that the program is not deterministic.
     pub(crate) remarks: Vec<Row>,
     /// The last rows: files, and commands to go on with.
@@ -85,11 +85,15 @@ impl Report<'_> {
             Verdict::Fail => is_small || !self.has_crash(),
             Verdict::Pass | Verdict::Unknown => findings.shrunk_from.is_some(),
         };
-        let diagram = findings.diagram.filter(|_| is_drawn).map_or_else(String::new, |draw| {
+        let diagram = findings.timeline.filter(|_| is_drawn).map_or_else(String::new, |timeline| {
             // The diagram has the same height in every terminal. One line stands for it while the rest is measured.
             let other_lines = self.lay_out(Terminal::PIPE, findings, "|", &excerpt).lines().count() - 1;
             let total = if is_small { SMALL_RUN_LINES } else { LARGE_RUN_LINES };
-            draw(total.saturating_sub(other_lines).max(MIN_DIAGRAM_LINES))
+            terminal.draw_diagram(
+                timeline,
+                self.summary,
+                total.saturating_sub(other_lines).max(MIN_DIAGRAM_LINES),
+            )
         });
         self.lay_out(terminal, findings, &diagram, &excerpt)
     }
