@@ -256,7 +256,7 @@ mod tests {
     #[test]
     fn a_failing_storm_shrinks_and_prints_a_scenario_file() {
         let (reason, storm) = find_failure("null").expect("without repair some storm fails");
-        assert!(reason.contains("never arrived there"), "{reason}");
+        assert!(reason.contains("never got it"), "{reason}");
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 1, "{storm:?}");
         assert!(storm.scenario().faults.len() <= 1, "{storm:?}");
         let output = format!("{storm:?}");

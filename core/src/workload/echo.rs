@@ -273,8 +273,8 @@ mod tests {
             acknowledged 3
             wrong 2
             echoes: 4 sent, 3 answered, 2 wrong
-            n1 was asked at 0.011s to echo 8, and answered 9 at 0.013s
-            n2 was asked at 0.012s to echo "x", and answered "y" at 5.011s
+            n1 was asked to echo 8, and answered 9 at 0.013 s
+            n2 was asked to echo "x", and answered "y" at 5.01 s
             {"valid":false,"errors":[{"expected":8,"received":9,"node":1},{"expected":"x","received":"y","node":2}],"strict":{"attempt_count":4,"acknowledged_count":3}}"#]].assert_eq(&all.join("\n"));
     }
 

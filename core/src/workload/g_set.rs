@@ -171,10 +171,7 @@ mod tests {
         assert_eq!(verdicts(2, &story("[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
         assert_eq!(verdicts(2, &story("[1 2]")), (Verdict::Pass, Verdict::Pass, vec![]));
         for (values, reason) in [
-            (
-                "[]",
-                "value 1 was acknowledged, but is not in the final read of n0, n1; no read there ever showed it",
-            ),
+            ("[]", "n0 acknowledged value 1, but no read of n0, n1 ever showed it"),
             ("[1 1]", "a read of n0 shows value 1 twice"),
             ("[1 9]", "a read of n0 shows value 9, which no client sent"),
         ] {
@@ -206,11 +203,11 @@ mod tests {
         assert_eq!(verdicts(2, &story("[1 2]", ["[1 2]", "[1 2]"])), (Verdict::Pass, Verdict::Pass, vec![]));
         let reason = "a value that was shown must not vanish, even if it was never acknowledged";
         for (values, finals, lacking, reader, verdict) in [
-            ("[1 2]", ["[1]", "[1]"], "n0, n1", "n0 at 6.000s", Verdict::Fail),
-            ("[1 2]", ["[1 2]", "[1]"], "n1", "n0 at 6.000s", Verdict::Fail),
-            ("[1]", ["[1 2]", "[1]"], "n1", "n0 at 30.000s", Verdict::Fail),
+            ("[1 2]", ["[1]", "[1]"], "n0, n1", "n0 at 6.00 s", Verdict::Fail),
+            ("[1 2]", ["[1 2]", "[1]"], "n1", "n0 at 6.00 s", Verdict::Fail),
+            ("[1]", ["[1 2]", "[1]"], "n1", "n0 at 30.00 s", Verdict::Fail),
             // Maelstrom's verdict depends on which node is read last.
-            ("[1]", ["[1]", "[1 2]"], "n0", "n1 at 30.100s", Verdict::Pass),
+            ("[1]", ["[1]", "[1 2]"], "n0", "n1 at 30.10 s", Verdict::Pass),
         ] {
             let text = format!(
                 "value 2 is not in the final read of {lacking}, but a read of {reader} had shown it; {reason}"
@@ -244,7 +241,7 @@ mod tests {
         let story = "10ms add 1 n0 ok 12ms
                      20ms add 2 n0 rejected 22ms
                      30s read n0 ok 30s [1 2] final";
-        let text = "a read of n0 at 30.000s shows value 2, but n0 had rejected it with error 11, which means that the value was not and will \
+        let text = "a read of n0 at 30.00 s shows value 2, but n0 had rejected it with error 11, which means that the value was not and will \
                     not be added; answer with error 13 if that is unknown";
         assert_eq!(verdicts(1, story), (Verdict::Pass, Verdict::Fail, vec![text.to_owned()]));
         assert_eq!(verdicts(1, &story.replace("[1 2]", "[1]")), (Verdict::Pass, Verdict::Pass, vec![]));

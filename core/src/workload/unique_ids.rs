@@ -323,7 +323,7 @@ mod tests {
             let text = format!("10ms n0 ok 12ms 7\n 11ms n1 ok 13ms 8\n 2s {node} ok 2.5s 7");
             assert_eq!(verdicts(&text), (Verdict::Fail, Verdict::Fail));
             let expected =
-                format!("id 7 was given twice, first by n0 at 0.012s and again by {node} at 2.500s");
+                format!("id 7 was given twice, first by n0 at 0.012 s and again by {node} at 2.500 s");
             assert_eq!(problem_texts(&text), [expected]);
         }
     }
@@ -340,7 +340,7 @@ mod tests {
     #[test]
     fn duplicates_are_ordered_by_completion_not_invocation() {
         let text = "10ms n0 ok 90ms 7\n 11ms n1 ok 13ms 7";
-        let expected = ["id 7 was given twice, first by n1 at 0.013s and again by n0 at 0.090s"];
+        let expected = ["id 7 was given twice, first by n1 at 0.013 s and again by n0 at 0.090 s"];
         assert_eq!(problem_texts(text), expected);
     }
 
@@ -382,9 +382,9 @@ mod tests {
             ids: 9 requested, 8 received, 3 ids received more than once
             range: 7 to "x"
             Maelstrom: its checker crashes on ids that it cannot sort
-            id 9 was given 3 times, first by n0 at 0.015s and again by n0 at 0.018s
-            id 7 was given twice, first by n1 at 0.013s and again by n1 at 0.016s
-            id 12 was given twice, first by n0 at 0.012s and again by n2 at 0.017s
+            id 9 was given 3 times, first by n0 at 0.015 s and again by n0 at 0.018 s
+            id 7 was given twice, first by n1 at 0.013 s and again by n1 at 0.016 s
+            id 12 was given twice, first by n0 at 0.012 s and again by n2 at 0.017 s
             {"valid":"unknown","attempted_count":9,"acknowledged_count":8,"duplicated_count":3,"duplicated":[[9,3],[7,2],[12,2]],"range":[7,"x"]}"#]].assert_eq(&all.join("\n"));
     }
 

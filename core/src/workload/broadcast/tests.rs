@@ -87,7 +87,7 @@ fn the_strict_verdict_catches_what_maelstrom_calls_stable() {
                  30.000000001s read n0 ok 31s [1] final";
     let judged = judge(2, story);
     assert_eq!(verdicts(&judged), (Verdict::Pass, Verdict::Fail));
-    let expected = "value 1 was acknowledged, but is not in the final read of n1; it never arrived there";
+    let expected = "n0 acknowledged value 1, but n1 never got it";
     assert_eq!(problem_texts(&judged), [expected]);
     assert_eq!(judged.problems[0].value, Some(Value::from(1)));
 }
@@ -118,11 +118,10 @@ fn without_events_a_loss_is_explained_from_reads() {
         let judged = judge(1, &story);
         (judged.problems[0].kind.to_string(), judged.problems[0].text.clone())
     };
-    let expected =
-        |cause: &str| format!("value 1 was acknowledged, but is not in the final read of n0; {cause}");
-    let reason = expected("earlier reads there had shown it");
+    let expected = |cause: &str| format!("n0 acknowledged value 1, but {cause}");
+    let reason = expected("n0 had it and then lost it");
     assert_eq!(lost("20ms read n0 ok 21ms [1]"), ("vanished".into(), reason));
-    let reason = expected("no read there ever showed it");
+    let reason = expected("no read of n0 ever showed it");
     assert_eq!(lost("20ms read n0 ok 21ms []"), ("never shown".into(), reason));
     let story = "grace 1ms\n 10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]
                  30s read n0 ok 30s [] final\n 30s read n1 ok 30s [] final";
@@ -215,12 +214,15 @@ fn a_problem_says_where_the_value_is_missing_and_whether_it_ever_arrived() {
              30s read n2 ok 30s [] final"
         );
         let judged = judge(3, &story);
-        problem_texts(&judged).join("\n").split_once("; ").unwrap().1.to_owned()
+        problem_texts(&judged).join("\n").split_once(", but ").unwrap().1.to_owned()
     };
-    assert_eq!(explain(""), "no read there ever showed it", "no node emits an event");
-    assert_eq!(explain("10ms has 1 n0"), "it never arrived there");
-    assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1"), "it never arrived at 1 of them");
-    assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1\n 11ms has 1 n2"), "it had arrived there earlier");
+    assert_eq!(explain(""), "no read of n1, n2 ever showed it", "no node emits an event");
+    assert_eq!(explain("10ms has 1 n0"), "n1, n2 never got it");
+    assert_eq!(
+        explain("10ms has 1 n0\n 11ms has 1 n1"),
+        "it is not in the final read of n1, n2; 1 of them never got it"
+    );
+    assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1\n 11ms has 1 n2"), "n1, n2 had it and then lost it");
 }
 
 #[test]

@@ -148,16 +148,16 @@ fn an_offset_belongs_to_one_message_and_a_message_to_one_offset() {
     assert_fails(
         "c1 n0 send k 4 = 1",
         expect![[r#"
-        inconsistent-offsets: offset 1 of key "k" was given to 2 messages: 2 (c0 sent it to n0 at 0.020s) and 4 (c1 sent it to n0 at 0.040s)
-        lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 1, and no client ever polled it, although another message with the same offset was polled"#]],
+            inconsistent-offsets: offset 1 of key "k" was given to 2 messages: 2 (c0 sent it to n0 at 0.020 s) and 4 (c1 sent it to n0 at 0.040 s)
+            lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040 s, which acknowledged offset 1, and no client ever polled it, although another message with the same offset was polled"#]],
     );
     assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2 4:3 5:1",
         expect![[r#"
-        duplicate: message 1 of key "k" was sent once, but has offsets 0 and 5: c0 sent it to n0 at 0.010s
-        nonmonotonic-send: c0 sent message 1 of key "k" first and then 2, but they have offsets 0 and 5 and offset 1
-        int-nonmonotonic-poll: c1's poll of n0 at 0.040s shows message 1 (offsets 0 and 5) of key "k" and then 2 (offset 1), which comes before it in the log
-        int-nonmonotonic-poll: c9's poll of n0 at 0.050s shows message 1 (offsets 0 and 5) of key "k" and then 2 (offset 1), which comes before it in the log"#]],
+            duplicate: message 1 of key "k" was sent once, but has offsets 0 and 5: c0 sent it to n0 at 0.010 s
+            nonmonotonic-send: c0 sent message 1 of key "k" first and then 2, but they have offsets 0 and 5 and offset 1
+            int-nonmonotonic-poll: c1's poll of n0 at 0.040 s shows message 1 (offsets 0 and 5) of key "k" and then 2 (offset 1), which comes before it in the log
+            int-nonmonotonic-poll: c9's poll of n0 at 0.050 s shows message 1 (offsets 0 and 5) of key "k" and then 2 (offset 1), which comes before it in the log"#]],
     );
 }
 
@@ -166,11 +166,11 @@ fn an_acknowledged_message_that_is_never_polled_is_lost() {
     assert_fails(
         "c1 n0 send k 4 = 3",
         expect![[r#"
-        lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 3, and no client ever polled it, although later messages were polled
-        int-poll-skip: c9's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" and then 3 (offset 4); it skips 4 (offset 3): c1 sent it to n0 at 0.040s"#]],
+            lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040 s, which acknowledged offset 3, and no client ever polled it, although later messages were polled
+            int-poll-skip: c9's poll of n0 at 0.050 s shows message 2 (offset 1) of key "k" and then 3 (offset 4); it skips 4 (offset 3): c1 sent it to n0 at 0.040 s"#]],
     );
     let expected = expect![[
-        r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040s, which acknowledged offset 5, and no client ever polled it"#
+        r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040 s, which acknowledged offset 5, and no client ever polled it"#
     ]];
     assert_fails("c1 n0 send k 4 = 5", expected);
     let (maelstrom, strict, problems) = verdicts(&format!("{THREE_SENDS}\n final c9 n0 poll fail"));
@@ -180,14 +180,14 @@ fn an_acknowledged_message_that_is_never_polled_is_lost() {
 #[test]
 fn polling_a_rejected_or_future_message_fails() {
     let expected = expect![[
-        r#"G1a: c2's poll of n0 at 0.050s shows message 4 of key "k", although it was rejected: c1 sent it to n0 at 0.040s"#
+        r#"G1a: c2's poll of n0 at 0.050 s shows message 4 of key "k", although it was rejected: c1 sent it to n0 at 0.040 s"#
     ]];
     assert_fails("c1 n0 send k 4 fail\n c2 n0 poll k@5 = k 5:4", expected);
     assert_fails(
         "c2 n0 poll k@5 = k 5:4\n c1 n0 send k 4 = 5",
         expect![[r#"
-        G1c-realtime: c2's poll of n0 at 0.040s shows message 4 of key "k" before c1 sent it to n0 at 0.050s
-        behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]],
+            G1c-realtime: c2's poll of n0 at 0.040 s shows message 4 of key "k" before c1 sent it to n0 at 0.050 s
+            behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]],
     );
     assert_passes("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4\n final c8 n0 poll k@5 = k 5:4");
     assert_passes(
@@ -221,7 +221,7 @@ fn only_a_client_can_commit_an_offset() {
             verdicts_with(&format!("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k = {answer}"));
         let (key, offset) = answer.split_once(' ').unwrap();
         let expected = format!(
-            "invented commit: n0 answered c2 at 0.051s that offset {offset} of key {key:?} is committed, but no client had committed it{advice}"
+            "invented commit: n0 answered c2 at 0.051 s that offset {offset} of key {key:?} is committed, but no client had committed it{advice}"
         );
         assert_eq!((maelstrom, strict, problems), (Verdict::Pass, Verdict::Fail, vec![expected]));
     }
@@ -252,9 +252,7 @@ fn bugs_of_maelstroms_checker_are_reproduced() {
 fn an_invented_message_makes_maelstroms_verdict_unknown() {
     let (maelstrom, strict, problems) = verdicts_with("c1 n0 poll k@0 = k 0:1 1:2 4:3 5:77");
     assert_eq!((maelstrom, strict), (Verdict::Unknown, Verdict::Fail));
-    expect![[
-        r#"invented: c1's poll of n0 at 0.040s shows message 77 of key "k" at offset 5, which no client sent"#
-    ]]
+    expect![[r#"invented: c1's poll of n0 at 0.040 s shows message 77 of key "k" at offset 5, which no client sent"#]]
     .assert_eq(&problems.join("\n"));
 }
 
@@ -263,11 +261,11 @@ fn a_poll_must_not_skip_or_reorder_messages() {
     assert_fails(
         "c1 n0 poll k@0 = k 0:1 4:3",
         expect![[
-            r#"int-poll-skip: c1's poll of n0 at 0.040s shows message 1 (offset 0) of key "k" and then 3 (offset 4); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
+            r#"int-poll-skip: c1's poll of n0 at 0.040 s shows message 1 (offset 0) of key "k" and then 3 (offset 4); it skips 2 (offset 1): c0 sent it to n0 at 0.020 s"#
         ]],
     );
     let expected = expect![[
-        r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
+        r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040 s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
     ]];
     assert_fails("c1 n0 poll k@0 = k 1:2 0:1", expected);
 }
@@ -277,17 +275,17 @@ fn a_poll_must_continue_from_the_previous_one() {
     assert_fails(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k 4:3",
         expect![[
-            r#"poll-skip: c1's poll of n0 at 0.050s continues with message 3 (offset 4) of key "k", although the last one that the client saw was 1 (offset 0); it skips 2 (offset 1): c0 sent it to n0 at 0.020s"#
+            r#"poll-skip: c1's poll of n0 at 0.050 s continues with message 3 (offset 4) of key "k", although the last one that the client saw was 1 (offset 0); it skips 2 (offset 1): c0 sent it to n0 at 0.020 s"#
         ]],
     );
     let expected = expect![[
-        r#"nonmonotonic-poll: c1's poll of n0 at 0.050s shows message 2 (offset 1) of key "k" to the same client again"#
+        r#"nonmonotonic-poll: c1's poll of n0 at 0.050 s shows message 2 (offset 1) of key "k" to the same client again"#
     ]];
     assert_fails("c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@1 = k 1:2 4:3", expected);
     assert_fails(
         "c1 n0 poll k@0 = k 0:1 1:2\n c1 n0 poll k@0 = k 0:1",
         expect![[
-            r#"nonmonotonic-poll: c1's poll of n0 at 0.050s goes back to message 1 (offset 0) of key "k", although the last one that the client saw was 2 (offset 1)"#
+            r#"nonmonotonic-poll: c1's poll of n0 at 0.050 s goes back to message 1 (offset 0) of key "k", although the last one that the client saw was 2 (offset 1)"#
         ]],
     );
     assert_passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@1 = k 4:3");
@@ -295,7 +293,7 @@ fn a_poll_must_continue_from_the_previous_one() {
     assert_fails(
         "c1 n0 poll k@0 = k 0:1\n c1 n0 assign j k\n c1 n0 poll k@0 = k 0:1",
         expect![[
-            r#"nonmonotonic-poll: c1's poll of n0 at 0.060s shows message 1 (offset 0) of key "k" to the same client again"#
+            r#"nonmonotonic-poll: c1's poll of n0 at 0.060 s shows message 1 (offset 0) of key "k" to the same client again"#
         ]],
     );
 }

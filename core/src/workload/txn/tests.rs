@@ -218,7 +218,7 @@ fn write_skew_on_registers_is_not_serializable() {
     assert_eq!(verdicts::<Registers>(Model::SnapshotIsolation, WRITE_SKEW), "pass | pass");
     assert_eq!(verdicts::<Registers>(Model::Serializable, WRITE_SKEW), "pass | fail G2-item");
     expect![[r#"
-        G2-item: these transactions fit into no order: T1 (c0 at n0, 0.000s to 0.010s), T2 (c1 at n1, 0.020s to 0.030s), T3 (c2 at n2, 0.020s to 0.030s)
+        G2-item: these transactions fit into no order: T1 (c0 at n0, 0.000 s), T2 (c1 at n1, 0.020 s), T3 (c2 at n2, 0.020 s)
         T1 wrote 1 to key 0 before T3 wrote 2: otherwise T3 would come before T1, but T3 read 1, which T1 wrote to key 1
         T1 wrote 1 to key 1 before T2 wrote 2: otherwise T2 would come before T1, but T2 read 1, which T1 wrote to key 0
         T3 came before T2: T3 read key 1 when 1 was its newest value, and T2 wrote 2 after that
@@ -235,7 +235,7 @@ fn orders_of_versions_follow_from_each_other() {
         0 60 70 ok [["w",0,4]]
         0 80 90 ok [["r",1,2],["r",0,4]]"#;
     expect![[r#"
-        G-single-item-realtime: these transactions fit into no order: T1 (c0 at n0, 0.000s to 0.010s), T2 (c1 at n1, 0.020s to 0.050s), T3 (c2 at n2, 0.021s to 0.052s), T4 (c0 at n0, 0.030s to 0.040s), T5 (c0 at n0, 0.080s to 0.090s)
+        G-single-item-realtime: these transactions fit into no order: T1 (c0 at n0, 0.000 s), T2 (c1 at n1, 0.020 s), T3 (c2 at n2, 0.021 s), T4 (c0 at n0, 0.030 s), T5 (c0 at n0, 0.080 s)
         T1 wrote 1 to key 0 before T3 wrote 2: otherwise T3 would come before T1, but T1 ended before T3 began
         T1 wrote 1 to key 1 before T3 wrote 3: otherwise T3 would come before T1, but T1 wrote 1 to key 0, and T3 wrote 2 after that
         T3 wrote 3 to key 1 before T2 wrote 2: otherwise T5, which read 2, would come before T3, but T3 ended before T5 began
@@ -256,7 +256,7 @@ fn a_history_fails_if_every_guess_ends_in_a_cycle() {
         6 0 10 ok [["r",1,1],["r",2,1],["r",3,1]]
         7 0 10 ok [["r",1,2],["r",2,1],["r",3,1]]"#;
     expect![[r#"
-        G2-item: these transactions fit into no order: T1 (c0 at n0, 0.000s to 0.010s), T2 (c1 at n1, 0.000s to 0.010s), T3 (c2 at n2, 0.000s to 0.010s), T4 (c3 at n3, 0.000s to 0.010s), T5 (c4 at n4, 0.000s to 0.010s), T6 (c5 at n5, 0.000s to 0.010s), T7 (c6 at n6, 0.000s to 0.010s), T8 (c7 at n7, 0.000s to 0.010s)
+        G2-item: these transactions fit into no order: T1 (c0 at n0, 0.000 s), T2 (c1 at n1, 0.000 s), T3 (c2 at n2, 0.000 s), T4 (c3 at n3, 0.000 s), T5 (c4 at n4, 0.000 s), T6 (c5 at n5, 0.000 s), T7 (c6 at n6, 0.000 s), T8 (c7 at n7, 0.000 s)
         suppose that T1 wrote 1 to key 0 before T2 wrote 2; the other order ends in a cycle, too
         T3 wrote 1 to key 1 before T4 wrote 2: otherwise T8, which read 2, would come before T3, but T5 read 1, which T3 wrote to key 4; T5 read key 0 when 1 was its newest value, and T2 wrote 2 after that; T8 read 1, which T2 wrote to key 3
         T7 came before T4: T7 read key 1 when 1 was its newest value, and T4 wrote 2 after that
@@ -437,7 +437,7 @@ fn a_client_does_not_go_back_to_an_older_version() {
         2 11 20 ok [["r",1,1]]"#;
     assert_eq!(session(text), "pass | fail cyclic-versions");
     let problem = &judge_with::<Registers>(Model::StrongSessionSerializable, text).problems[0].text;
-    expect!["cyclic-versions: key 1 went from 1 to 2 to 3 and back, but each value was written only once: c0 at n0, 0.000s to 0.010s, wrote 1, before c0 at n0, 0.011s to 0.020s, read 2; c1 at n1, 0.000s to 0.010s, wrote 2, before c1 at n1, 0.011s to 0.020s, read 3; c2 at n2, 0.000s to 0.010s, wrote 3, before c2 at n2, 0.011s to 0.020s, read 1"]
+    expect!["cyclic-versions: key 1 went from 1 to 2 to 3 and back, but each value was written only once: c0 at n0, 0.000 s, wrote 1, before c0 at n0, 0.011 s, read 2; c1 at n1, 0.000 s, wrote 2, before c1 at n1, 0.011 s, read 3; c2 at n2, 0.000 s, wrote 3, before c2 at n2, 0.011 s, read 1"]
         .assert_eq(problem);
 }
 
@@ -452,9 +452,9 @@ fn reads_show_in_which_order_concurrent_transactions_took_effect() {
     let judged = judge_with::<Registers>(Model::StrictSerializable, text);
     let problems: Vec<&str> = judged.problems.iter().map(|problem| &problem.text[..]).collect();
     expect![[r#"
-        G0: each of these transactions must come before the other: T1 (c0 at n0, 0.000s to 0.020s), T2 (c1 at n1, 0.010s to 0.030s)
-        T1 came before T2: T1 wrote 1 to key 2, and T2 wrote 2 after that: c3 at n3, 0.040s to 0.050s, used 2 after c0 at n0, 0.000s to 0.020s, had used 1
-        T2 came before T1: T2 wrote 2 to key 1, and T1 wrote 1 after that: c2 at n2, 0.040s to 0.050s, used 1 after c1 at n1, 0.010s to 0.030s, had used 2"#]]
+        G0: T1 (c0 at n0, 0.000 s) and T2 (c1 at n1, 0.010 s) must each come before the other
+        T1 came before T2: T1 wrote 1 to key 2, and T2 wrote 2 after that: c3 at n3, 0.040 s, used 2 after c0 at n0, 0.000 s, had used 1
+        T2 came before T1: T2 wrote 2 to key 1, and T1 wrote 1 after that: c2 at n2, 0.040 s, used 1 after c1 at n1, 0.010 s, had used 2"#]]
     .assert_eq(&problems.join("\n"));
 }
 
@@ -520,13 +520,13 @@ fn a_cycle_is_described_step_by_step_under_maelstroms_names() {
     let figures = serde_json::to_string(&judged.figures).unwrap();
     let all: Vec<String> = problems.chain(rows).chain([figures]).collect();
     expect![[r#"
-        G-single-item: each of these transactions must come before the other: T1 (c2 at n2, 0.012s to 0.025s), T2 (c1 at n1, 0.011s to 0.020s)
+        G-single-item: T1 (c2 at n2, 0.012 s) and T2 (c1 at n1, 0.011 s) must each come before the other
         T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)
         T2 came before T1: T1 read 7, which T2 appended to key 4
         transactions: 3 requested: 3 acknowledged, 0 failed, 0 with unknown outcome
         anomalies: 1 x G-single-item
         answers: 50 % within 10 ms, 99 % within 13 ms, all within 13 ms
-        {"valid":false,"anomaly_types":["G-single-item"],"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["each of these transactions must come before the other: T1 (c2 at n2, 0.012s to 0.025s), T2 (c1 at n1, 0.011s to 0.020s)","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]},"not":["consistent-view","repeatable-read"],"also_not":["forward-consistent-view","serializable","snapshot-isolation","strong-serializable","strong-session-serializable","strong-session-snapshot-isolation","strong-snapshot-isolation","update-serializable"],"strict":{"counts":{"G-single-item":1},"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["each of these transactions must come before the other: T1 (c2 at n2, 0.012s to 0.025s), T2 (c1 at n1, 0.011s to 0.020s)","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]}}}"#]].assert_eq(&all.join("\n"));
+        {"valid":false,"anomaly_types":["G-single-item"],"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["T1 (c2 at n2, 0.012 s) and T2 (c1 at n1, 0.011 s) must each come before the other","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]},"not":["consistent-view","repeatable-read"],"also_not":["forward-consistent-view","serializable","snapshot-isolation","strong-serializable","strong-session-serializable","strong-session-snapshot-isolation","strong-snapshot-isolation","update-serializable"],"strict":{"counts":{"G-single-item":1},"anomalies":{"G-single-item":[{"txns":[{"index":12,"client":2,"node":2,"at_ns":12000000,"value":[["r",3,[1]],["r",4,[7]]]},{"index":11,"client":1,"node":1,"at_ns":11000000,"value":[["append",3,2],["append",4,7]]}],"told":["T1 (c2 at n2, 0.012 s) and T2 (c1 at n1, 0.011 s) must each come before the other","T1 came before T2: T1 read key 3 when 1 was its newest value, and T2 appended 2 after that (no read shows 2)","T2 came before T1: T1 read 7, which T2 appended to key 4"]}]}}}"#]].assert_eq(&all.join("\n"));
 }
 
 fn judge_history<S: Store>(config: &Config, history: &[EntryOf<Txn<S>>]) -> Judged<Figures<S>> {

@@ -59,9 +59,9 @@ fn problems_are_listed_worst_first() {
         None => problem.text.clone(),
     });
     let expected = expect![[r#"
-        value 3 was acknowledged, but is not in the final read of n1; it never arrived there (the story of 3)
-        value 4 was acknowledged, but is not in the final read of n2; it had arrived there earlier (the story of 4)
-        value 10 was acknowledged, but is not in the final read of n1; it never arrived there (the story of 10)
+        n2 acknowledged value 3, but n1 never got it (the story of 3)
+        n0 acknowledged value 4, but n2 had it and then lost it (the story of 4)
+        n0 acknowledged value 10, but n1 never got it (the story of 10)
         n3 did not answer its final read
         a read of n1 shows value 4 twice
         a read of n0 shows value 4 twice

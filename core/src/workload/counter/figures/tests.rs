@@ -85,12 +85,11 @@ fn a_rejected_add_has_no_effect() {
     let story = "10ms add 3 n0 ok 12ms
                  20ms add 4 n0 rejected 22ms
                  30s read n0 ok 30s [7] final";
-    let expected = "pass fail: the final read of n0 shows 7, but the acknowledged adds sum up to 3; acceptable: 3; it would be possible if \
+    let expected = "pass fail: the final read of n0 shows 7, but the acknowledged adds sum up to 3; it would be possible if \
                     adds took effect that a node rejected with a definite error, such as 11: answer with error 13 if the outcome is unknown";
     assert_eq!(summary(1, story), expected);
     assert_eq!(summary(1, &story.replace("[7]", "[3]")), CLEAN);
-    let expected =
-        "fail fail: the final read of n0 shows 5, but the acknowledged adds sum up to 3; acceptable: 3";
+    let expected = "fail fail: the final read of n0 shows 5, but the acknowledged adds sum up to 3";
     assert_eq!(summary(1, &story.replace("[7]", "[5]")), expected);
 }
 
@@ -134,9 +133,8 @@ fn any_other_sum_fails_both_verdicts() {
              20ms add -5 n0 ok 22ms
              30s read n0 ok 30s [{sum}] final"
         );
-        let expected = format!(
-            "fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2; acceptable: -2"
-        );
+        let expected =
+            format!("fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2");
         assert_eq!(summary(1, &story), expected);
     }
 }
@@ -159,7 +157,7 @@ fn a_read_during_the_load_must_be_a_sum_of_requested_adds() {
         assert_eq!(with_read(value), CLEAN, "{value}");
     }
     for value in [-987_654, 1, 6, 10, 1_000] {
-        let expected = format!("pass fail: a read of n0 at 0.060s shows {value}, but no set of the adds");
+        let expected = format!("pass fail: a read of n0 at 0.060 s shows {value}, but no set of the adds");
         assert!(with_read(value).starts_with(&expected), "{}", with_read(value));
     }
 }
@@ -263,8 +261,7 @@ fn judge_missing_add(events: &str) -> String {
 }
 
 const FORGIVEN: &str = "fail pass: ";
-const LOST: &str =
-    "fail fail: the final read of n0, n1 shows 0, but the acknowledged adds sum up to 3; acceptable: 3";
+const LOST: &str = "fail fail: the final read of n0, n1 shows 0, but the acknowledged adds sum up to 3";
 
 #[test]
 fn an_add_wiped_before_any_other_node_knew_is_forgiven() {
@@ -361,8 +358,7 @@ fn judge_two_missing_adds(events: &str) -> String {
 
 #[test]
 fn the_replicated_extent_of_a_slot_only_grows() {
-    let none_forgiven =
-        "fail fail: the final read of n0 shows 0, but the acknowledged adds sum up to 7; acceptable: 7";
+    let none_forgiven = "fail fail: the final read of n0 shows 0, but the acknowledged adds sum up to 7";
     let last_forgiven =
         "fail fail: the final read of n0 shows 0, but the acknowledged adds sum up to 7; acceptable: 3, 7";
     assert_eq!(judge_two_missing_adds(""), FORGIVEN);

@@ -141,9 +141,9 @@ fn a_refused_cas_is_an_observation_for_the_strict_verdict() {
         problems += &problem_texts(&text);
     }
     expect![[r#"
-        no order: n1 refused c1's cas with error 22, which says that key 7 does not hold 1, but the key must have held 1 then: c0 wrote 1 at n0 (0.001s to 0.002s); c1's cas from 1 to 2 found another value at n1 (0.003s to 0.004s)
-        no order: n1 refused c1's cas with error 20, which says that key 7 does not exist, but the key must have existed then: c0 wrote 1 at n0 (0.001s to 0.002s); c1's cas from 1 to 2 found no such key at n1 (0.003s to 0.004s)
-        no order: n0 answered c3 that key 7 is 1, but the key cannot have held 1 then: c0 wrote 1 at n0 (0.001s to 0.002s); c2's cas from 1 to 2 found another value at n2 (2.000s to 3.000s); c3 read 1 at n0 (4.000s to 5.000s)
+        no order: n1 refused a cas at 0.004 s as if key 7 did not hold 1 (error 22), but 1 had been written at 0.002 s
+        no order: n1 refused a cas at 0.004 s as if key 7 did not exist (error 20), but 1 had been written at 0.002 s
+        no order: n0 answered at 5.000 s that key 7 is 1, but no order of the operations allows that: n0 wrote 1 at 0.002 s; n2 found another value than 1 at 3.000 s
     "#]].assert_eq(&problems);
 }
 
@@ -178,27 +178,31 @@ fn a_failure_lists_a_minimal_set_of_operations() {
     let earlier = "1ms 2ms n0 write 3\n 3ms 4ms n1 write 1\n 5ms 6ms n2 write 4\n 7ms 8ms n2 read 4\n 9ms 10ms n1 write 1\n";
     let text = |rest: &str| problem_texts(&format!("{earlier}{rest}"));
     expect![[r#"
-        no order: n2 answered c7 that key 7 is 1, but the key cannot have held 1 then: c4 wrote 1 at n1 (0.009s to 0.010s); c6 wrote 2 at n0 (0.013s to 0.014s); c7 read 1 at n2 (0.015s to 0.016s)
-    "#]].assert_eq(&text("11ms 12ms n1 read 1\n 13ms 14ms n0 write 2\n 15ms 16ms n2 read 1"));
+        no order: n2 answered at 0.016 s that key 7 is 1, but 2 had been written at 0.014 s
+    "#]]
+    .assert_eq(&text("11ms 12ms n1 read 1\n 13ms 14ms n0 write 2\n 15ms 16ms n2 read 1"));
     expect![[r#"
-        no order: n2 answered c7 that key 7 is 1, but the key cannot have held 1 then: c4 wrote 1 at n1 (0.009s to 0.010s); c5 wrote 2 at n0 (0.011s to 0.030s); c6 read 2 at n1 (0.013s to 0.014s); c7 read 1 at n2 (0.015s to 0.016s)
+        no order: n2 answered at 0.016 s that key 7 is 1, but no order of the operations allows that: n1 wrote 1 at 0.010 s; n0 wrote 2 at 0.030 s; n1 returned 2 at 0.014 s
     "#]].assert_eq(&text("11ms 30ms n0 write 2\n 13ms 14ms n1 read 2\n 15ms 16ms n2 read 1"));
     expect![[r#"
-        no order: n2 answered c6 that it replaced 1 with 3 in key 7, but the key cannot have held 1 then: c4 wrote 1 at n1 (0.009s to 0.010s); c5 replaced 1 with 2 at n1 (0.011s to 0.020s); c6 replaced 1 with 3 at n2 (0.012s to 0.021s)
+        no order: n2 replaced 1 with 3 in key 7 at 0.021 s, but no order of the operations allows that: n1 wrote 1 at 0.010 s; n1 replaced 1 with 2 at 0.020 s
     "#]].assert_eq(&text("11ms 20ms n1 cas 1 2\n 12ms 21ms n2 cas 1 3"));
     expect![[r#"
-        invented: n1 answered c5 that key 7 is 9 (0.011s to 0.012s), but no client had tried to write 9 there
+        invented: n1 answered at 0.012 s that key 7 is 9, but no client had tried to write 9 there
     "#]]
     .assert_eq(&text("11ms 12ms n1 read 9"));
     expect![[r#"
-        no order: n1 answered c5 that key 7 is null, but the key cannot have held null then: c4 wrote 1 at n1 (0.009s to 0.010s); c5 read null at n1 (0.011s to 0.012s) (Maelstrom accepts null at any time)
-    "#]].assert_eq(&text("11ms 12ms n1 read null"));
+        no order: n1 answered at 0.012 s that key 7 is null, but 1 had been written at 0.010 s
+    "#]]
+    .assert_eq(&text("11ms 12ms n1 read null"));
     expect![[r#"
-        no order: n1 answered c5 that key 7 does not exist, but the key cannot have held null then: c4 wrote 1 at n1 (0.009s to 0.010s); c5 found no such key at n1 (0.011s to 0.012s) (Maelstrom accepts null at any time)
-    "#]].assert_eq(&text("11ms 12ms n1 gone"));
+        no order: n1 answered at 0.012 s that key 7 does not exist, but 1 had been written at 0.010 s
+    "#]]
+    .assert_eq(&text("11ms 12ms n1 gone"));
     expect![[r#"
-        no order: n0 answered c7 that key 7 is 1, but the key cannot have held 1 then: c4 wrote 1 at n1 (0.009s to 0.010s); c5 asked n1 to write 2 at 0.011s, with unknown outcome; c6 read 2 at n1 (6.000s to 7.000s); c7 read 1 at n0 (8.000s to 9.000s)
-    "#]].assert_eq(&text("11ms 5s n1 write 2 ?\n 6s 7s n1 read 2\n 8s 9s n0 read 1"));
+        no order: n0 answered at 9.00 s that key 7 is 1, but n1 had already returned 2 at 7.00 s
+    "#]]
+    .assert_eq(&text("11ms 5s n1 write 2 ?\n 6s 7s n1 read 2\n 8s 9s n0 read 1"));
 }
 
 #[test]
