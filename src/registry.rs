@@ -77,6 +77,14 @@ impl Protocols {
 
     rumormill_core::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
 
+    /// Replaces each protocol by what `wrap` makes of it.
+    pub(crate) fn map(mut self, wrap: impl Fn(&'static dyn Protocol) -> &'static dyn Protocol) -> Protocols {
+        for entry in &mut self.0 {
+            entry.protocol = wrap(entry.protocol);
+        }
+        self
+    }
+
     /// Returns the protocol with this name.
     #[doc(hidden)]
     pub fn find(&self, name: &str) -> Option<&ProtocolEntry> {

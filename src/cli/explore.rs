@@ -21,8 +21,9 @@ use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
 use crate::registry::Protocols;
+use crate::report::node_logs::LogSettings;
 use crate::report::terminal::Terminal;
-use crate::run::explore::{Bounds, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base};
+use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, KINDS, Kind, Part, SearchOrder, base};
 use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
 use crate::sim::ENGINE;
@@ -184,11 +185,12 @@ pub(super) fn explore(
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));
     }
+    let logs = args.run.logs.to_settings()?;
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
     let budget = TimeBudget::new(args.budget, &interrupt);
     if let Some(seeds) = &args.seeds {
-        let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget)?;
+        let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget, &logs)?;
         drop(quiet);
         let text = if args.json {
             counts.to_json(&bounds)
@@ -203,10 +205,22 @@ pub(super) fn explore(
     let mut scope = ExploreScope { loaded: &loaded, base, bounds, shard, engines, interrupt: &interrupt };
     let mut durations = BTreeMap::new();
     let results = run_remaining(protocols, args, &mut scope, &budget, &mut durations)?;
+    log_reported_run(&logs, &loaded, &scope.base, &results);
     drop(quiet);
     let code = report::print_report(&scope, results, &durations, args.json, &args.html, terminal, out)?;
     let text = "interrupted; with --out DIR the same command continues where it stopped";
     if interrupt.is_set() { Err(Failure::interrupted(text)) } else { Ok(code) }
+}
+
+/// Logs the first run that breaks the protocol, or the run without deviations if none does.
+fn log_reported_run(
+    logs: &LogSettings,
+    loaded: &LoadedScenario<'_>,
+    base: &Scenario,
+    results: &ExploreResults,
+) {
+    let deviations = results.minimal_failure(Class::Broken).map(|(_, group)| group.first.clone());
+    logs.log_run(loaded.protocol(), &Scenario { deviations: deviations.unwrap_or_default(), ..base.clone() });
 }
 
 /// A wall-clock deadline that also expires on SIGINT or SIGTERM.

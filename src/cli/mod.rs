@@ -34,6 +34,7 @@ mod interrupt;
 mod list;
 mod live;
 mod load;
+mod log_options;
 mod man;
 mod merge;
 mod new;

@@ -59,9 +59,10 @@ pub(super) fn replay(
     let file = &*to_path(&args.run.scenario);
     if is_trace_file(file)? {
         note_unused_program(&args.run.external, "a trace is printed as it is");
+        args.run.logs.note_unused("a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
-    let protocols = &*args.run.external.apply_to(protocols)?;
+    let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
     note_unused(
         &[("--bytes", args.run.overrides.bytes)],

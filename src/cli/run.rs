@@ -57,7 +57,7 @@ const DETERMINISTIC: &str = "three runs, one of them in a fresh process: every e
 
 pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let started_at = now();
-    let protocols = &*args.run.external.apply_to(protocols)?;
+    let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
     let html = args.html.html.as_deref();
     check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;

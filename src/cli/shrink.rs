@@ -71,11 +71,12 @@ pub(super) fn shrink(
             format!("{}: cannot write the scenario; give a file in an existing folder", path.display());
         return Err(Failure { exit: Exit::Io, text });
     }
-    let protocol = loaded.protocol();
+    let (protocol, logs) = (loaded.protocol(), args.run.logs.to_settings()?);
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(protocol, &loaded.scenario);
     let limits = SearchLimits { budget: args.budget, jobs: args.jobs };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
+    logs.log_run(protocol, &result.after.scenario);
     let text = if terminal.is_verbose() {
         describe_in_full(protocol, &result, terminal)
     } else {

@@ -7,15 +7,18 @@ use std::path::{Path, PathBuf};
 use super::experiment::command_for_charts;
 use super::interrupt::Interrupt;
 use super::load::{self, LoadedScenario, Overrides, load};
+use super::log_options::LogArgs;
 use super::program::ExternalProgramArgs;
 use super::progress::ProgressBar;
+use super::save::sanitize_file_name;
 use super::stored_sweep::{load_original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{assigned_keys, check_program_given, stored_document};
 use super::{CliResult, Exit, Failure, print_note};
 use crate::registry::Protocols;
+use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::Terminal;
-use crate::run::QuietPanics;
+use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
@@ -59,6 +62,8 @@ pub(super) struct Args {
     out: Option<PathBuf>,
     #[command(flatten)]
     external: ExternalProgramArgs,
+    #[command(flatten)]
+    logs: LogArgs,
     #[command(flatten)]
     exports: Exports,
 }
@@ -105,8 +110,9 @@ impl Args {
         jobs: Option<usize>,
         vary: Vary,
         exports: Exports,
+        logs: LogArgs,
     ) -> Args {
-        Args { seeds, jobs, bytes: true, vary: vec![vary], exports, ..Args::default() }
+        Args { seeds, jobs, bytes: true, vary: vec![vary], exports, logs, ..Args::default() }
     }
 }
 
@@ -220,11 +226,13 @@ fn run_remaining(
     let (mut done, mut failures) = (summary.runs(), summary.failures());
     let mut bar = ProgressBar::new("seeds", total, done);
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
+    let protocols = logged_protocols(&args.logs, points, loaded)?;
     // The runs are numbered in the order of the folder: all seeds of the first point, then those of the second one.
     let run = |run_index: u64| {
         let point_index = (run_index / seeds_per_point) as usize;
         let seed = seeds.start + run_index % seeds_per_point;
-        Ok((point_index, run_seed(&loaded[point_index], &points[point_index], seed, &columns)))
+        let (scenario, point) = (&loaded[point_index].scenario, &points[point_index]);
+        Ok((point_index, run_seed(protocols[point_index], scenario, point, seed, &columns)))
     };
     run_in_parallel(done..total, jobs, interrupt.flag(), run, |(point_index, line): (usize, RunLine)| {
         folder.as_mut().map_or(Ok(()), |folder| folder.append(&line))?;
@@ -240,6 +248,24 @@ fn run_remaining(
     }
     report_interrupt(args, folder, summary.runs(), total)?;
     Ok((summary, true))
+}
+
+/// Returns the protocol of each point, with its runs logged. If there are several points, the logs are marked with their settings.
+fn logged_protocols(
+    logs: &LogArgs,
+    points: &[Point],
+    loaded: &[LoadedScenario<'_>],
+) -> Result<Vec<&'static dyn Protocol>, Failure> {
+    let logs = logs.to_settings()?;
+    let mut protocols = Vec::new();
+    for (number, (point, loaded)) in (1..).zip(points.iter().zip(loaded)) {
+        let label = point.short_label();
+        // The number keeps folders apart whose names are equal after truncation.
+        let folder_name = format!("{number}-{}", sanitize_file_name(&label.replace(", ", "_")));
+        let logs = if points.len() > 1 { logs.with_label(&label, &folder_name) } else { logs.clone() };
+        protocols.push(logs.attach(loaded.protocol(), LoggedRuns::ManySeeds));
+    }
+    Ok(protocols)
 }
 
 /// Prints how many runs are stored, and which are damaged.
@@ -286,7 +312,7 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
 
 /// Repeats a stored run. Returns an error message if the new result differs from the stored one.
 fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunLine) -> Option<String> {
-    let rerun = run_seed(loaded, point, stored.seed, &[]);
+    let rerun = run_seed(loaded.protocol(), &loaded.scenario, point, stored.seed, &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
         |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
@@ -302,8 +328,14 @@ fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunL
 }
 
 /// Runs a seed at a point of the grid.
-fn run_seed(loaded: &LoadedScenario<'_>, point: &Point, seed: u64, columns: &[Column]) -> RunLine {
-    let scenario = Scenario { seed, ..loaded.scenario.clone() };
-    let summary = loaded.protocol().run(&scenario, None, None);
+fn run_seed(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    point: &Point,
+    seed: u64,
+    columns: &[Column],
+) -> RunLine {
+    let scenario = Scenario { seed, ..scenario.clone() };
+    let summary = protocol.run(&scenario, None, None);
     RunLine::new(&scenario, point, &summary, columns)
 }

@@ -9,6 +9,7 @@ use std::time::Instant;
 use super::experiment::command_without;
 use super::interrupt::Interrupt;
 use super::load::{self, LoadedScenario, Overrides};
+use super::log_options::LogArgs;
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::progress::now;
@@ -18,6 +19,7 @@ use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::registry::Protocols;
 use crate::report::Report;
+use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Row, Terminal};
 use crate::run::QuietPanics;
 
@@ -47,7 +49,7 @@ As in Maelstrom, a time without a unit is in seconds, and --latency is in
 milliseconds. docs/reference/maelstrom.md lists what differs from Maelstrom.";
 
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("logs", |arg| arg.alias("out")))]
 pub(super) struct Args {
     /// The workload, such as broadcast. `list` shows all of them.
     #[arg(short, long, value_name = "NAME")]
@@ -151,6 +153,8 @@ pub(super) struct Args {
     #[cfg(unix)]
     #[command(flatten)]
     bin: bin::Bin,
+    #[command(flatten)]
+    logs: LogArgs,
     /// Write all events to FILE, one JSON object per line. With - the trace goes to stdout, and the report to stderr.
     #[arg(long, value_name = "FILE", conflicts_with = "seeds", help_heading = super::OUTPUT)]
     trace: Option<PathBuf>,
@@ -224,9 +228,12 @@ struct VirtualTest<'a> {
 
 pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     #[cfg(unix)]
-    let protocols = &*args.bin.apply_to(built_in, args.seeds.is_some() || args.test_count.is_some())?;
+    let protocols = args.bin.apply_to(built_in)?;
     #[cfg(not(unix))]
-    let protocols = built_in;
+    let protocols = std::borrow::Cow::Borrowed(built_in);
+    let has_many_seeds = args.seeds.is_some() || args.test_count.is_some();
+    let runs = if has_many_seeds { LoggedRuns::ManySeeds } else { LoggedRuns::OneSeed };
+    let protocols = &args.logs.apply_to(protocols, runs)?;
     let document = options::scenario(protocols, args)?;
     let seeds = args.seeds.clone().unwrap_or_else(|| {
         let seed = args.seed.unwrap_or(0);

@@ -4,10 +4,12 @@
 use rumormill_core::internal::SavedProgram;
 
 use super::load::{LoadedScenario, Overrides, load};
+use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
 use super::{Failure, print_note, shell_word};
 use crate::base::text::printable;
 use crate::registry::Protocols;
+use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
@@ -20,7 +22,7 @@ pub(super) use migration::migrate_about;
 /// The key of a scenario that has a [`SavedProgram`].
 const KEY: &str = "tested_program";
 
-/// The arguments that select a run: the scenario, changes to it, and the program of its nodes.
+/// The arguments that select a run: the scenario, changes to it, the program of its nodes, and what they log.
 #[derive(clap::Args)]
 pub(super) struct RunArgs {
     /// A scenario file, or the name of a built-in scenario.
@@ -30,6 +32,8 @@ pub(super) struct RunArgs {
     pub(super) overrides: Overrides,
     #[command(flatten)]
     pub(super) external: ExternalProgramArgs,
+    #[command(flatten)]
+    pub(super) logs: LogArgs,
 }
 
 impl RunArgs {
@@ -43,6 +47,11 @@ impl RunArgs {
         help: &'static str,
     ) -> impl Fn(clap::Arg) -> clap::Arg {
         move |arg| if arg.get_id() == "scenario" { arg.value_name(name).help(help) } else { arg }
+    }
+
+    /// Returns the registry for a command that reports the scenario's own run: with the program of `--bin`, and with that run logged.
+    pub(super) fn logged_protocols(&self, protocols: &Protocols) -> Result<Protocols, Failure> {
+        self.logs.apply_to(self.external.apply_to(protocols)?, LoggedRuns::OneSeed)
     }
 
     pub(super) fn load<'a>(&self, protocols: &'a Protocols) -> Result<LoadedScenario<'a>, Failure> {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use super::difference::{is_trace_file, open_text};
 use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::{LoadedScenario, Overrides};
+use super::log_options::LogArgs;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, RunPage, first_problem_value, format_verdict, write_picture_file};
 use super::program::ExternalProgramArgs;
@@ -24,6 +25,7 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
+use crate::report::node_logs::LoggedRuns;
 use crate::report::{Report, ReportSummary};
 use crate::run::QuietPanics;
 use crate::watch::export::{ExportError, Exporter, Format, Part};
@@ -47,6 +49,8 @@ pub(super) struct Args {
     overrides: Overrides,
     #[command(flatten)]
     external: ExternalProgramArgs,
+    #[command(flatten)]
+    logs: LogArgs,
     /// Serve the page on 127.0.0.1, with sliders and faults that run the scenario again.
     #[arg(long, conflicts_with_all = ["out", "svg", "format", "from", "until", "value", "within"], help_heading = super::OUTPUT)]
     live: bool,
@@ -102,7 +106,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         if is_trace_file(file)? {
             return Err(Failure::usage(format!("{}: {TRACE_IS_SHOWN}; --live needs a scenario", args.input)));
         }
-        let protocols = &*args.external.apply_to(protocols)?;
+        let protocols = &args.protocols(protocols, LoggedRuns::EachChange)?;
         let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
         return super::live::serve(&loaded, args.port.unwrap_or(0), out);
     }
@@ -128,7 +132,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     if is_trace_file(file)? {
         return view_trace(args, file, out);
     }
-    let protocols = &*args.external.apply_to(protocols)?;
+    let protocols = &args.protocols(protocols, LoggedRuns::OneSeed)?;
     let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
@@ -142,9 +146,15 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
 }
 
 impl Args {
+    /// Returns the registry with the program of `--bin`, and with these runs logged.
+    fn protocols(&self, protocols: &Protocols, runs: LoggedRuns) -> Result<Protocols, Failure> {
+        self.logs.apply_to(self.external.apply_to(protocols)?, runs)
+    }
+
     /// Prints a note for each given option that changes a run, for an input that is not run.
     fn note_unused_run_options(&self, reason: &str) {
         note_unused_program(&self.external, reason);
+        self.logs.note_unused(reason);
         note_unused(&self.overrides.given(), reason);
     }
 
@@ -235,7 +245,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         None
     } else {
         note_unused(&[("--bytes", args.overrides.bytes)], "exported events have no sizes");
-        Some(args.external.apply_to(protocols)?)
+        Some(args.protocols(protocols, LoggedRuns::OneSeed)?)
     };
     // Load the scenario before the output is opened, so that an error in it leaves no partial output.
     let loaded = protocols.as_ref().map(|protocols| load_to_run(protocols, &args.input, &args.overrides));

@@ -42,7 +42,7 @@ pub struct Program {
 
 impl Program {
     /// Returns what `logs` and `wire` ask for.
-    pub(crate) fn log_settings(&self) -> LogSettings {
+    pub(super) fn log_settings(&self) -> LogSettings {
         let kinds = [
             (self.logs == Logs::Stderr).then_some(LineKind::Log),
             self.wire.sent.then_some(LineKind::Sent),

@@ -41,6 +41,7 @@ mod logs;
 mod many_seeds;
 mod member_faults;
 mod network;
+mod node_logs;
 mod own_node;
 mod package;
 mod panic_hook;

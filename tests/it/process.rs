@@ -295,7 +295,7 @@ fn programs_that_cannot_run_are_reported() {
         (vec!["-p", "echo", "--nodes", "n1"], 64, "--nodes: this works only with real processes"),
         (vec!["--bin", "true", "--nemesis", "skew"], 64, "clocks of real processes cannot be skewed"),
         (vec!["--bin", "true", "--shrink"], 64, "a run in real time cannot be repeated; add --virtual"),
-        (vec!["--log-stderr"], 64, "--bin"),
+        (vec!["--logs", "text/logs"], 74, "--logs text/logs: the folder cannot be created"),
         (vec!["-p", "echo", "--grace", "5"], 64, "--grace: this works only with real processes"),
         (vec!["-p", "echo", "x"], 64, "x: this works only with a program of your own"),
     ] {

@@ -12,6 +12,7 @@ use crate::base::figure::Figure;
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::cli::load::{self, Overrides};
+use crate::cli::log_options::LogArgs;
 use crate::cli::summary::Exports;
 use crate::cli::tested_program::note_unused;
 use crate::cli::{CliResult, Failure, format_row, print, sweep};
@@ -65,6 +66,8 @@ pub(super) struct ClusterArgs {
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = load::parse_jobs)]
     jobs: Option<usize>,
+    #[command(flatten)]
+    logs: LogArgs,
 }
 
 /// The figures of latency and cost that are compared, if the workload has them.
@@ -166,7 +169,7 @@ pub(super) fn compare(
     (exports.figures, exports.json) = (figures, args.json);
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
     (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
-    let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports);
+    let sweep = sweep::Args::for_protocols(seeds.clone(), *jobs, vary, exports, args.cluster.logs.clone());
     let shows_defaults = args.cluster.size.is_some() && scenario.is_none() && !args.json;
     let settings = if shows_defaults { describe_settings(&base.scenario, terminal) } else { String::new() };
     let code = sweep::sweep_loaded(protocols, &sweep, base, scenario.as_deref(), terminal, out)?;
@@ -212,6 +215,7 @@ impl ClusterArgs {
             ("--jobs", self.jobs.is_some()),
         ];
         note_unused(&options, reason);
+        self.logs.note_unused(reason);
     }
 
     /// Returns the scenario that the options describe.

@@ -7,12 +7,13 @@ use std::sync::atomic::Ordering;
 
 use serde_json::json;
 
-use super::{Args, TimeBudget, left_out};
+use super::{Args, TimeBudget, left_out, log_reported_run};
 use crate::base::text::format_count;
 use crate::cli::Failure;
 use crate::cli::experiment::command_for_seed;
 use crate::cli::load::LoadedScenario;
 use crate::cli::progress::ProgressBar;
+use crate::report::node_logs::LogSettings;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
 use crate::scenario::Scenario;
@@ -64,6 +65,7 @@ pub(super) fn explore_seeds(
     bounds: &Bounds,
     seeds: &Range<u64>,
     budget: &TimeBudget,
+    logs: &LogSettings,
 ) -> Result<SeedCounts, Failure> {
     let protocol = loaded.protocol();
     let explore_seed = |seed: u64| {
@@ -74,10 +76,12 @@ pub(super) fn explore_seeds(
             for part in 0..PARTS {
                 results.add(deviations, explorer.part(deviations, part, &|| budget.has_time_left()));
                 if let Some((fewest, _)) = results.minimal_failure(Class::Broken) {
+                    log_reported_run(&logs.with_seed(seed), loaded, &scenario, &results);
                     return Ok((seed, SeedResult::FewestDeviations(fewest)));
                 }
             }
         }
+        log_reported_run(&logs.with_seed(seed), loaded, &scenario, &results);
         let result = match results.vacuous_reason() {
             Some(reason) => SeedResult::Inconclusive(reason),
             None if results.is_complete() => SeedResult::Survived(results),

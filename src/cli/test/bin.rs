@@ -1,4 +1,4 @@
-//! The options of `test` for an external program (`--bin`): how to start it, and what to log.
+//! The options of `test` for an external program (`--bin`): how to start it, and how to name its nodes.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -25,19 +25,6 @@ pub(super) struct Bin {
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
-    /// Print what the nodes write to stderr, with the node's name in each line.
-    #[arg(long, conflicts_with = "logs", help_heading = crate::cli::PROGRAM)]
-    log_stderr: bool,
-    /// Print each message that a node sends.
-    #[arg(long, help_heading = crate::cli::PROGRAM)]
-    log_net_send: bool,
-    /// Print each message that a node receives.
-    #[arg(long, help_heading = crate::cli::PROGRAM)]
-    log_net_recv: bool,
-    /// Write what the nodes print to stderr into this folder, as n0.log and so on. With several seeds, each run has its own
-    /// subfolder.
-    #[arg(long, alias = "out", value_name = "DIR", help_heading = crate::cli::PROGRAM)]
-    logs: Option<PathBuf>,
     /// Accept the loss of values that a node acknowledged less than this time before a crash or wipe, since it may not have sent
     /// them to another node yet (default: 1s).
     #[arg(long, value_name = "TIME", value_parser = crate::cli::load::parse_seconds, allow_hyphen_values = true, help_heading = crate::cli::PROGRAM)]
@@ -72,20 +59,11 @@ impl Bin {
     }
 
     /// Returns the registry of protocols. With `--virtual`, the program replaces each protocol.
-    pub(super) fn apply_to<'a>(
-        &self,
-        protocols: &'a Protocols,
-        has_many_seeds: bool,
-    ) -> Result<Cow<'a, Protocols>, Failure> {
+    pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         if self.bin.is_none() || !self.in_virtual_time {
             return Ok(Cow::Borrowed(protocols));
         }
-        let program = self.program(None)?;
-        let logs = match program.logs {
-            Logs::Folder(folder) if has_many_seeds => Logs::FolderForEachSeed(folder),
-            logs => logs,
-        };
-        replace_protocols(protocols, Program { logs, ..program }, self.sockets).map(Cow::Owned)
+        replace_protocols(protocols, self.program()?, self.sockets).map(Cow::Owned)
     }
 
     /// Returns the path of the program; empty if there is none.
@@ -93,43 +71,22 @@ impl Bin {
         self.bin.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// Returns the program with its settings. With a `log_seed`, its logs go to the subfolder `seed-N` of `--logs`.
-    pub(super) fn program(&self, log_seed: Option<u64>) -> Result<Program, Failure> {
-        let logs = match (&self.logs, log_seed) {
-            (Some(folder), seed) => {
-                let folder = seed.map_or(folder.clone(), |seed| folder.join(format!("seed-{seed}")));
-                std::fs::create_dir_all(&folder)
-                    .map_err(|error| Failure::io(&format!("--logs {}", folder.display()), &error))?;
-                Logs::Folder(folder)
-            }
-            (None, _) if self.log_stderr => Logs::Stderr,
-            (None, _) => Logs::Nowhere,
-        };
-        let path = self.path().to_owned();
-        let wire = Wire { sent: self.log_net_send, received: self.log_net_recv };
-        check_program(&path)?;
-        Ok(Program { path, args: self.args.clone(), logs, guard: Guard::ThisProgram, wire })
+    pub(super) fn program(&self) -> Result<Program, Failure> {
+        check_program(self.path())?;
+        let (path, args) = (self.path().to_owned(), self.args.clone());
+        Ok(Program { path, args, logs: Logs::Nowhere, guard: Guard::ThisProgram, wire: Wire::default() })
     }
 
-    /// Rejects options that have no effect in virtual time, and logging options without `--bin`.
+    /// Rejects options that have no effect in virtual time, and arguments without `--bin`.
     pub(super) fn reject_unused_options(&self) -> Result<(), Failure> {
-        let program_options = [
-            ("--log-stderr", self.log_stderr),
-            ("--log-net-send", self.log_net_send),
-            ("--log-net-recv", self.log_net_recv),
-            ("--logs", self.logs.is_some()),
-        ];
         let real_time_options = [("--nodes", !self.nodes.is_empty()), ("--grace", self.grace.is_some())];
-        let first_given = |options: &[(&'static str, bool)]| {
-            options.iter().find(|(_, is_given)| *is_given).map(|(name, _)| *name)
-        };
-        if let Some(name) = first_given(&real_time_options) {
+        if let Some((name, _)) = real_time_options.iter().find(|(_, is_given)| *is_given) {
             let text =
                 format!("{name}: this works only with real processes; use --bin PROGRAM without --virtual");
             return Err(Failure::usage(text));
         }
         if self.bin.is_none()
-            && let Some(name) = first_given(&program_options).or(self.args.first().map(String::as_str))
+            && let Some(name) = self.args.first()
         {
             let text = format!("{name}: this works only with a program of your own; add --bin PROGRAM");
             return Err(Failure::usage(text));

@@ -87,13 +87,16 @@ impl VirtualTest<'_> {
     /// Shrinks a failure. The result goes next to `saved_path`, with the extension `.small.json`.
     fn shrink(&self, failing: &mut FailingRun, saved_path: &Path) -> Result<ShrinkResult, Failure> {
         let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs };
-        shrink::search(
+        let result = shrink::search(
             self.built_in,
             failing,
             &saved_path.with_extension("small.json"),
             limits,
             self.interrupt,
-        )
+        )?;
+        let logs = self.args.logs.to_settings()?.with_label("shrunk", "shrunk");
+        logs.log_run(failing.protocol, &result.after.scenario);
+        Ok(result)
     }
 
     fn finish_search(&self, failing: &FailingRun, result: ShrinkResult) -> FollowUp {

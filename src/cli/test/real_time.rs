@@ -19,9 +19,7 @@ use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
 use crate::process::is_caused_by_slowness;
 use crate::process::sized_values::{CopyCounter, size_error};
-use crate::process::{
-    Program, RealTimeResult, max_parallel_runs, run_with_incidents, size_and_absent, with_stories,
-};
+use crate::process::{RealTimeResult, max_parallel_runs, run_with_incidents, size_and_absent, with_stories};
 use crate::report::short::{Findings, SeedDetails, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
@@ -117,13 +115,16 @@ impl RealTimeTest<'_> {
     }
 
     /// Runs the node processes with one seed, and judges the history. Returns `None` if a signal interrupted the run.
+    /// With a `log_seed`, the logs are marked with that seed.
     fn run(
         &self,
         seed: u64,
-        program: &Program,
+        log_seed: Option<u64>,
         tracer: &mut Option<FileTracer>,
     ) -> Result<Option<RecordedRun>, Failure> {
-        let judge = self.loaded.registry_entry.judge;
+        let (judge, program) = (self.loaded.registry_entry.judge, &self.args.bin.program()?);
+        let logs = self.args.logs.to_settings()?;
+        let logs = log_seed.map(|seed| logs.with_seed(seed)).unwrap_or(logs);
         let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
         let value_sizes = judge.value_sizes(&scenario);
         if let Some(text) = size_error(&value_sizes, MAX_READ_BYTES) {
@@ -140,14 +141,8 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        let result = run_with_incidents(
-            setup,
-            judge,
-            program,
-            &program.log_settings(),
-            self.interrupt.flag(),
-            observers.as_observer(),
-        );
+        let result =
+            run_with_incidents(setup, judge, program, &logs, self.interrupt.flag(), observers.as_observer());
         let (result, incidents, evidence) = result.map_err(|error| spawn_failure(&program.path, &error))?;
         let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
@@ -174,14 +169,13 @@ impl RealTimeTest<'_> {
         Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording, timeline }))
     }
 
-    /// Runs one seed, and prints its report. With a `log_seed`, the nodes log to the subfolder `seed-N` of `--logs`.
+    /// Runs one seed, and prints its report.
     fn test_one_seed(&self, seed: u64, log_seed: Option<u64>, out: &mut dyn Write) -> CliResult {
         let Args { html, trace, .. } = self.args;
         let (trace, scenario) = (trace.as_deref(), &self.scenario(seed));
-        let program = self.args.bin.program(log_seed)?;
         let started_at = now();
         let mut tracer = tracing::begin_trace(trace, scenario)?;
-        let result = self.run(seed, &program, &mut tracer)?;
+        let result = self.run(seed, log_seed, &mut tracer)?;
         let out = &mut *tracing::choose_report_writer(trace, out);
         let Some(RecordedRun { mut summary, recording, timeline }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
@@ -222,8 +216,8 @@ impl RealTimeTest<'_> {
         };
         let columns = &load::columns(&figures, self.loaded)?;
         let run_seed = |seed| {
-            let (scenario, program) = (self.scenario(seed), self.args.bin.program(Some(seed))?);
-            let Some(RecordedRun { summary, timeline, .. }) = self.run(seed, &program, &mut None)? else {
+            let scenario = self.scenario(seed);
+            let Some(RecordedRun { summary, timeline, .. }) = self.run(seed, Some(seed), &mut None)? else {
                 return Ok(None);
             };
             let report = Report::new(&scenario, &summary, Overridden::Yes, "");

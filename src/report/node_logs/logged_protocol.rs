@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use rumormill_core::internal::LogSink;
 
 use super::LogSettings;
-use crate::base::hash::IndexSet;
+use crate::base::hash::{IndexSet, hash_of};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary};
@@ -20,6 +20,8 @@ pub(crate) enum LoggedRuns {
     OneSeed,
     /// The first run of each seed, marked with the seed.
     ManySeeds,
+    /// Each run whose scenario differs from that of the run before.
+    EachChange,
 }
 
 impl LogSettings {
@@ -36,24 +38,41 @@ impl LogSettings {
             logged: Mutex::default(),
         }))
     }
+
+    /// Repeats a run to log it, if anything is logged.
+    pub(crate) fn log_run(&self, protocol: &dyn Protocol, scenario: &Scenario) {
+        if let Some(log) = self.open(&scenario.members()) {
+            protocol.run_with_log(scenario, None, None, &log);
+        }
+    }
 }
 
 struct LoggedProtocol {
     protocol: &'static dyn Protocol,
     settings: LogSettings,
     runs: LoggedRuns,
-    /// The seeds that have been logged.
+    /// The seeds that have been logged, or the hash of the last scenario.
     logged: Mutex<IndexSet<u64>>,
 }
 
 impl LoggedProtocol {
     /// Returns the log for a run, or `None` if the run is a repetition.
     fn open_log(&self, scenario: &Scenario) -> Option<Arc<dyn LogSink>> {
-        if !self.logged.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario.seed) {
+        let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = match self.runs {
+            LoggedRuns::OneSeed | LoggedRuns::ManySeeds => scenario.seed,
+            LoggedRuns::EachChange => {
+                let hash = hash_of(&scenario.to_concise_json());
+                logged.retain(|last_hash| *last_hash == hash);
+                hash
+            }
+        };
+        if !logged.insert(key) {
             return None;
         }
+        drop(logged);
         match self.runs {
-            LoggedRuns::OneSeed => self.settings.open(&scenario.members()),
+            LoggedRuns::OneSeed | LoggedRuns::EachChange => self.settings.open(&scenario.members()),
             LoggedRuns::ManySeeds => self.settings.with_seed(scenario.seed).open(&scenario.members()),
         }
     }

@@ -133,6 +133,7 @@ impl Node for MyNode {
     }
 
     fn on_timer(&mut self, Timer::Round: Timer, ctx: &mut Context<'_, Self>) {
+        ctx.note(format_args!("ballot {:?} timed out", self.ballot));
         // Another round may still commit these results, so a retry could apply a request twice.
         for (call, _) in self.results.drain(..) {
             ctx.reject(call, ErrorCode::Timeout, "the request may or may not take effect");
@@ -188,6 +189,8 @@ impl MyNode {
             return;
         }
         self.committed = self.ballot;
+        // Notes appear in reports and pages, and with --log-stderr.
+        ctx.note(format_args!("ballot {:?} committed by {acceptors:?}", self.ballot));
         for (call, result) in self.results.drain(..) {
             match result {
                 Ok(response) => ctx.reply(call, response),
