@@ -390,7 +390,7 @@ fn write_item(text: &mut String, marker: &str, item: &str) {
 }
 
 /// Advice for a run that passes although the scenario expects a failure.
-const FIXED_BUG_ADVICE: &str = ". If you fixed the bug, change `expect` in the file to { \"verdict\": \"pass\" }; the scenario is then a \
+const FIXED_BUG_ADVICE: &str = ". If you fixed the bug, change `expect` in the file to `{ \"verdict\": \"pass\" }`; the scenario is then a \
     regression test";
 
 /// Stands in for Maelstrom's verdict if Maelstrom would have aborted the test.

@@ -25,32 +25,15 @@ impl Report<'_> {
         });
         durations.collect()
     }
-
-    /// Says what a run that passes has shown, without its durations and faults.
-    pub(super) fn describe_outcome(&self) -> String {
-        let report = self.to_summary();
-        let nodes = format_count(self.scenario.members().present_count().into(), "node");
-        let Some(total) = report.figure("time_to_all_p50_ns").and(report.figure("acknowledged")) else {
-            return describe_pass(&report, &nodes);
-        };
-        let values = match report.figure("forgiven").filter(|forgiven| *forgiven > 0.0) {
-            Some(forgiven) => format!("{} of {total} values", total - forgiven),
-            None if total == 1.0 => "The value".to_owned(),
-            None => format!("All {total} values"),
-        };
-        match self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
-            true => format!("{values} reached all nodes that stayed up"),
-            false if self.scenario.members().present_count() == 1 => {
-                format!("{values} reached the only node")
-            }
-            false => format!("{values} reached all {nodes}"),
-        }
-    }
 }
 
 /// Returns the summary sentence of a run. `faults` pairs each fault with its duration. Without a report, only nodes and faults are named.
-pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option<&ReportSummary>) -> String {
-    let nodes = format_count(nodes, "node");
+pub(crate) fn describe_run(
+    node_count: u64,
+    faults: &[(&Fault, Span)],
+    report: Option<&ReportSummary>,
+) -> String {
+    let nodes = format_count(node_count, "node");
     let faults = describe_faults(faults);
     let Some(report) = report else {
         return format!("A run of {nodes}, without a result{}.", format_cause(&faults));
@@ -62,7 +45,7 @@ pub(crate) fn describe_run(nodes: u64, faults: &[(&Fault, Span)], report: Option
         }
         Verdict::Fail => describe_failure(report, problem.as_deref(), &nodes, faults),
         Verdict::Pass => {
-            let outcome = describe_pass(report, &nodes);
+            let outcome = describe_pass(report, node_count);
             let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
             let detection = describe_detection(report);
             let unmet =
@@ -100,17 +83,27 @@ fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, 
     }
 }
 
+/// Returns "all 5 nodes", "both nodes" or "the only node".
+pub(super) fn format_all_nodes(count: u64) -> String {
+    match count {
+        1 => "the only node".to_owned(),
+        2 => "both nodes".to_owned(),
+        _ => format!("all {count} nodes"),
+    }
+}
+
 /// Returns the main clause for a passing run. The workload is inferred from the figures in the report.
-fn describe_pass(report: &ReportSummary, nodes: &str) -> String {
+fn describe_pass(report: &ReportSummary, node_count: u64) -> String {
+    let (nodes, all_nodes) = (format_count(node_count, "node"), format_all_nodes(node_count));
     let duration = |key: &str| report.figure(key).map(format_duration);
     let acknowledged = report.figure("acknowledged").filter(|total| *total > 0.0);
     if let (Some(total), Some(median)) = (acknowledged, duration("time_to_all_p50_ns")) {
         let slowest = duration("time_to_all_max_ns");
         if total == 1.0 {
-            return format!("The value reached all {nodes} within {}", slowest.unwrap_or(median));
+            return format!("The value reached {all_nodes} within {}", slowest.unwrap_or(median));
         }
         let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
-        return format!("All {total} values reached all {nodes}, half of them within {median}{slowest}");
+        return format!("All {total} values reached {all_nodes}, half of them within {median}{slowest}");
     }
     if report.figure("false_alarms").is_some() {
         return "In the end all members agree on who is alive".to_owned();

@@ -25,6 +25,21 @@ for line in sys.stdin:
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
 "#;
 
+/// A node for `txn-rw-register` that tells no other node of its writes.
+const LOCAL_STORE: &str = r#"
+import json, sys
+store = {}
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    for step in body.get("txn", []):
+        if step[0] == "w":
+            store[step[1]] = step[2]
+        reply.setdefault("txn", []).append([step[0], step[1], store.get(step[1])])
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+"#;
+
 fn run(workspace: &Workspace, line: &str) -> CommandOutput {
     workspace.run(line.split_whitespace())
 }
@@ -107,7 +122,7 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
     let output = run(&workspace, "run s.json");
     expect![[r#"
         PASS  s · echo · 3 nodes · seed 0
-              All 3 answers of the 3 nodes are right.
+              All 3 answers are right.
           warning   only 3 of 19 operations had a result; 16 requests arrived while the node was down. The
                     verdict covers only these
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
@@ -134,7 +149,7 @@ fn results_without_evidence_have_no_diagram() {
     assert_eq!(outputs.each_ref().map(|output| output.code), [1, 1, 2, 2]);
     expect![[r#"
         FAIL (2 expectations are not met)  quickstart · gossip · broadcast · 25 nodes · seed 7
-              All 96 values reached all 25 nodes.
+              All 96 values reached all 25 nodes, but the scenario expects something else.
 
           expected  msgs_per_value < 10, but it is 71.7
           expected  time_to_all_max < 1s, but it is 5.96 s
@@ -142,10 +157,10 @@ fn results_without_evidence_have_no_diagram() {
           next      rumormill shrink quickstart --seed 7 --set 'expect={"time_to_all_max":"<1s","msgs_per_value":"<10"}'
 
         PASS (a failure was expected)  quickstart · gossip · broadcast · 25 nodes · seed 7
-              All 96 values reached all 25 nodes.
+              All 96 values reached all 25 nodes, but the scenario expects something else.
 
-          expected  the verdict fail, but it is pass. If you fixed the bug, change `expect` in the file to {
-                    "verdict": "pass" }; the scenario is then a regression test
+          expected  the verdict fail, but it is pass. If you fixed the bug, change `expect` in the file to
+                    `{ "verdict": "pass" }`; the scenario is then a regression test
           rerun     rumormill run quickstart --seed 7 --set expect.verdict=fail
           more      `view` in place of `run` draws it; `replay` lists every event; --verbose has all figures
 
@@ -158,8 +173,9 @@ fn results_without_evidence_have_no_diagram() {
           next   add --verbose for all figures
 
         UNKNOWN  3 of 3 seeds · gossip · broadcast · 5 nodes
-                 This is seed 0. This run proves nothing: no value from a client was acknowledged, so there
-                 is nothing to judge.
+                 The first is seed 0.
+                 This run proves nothing: no value from a client was acknowledged, so there is nothing to
+                 judge.
 
           rerun  rumormill test -w broadcast --rate 0 --seed 0
     "#]].assert_eq(&outputs.each_ref().map(text).join("\n"));
@@ -276,7 +292,7 @@ fn a_failure_shows_the_log_of_its_node_and_no_later_fault() {
     let program = "--virtual --bin python3 -- node.py wrong";
     let output = run(&workspace, &format!("run s.json {program}"));
     assert!(output.contains("using the cache") && !output.contains("pause"), "{output:?}");
-    assert_eq!(output.stdout.matches("more like this").count(), 1, "{output:?}");
+    assert_eq!(output.in_one_line().matches("more like this").count(), 1, "{output:?}");
     let verbose = run(&workspace, &format!("run s.json --verbose {program}"));
     assert!(!verbose.contains("after a pause") && verbose.contains("pause n1"), "{verbose:?}");
 }
@@ -301,4 +317,19 @@ fn a_failure_in_real_time_is_explained_too() {
             "{output:?}"
         );
     }
+}
+
+#[test]
+fn a_cycle_of_transactions_is_listed_step_by_step() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = Workspace::with("node.py", LOCAL_STORE);
+    let test = "test -w txn-rw-register --consistency-models strict-serializable --node-count 2 --key-count 2 --time-limit 5 --virtual";
+    let output = run(&workspace, &format!("{test} --bin python3 -- node.py"));
+    let steps = output.stdout.lines().filter(|line| line.starts_with("  because  ")).count();
+    assert!(
+        output.stdout.starts_with("FAIL  ") && steps >= 2 && !output.contains("more like this"),
+        "{output:?}"
+    );
 }

@@ -11,7 +11,7 @@ use super::pass::warning_rows;
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
 use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
-use crate::base::text::{format_count, truncate_chars};
+use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::report::{FIXED_BUG_ADVICE, Report, describe_missed_bounds, sentence, warnings};
 use crate::run::Summary;
@@ -80,9 +80,11 @@ impl Report<'_> {
     pub(crate) fn failure_text(&self, terminal: Terminal, findings: &Findings<'_>) -> String {
         let is_small = self.is_small_run() || findings.shrunk_from.is_some();
         let excerpt = self.quote_program(terminal);
-        // A missed bound has no evidence. The stderr of a crashed program says more than a part of a large run.
+        // A missed bound has no evidence. The stderr of a crashed program says more than a diagram, unless that can show what the nodes
+        // did to each other.
         let is_drawn = match self.summary.verdict {
-            Verdict::Fail => is_small || !self.has_crash(),
+            Verdict::Fail if self.has_crash() => is_small && self.summary.counters.sent > 0,
+            Verdict::Fail => true,
             Verdict::Pass | Verdict::Unknown => findings.shrunk_from.is_some(),
         };
         let diagram = findings.timeline.filter(|_| is_drawn).map_or_else(String::new, |timeline| {
@@ -109,19 +111,15 @@ impl Report<'_> {
         let name =
             if self.summary.verdict == Verdict::Fail { name_problem(self.summary) } else { String::new() };
         let heading = join_facts([count, name, describe_subject(self.scenario), seed]);
-        let (origin, sentence) = (
-            self.describe_origin(findings),
-            self.describe_crashes().unwrap_or_else(|| self.describe_first_problem()),
-        );
+        let sentence = self.describe_crashes().unwrap_or_else(|| self.describe_first_problem());
+        screen.verdict_with_sentence(verdict, &remark, &heading, "");
+        let indent = verdict.to_string().len() + 2;
+        for line in self.describe_origin(findings) {
+            screen.paragraph(indent, &line);
+        }
         if diagram.is_empty() && excerpt.is_empty() {
-            screen.verdict_with_sentence(
-                verdict,
-                &remark,
-                &heading,
-                format!("{origin} {sentence}").trim_start(),
-            );
+            screen.paragraph(indent, &sentence);
         } else {
-            screen.verdict_with_sentence(verdict, &remark, &heading, &origin);
             for part in [diagram, excerpt] {
                 screen.blank();
                 screen.verbatim(part);
@@ -148,32 +146,26 @@ impl Report<'_> {
     }
 
     /// Says which run the report is about: the first of many seeds, or what is left of a large run. It also counts lost values.
-    fn describe_origin(&self, findings: &Findings<'_>) -> String {
+    fn describe_origin(&self, findings: &Findings<'_>) -> Vec<String> {
         let (scenario, summary) = findings.shrunk_from.unwrap_or((self.scenario, self.summary));
         let count = |name| summary.metric(name).and_then(Metric::as_f64).unwrap_or_default();
         let is_about_values = summary.problems.first().is_some_and(|problem| problem.value.is_some());
-        let mut sentences = Vec::new();
-        if is_about_values && count("lost") > 1.0 {
-            let (lost, total) = (count("lost"), count("acknowledged"));
-            sentences.push(format!("{lost} of {total} acknowledged values are missing on some node."));
-        }
-        if findings.shrunk_from.is_some() {
-            let [before, after] = [scenario, self.scenario].map(count_parts);
-            let parts = || before.iter().zip(&after).filter(|((count, _), _)| *count > 0);
-            let describe = |(count, noun): &(usize, &str)| match count {
-                0 => format!("no {noun}"),
-                _ => format_count(*count as u64, noun),
-            };
-            let from: Vec<_> = parts().map(|(before, _)| describe(before)).collect();
-            let to: Vec<_> = parts().map(|(_, after)| describe(after)).collect();
-            sentences.push(match from == to {
-                true => format!("The run still has {}.", to.join(", ")),
-                false => format!("Shrunk from {} to {}.", from.join(", "), to.join(", ")),
-            });
-        }
-        let seed =
-            findings.seeds.map_or_else(String::new, |_| format!("This is seed {}.", self.scenario.seed));
-        format!("{seed} {}", sentences.join(" ")).trim().to_owned()
+        let seed = findings.seeds.map(|_| self.scenario.seed);
+        let losses = (is_about_values && count("lost") > 1.0).then(|| {
+            format!(
+                "{} of {} acknowledged values are missing on some node",
+                count("lost"),
+                count("acknowledged")
+            )
+        });
+        let shrinking = findings.shrunk_from.map(|_| describe_shrinking(scenario, self.scenario));
+        let clauses = match (seed, losses, shrinking) {
+            (Some(seed), None, None) => [Some(format!("the first is seed {seed}")), None],
+            (Some(seed), None, Some(shrinking)) => [Some(format!("seed {seed}, {shrinking}")), None],
+            (Some(seed), Some(losses), shrinking) => [Some(format!("in seed {seed}, {losses}")), shrinking],
+            (None, losses, shrinking) => [losses, shrinking],
+        };
+        clauses.into_iter().flatten().map(|clause| capitalized(&clause) + ".").collect()
     }
 
     /// Returns the sentence that goes with the verdict.
@@ -181,7 +173,9 @@ impl Report<'_> {
         let Summary { problems, verdict, .. } = self.summary;
         let Some(first) = problems.first() else {
             return match verdict {
-                Verdict::Pass => format!("{}.", self.describe_outcome()),
+                Verdict::Pass => {
+                    format!("{}, but the scenario expects something else.", self.describe_outcome())
+                }
                 Verdict::Unknown => format!("This run proves nothing: {}.", self.why_nothing_to_judge()),
                 Verdict::Fail => "The judge of the workload fails this run, and names no problem.".to_owned(),
             };
@@ -266,6 +260,21 @@ impl Report<'_> {
             Verdict::Pass | Verdict::Unknown => warnings::by_importance(self.summary),
         })
     }
+}
+
+/// Compares the sizes of a scenario before and after shrinking: "shrunk from 311 requests, 5 nodes to 1 request, 2 nodes".
+fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
+    let (mut from, mut to) = (Vec::new(), Vec::new());
+    for ((old_count, noun), (new_count, _)) in count_parts(before).into_iter().zip(count_parts(after)) {
+        if new_count < old_count {
+            from.push(format_count(old_count as u64, noun));
+            to.push(if new_count == 0 { format!("no {noun}") } else { format_count(new_count as u64, noun) });
+        }
+    }
+    if from.is_empty() {
+        return "no request, fault or node was removed".to_owned();
+    }
+    format!("shrunk from {} to {}", from.join(", "), to.join(", "))
 }
 
 /// Returns the size of a scenario in which all random choices are written out, as (count, noun).

@@ -56,6 +56,32 @@ impl Report<'_> {
         rows.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
     }
 
+    /// Says what a run that passes has shown, in a clause.
+    pub(super) fn describe_outcome(&self) -> String {
+        let count = |name| self.figure(name).map(|count| count as u64);
+        if let Some(total) = self.figure("time_to_all_p50").and(count("acknowledged")) {
+            let values = match count("forgiven") {
+                Some(forgiven @ 1..) => format!("{} of {total} values", total.saturating_sub(forgiven)),
+                _ if total == 1 => "The value".to_owned(),
+                _ => format!("All {total} values"),
+            };
+            if self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
+                return format!("{values} reached all nodes that stayed up");
+            }
+            return format!("{values} reached {}", sentence::format_all_nodes(self.summary.nodes.into()));
+        }
+        let property = if count("impossible").is_some() { "linearizable" } else { "right" };
+        match count("ok") {
+            _ if count("false_alarms").is_some() => "In the end all members agree on who is alive".to_owned(),
+            None | Some(0) => "The nodes did nothing wrong".to_owned(),
+            Some(ok) if count("anomalies").is_some() => {
+                format!("There is no forbidden anomaly in {}", format_count(ok, "transaction"))
+            }
+            Some(1) => format!("The only answer is {property}"),
+            Some(ok) => format!("All {ok} answers are {property}"),
+        }
+    }
+
     fn figure(&self, name: &str) -> Option<f64> {
         self.summary.metric(name).and_then(Metric::as_f64)
     }

@@ -6,8 +6,9 @@ use rumormill_core::internal::{ProcessEnd, ProgramFailure, looks_like_error};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
-use crate::base::text::{printable, truncate_chars};
+use crate::base::text::{capitalized, printable, truncate_chars};
 use crate::report::Report;
+use crate::report::sentence::format_all_nodes;
 use crate::report::terminal::{Row, Screen, Style, Terminal};
 
 /// The identifier of the problem that a process has ended.
@@ -66,17 +67,17 @@ impl Report<'_> {
         nodes.sort_unstable();
         nodes.dedup();
         let subject = match nodes.len() {
-            count @ 2.. if count as u32 == self.summary.nodes => format!("All {count} nodes"),
+            count @ 2.. if count as u32 == self.summary.nodes => capitalized(&format_all_nodes(count as u64)),
             _ => abbreviate_nodes(&nodes),
         };
+        let end = describe_end(first.end);
         Some(match find_error(&first.stderr) {
             Some(_) => format!("{subject} exited with this error."),
-            None if first.stderr.is_empty() => {
-                format!("{subject} {}, and wrote nothing to stderr.", describe_end(first.end))
+            None if first.end == ProcessEnd::Exited(0) => {
+                format!("{subject} {end}, but a node must run until its stdin ends.")
             }
-            None => {
-                format!("{subject} {}. A node must run until its stdin is closed.", describe_end(first.end))
-            }
+            None if first.stderr.is_empty() => format!("{subject} {end}, and wrote nothing to stderr."),
+            None => format!("{subject} {end}."),
         })
     }
 
