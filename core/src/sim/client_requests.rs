@@ -93,8 +93,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.dispatch_input(node, input, Source::Client(client));
     }
 
-    /// Schedules the arrival of a node's response at the client.
-    pub(super) fn send_response(&mut self, call: &Call, answer: ClientResponse<ResponseOf<N>>) {
+    /// Schedules the arrival of a response at the client. `sender` may be another node than the one that the client asked.
+    pub(super) fn send_response(
+        &mut self,
+        sender: NodeId,
+        call: &Call,
+        answer: ClientResponse<ResponseOf<N>>,
+    ) {
         self.counters.answers += 1;
         if let Ok(response) = &answer
             && self.serialization_check.responses.is_first(response)
@@ -104,16 +109,21 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let operation = call.number() as usize;
         let (client, node) = self.endpoints_of(operation);
         if let Some(observer) = &mut self.observer {
-            observer.report_response(self.now, node, client, answer.as_ref().map(|body| body as _));
+            observer.report_response(self.now, sender, client, answer.as_ref().map(|body| body as _));
         }
         let due = self.network.client_due(client.0, node, RpcDirection::Response, self.now);
         let due = due + self.pipes.delay(node, self.now);
-        let slot = self.responses.insert((operation, answer));
+        let slot = self.responses.insert((operation, sender, answer));
         self.queue.push(due, ScheduledEvent::Response(slot).into());
     }
 
     /// Handles a response that reaches its client: updates the history and the digest, or records the response as late.
-    pub(super) fn receive_response(&mut self, operation: usize, answer: ClientResponse<ResponseOf<N>>) {
+    pub(super) fn receive_response(
+        &mut self,
+        operation: usize,
+        sender: NodeId,
+        answer: ClientResponse<ResponseOf<N>>,
+    ) {
         let (client, node) = self.endpoints_of(operation);
         if !self.clients.is_open(operation) {
             self.record_operation(TraceEvent::Late, operation);
@@ -129,7 +139,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if answer.is_err() || has_sessions {
             self.digest.add_rare(&event, &answer.as_ref().map_err(rejection_parts));
         }
-        self.notify_observer(event);
+        // The digest has the node that was asked, as the history does.
+        self.notify_observer(TraceEvent::Response(operation, client, sender, payload));
         self.clients.answer(operation, answer, self.now);
         if has_sessions {
             self.dispatch_next_client_op();

@@ -44,7 +44,7 @@ pub enum TraceEvent<'a> {
     RequestDropped(usize, ClientId, NodeId),
     /// A request is dropped, because its node is a suspended process whose queue is full.
     RequestUnread(usize, ClientId, NodeId),
-    /// A client receives a response before its timeout.
+    /// A client receives a response before its timeout. The node is the one that sent the response, which may not be the one that was asked.
     Response(usize, ClientId, NodeId, Result<&'a dyn Payload, &'a Rejection>),
     /// A response arrives after the client's timeout.
     Late(usize, ClientId, NodeId),

@@ -170,8 +170,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn apply_effect(&mut self, id: NodeId, effect: EffectOf<N>) {
         match effect {
             Effect::Send(to, message) => self.send_owned(id, to, message),
-            Effect::Reply(call, response) => self.send_response(&call, Ok(response)),
-            Effect::Reject(call, rejection) => self.send_response(&call, Err(rejection)),
+            Effect::Reply(call, response) => self.send_response(id, &call, Ok(response)),
+            Effect::Reject(call, rejection) => self.send_response(id, &call, Err(rejection)),
             Effect::SetTimer(timer, delay) => self.set_timer(id, timer, delay),
             Effect::CancelTimer(timer) => self.hosts[id.index()].cold_state_mut().timers.cancel(timer),
             Effect::Emit(_) => unreachable!("an outbox stores events as `QueuedEffect::Emit`"),

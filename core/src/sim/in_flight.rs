@@ -54,7 +54,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             hasher.write_u64(sent.as_nanos());
             absorb(message, &mut hasher);
         });
-        for (operation, answer) in self.responses.iter() {
+        for (operation, _, answer) in self.responses.iter() {
             let answer = answer.as_ref().map_err(rejection_parts);
             absorb(&(self.clients.ordinal(*operation), answer), &mut hasher);
         }

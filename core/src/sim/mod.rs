@@ -141,7 +141,7 @@ pub struct Sim<'a, N: Node, W = ()> {
 
     // Clients and services.
     clients: Clients<RequestOf<N>, ResponseOf<N>>,
-    responses: Slab<(usize, ClientResponse<ResponseOf<N>>)>,
+    responses: Slab<(usize, NodeId, ClientResponse<ResponseOf<N>>)>,
     timeout: Span,
     service_queue: ServiceQueue,
 
@@ -401,8 +401,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             ScheduledEvent::Invoke(operation) => self.invoke(operation as usize),
             ScheduledEvent::Request(operation) => self.receive_request(operation as usize),
             ScheduledEvent::Response(slot) => {
-                let (operation, answer) = self.responses.remove(slot);
-                self.receive_response(operation, answer);
+                let (operation, sender, answer) = self.responses.remove(slot);
+                self.receive_response(operation, sender, answer);
             }
             ScheduledEvent::ServiceRequest(slot) => self.forward_service_request(slot),
             ScheduledEvent::ServiceResponse(slot) => self.deliver_service_response(slot),

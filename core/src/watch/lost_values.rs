@@ -30,8 +30,8 @@ pub struct LostValueTraces<'a> {
     histories: Vec<ValueHistory<'a>>,
     /// The time at which the final reads begin.
     final_reads_from: Time,
-    /// The time at which each open read was sent, by operation.
-    open_reads: IndexMap<usize, Time>,
+    /// When each open read was sent, and to which node, by operation.
+    open_reads: IndexMap<usize, (Time, NodeId)>,
     reads: ReadScanner<'a>,
 }
 
@@ -229,15 +229,15 @@ impl ValueAtNode {
 impl Observer for LostValueTraces<'_> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         match event {
-            TraceEvent::Invoke(operation, _, _, _, ReadOrWrite::Reads) => {
-                _ = self.open_reads.insert(*operation, time)
+            TraceEvent::Invoke(operation, _, node, _, ReadOrWrite::Reads) => {
+                _ = self.open_reads.insert(*operation, (time, *node))
             }
-            TraceEvent::Response(operation, _, node, Ok(response)) => {
-                let Some(invoked_at) = self.open_reads.swap_remove(operation) else { return };
-                let returned = self.reads.find_values(*node, *response);
+            TraceEvent::Response(operation, _, _, Ok(response)) => {
+                let Some((invoked_at, node)) = self.open_reads.swap_remove(operation) else { return };
+                let returned = self.reads.find_values(node, *response);
                 for (history, is_returned) in self.histories.iter_mut().zip(returned) {
                     if is_returned {
-                        history.record_arrival(*node, time, Evidence::Shown);
+                        history.record_arrival(node, time, Evidence::Shown);
                     }
                     let state = &mut history.nodes[node.index()];
                     if !is_returned && state.reached_at.is_some_and(|reached_at| reached_at < invoked_at) {
