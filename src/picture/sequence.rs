@@ -92,7 +92,8 @@ fn draw_selection(Selection { lanes, rows, omitted, .. }: &Selection) -> Drawing
 impl Parts {
     /// Adds a row below `top`, and returns its height. `x` returns the position of a node's lane.
     fn add_row(&mut self, row: &Row, top: u32, x: &dyn Fn(NodeId) -> u32) -> u32 {
-        let lines = wrap_row(format!("{} {row}", row.time).trim_start(), MAX_LINE_CHARS, MAX_ROW_LINES);
+        let text = if row.time.is_empty() { row.to_string() } else { format!("{} · {row}", row.time) };
+        let lines = wrap_row(&text, MAX_LINE_CHARS, MAX_ROW_LINES);
         let text_height = LINE_HEIGHT * lines.len() as u32 + 4;
         let below = top + text_height + SHAPE_HEIGHT / 2 - 2;
         let (mut class, mut height) = (if row.is_offending { "bad" } else { "" }, text_height + SHAPE_HEIGHT);
@@ -151,14 +152,15 @@ impl Parts {
     }
 
     fn add_arrow(&mut self, [from, to]: [u32; 2], y: u32, is_dropped: bool) {
-        // The arrow of a dropped message ends before the receiver.
-        let short = if from < to { to - 400 } else { to + 400 };
+        // Heads from both sides must not cover each other, and that of a dropped message stays clear of the receiver.
+        let [short, whole] = [400, 60].map(|gap| if from < to { to - gap } else { to + gap });
         let (end, path, class, symbol) = match (is_dropped, from < to) {
             (true, _) => (short, &mut self.dropped, "bad", '✕'),
-            (false, true) => (to, &mut self.arrows, "told", '▶'),
-            (false, false) => (to, &mut self.arrows, "told", '◀'),
+            (false, true) => (whole, &mut self.arrows, "told", '▶'),
+            (false, false) => (whole, &mut self.arrows, "told", '◀'),
         };
         _ = write!(path, "M{from} {y}H{end}");
-        self.signs.push(Sign { x: end, y, class, symbol });
+        self.signs
+            .extend([Sign { x: from, y, class: "told", symbol: '•' }, Sign { x: end, y, class, symbol }]);
     }
 }

@@ -17,6 +17,7 @@ mod cli;
 mod convergence;
 mod definitions;
 mod determinism;
+mod diagrams;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod differential;
 mod digests;

@@ -257,7 +257,7 @@ fn a_page_shows_who_is_believed_to_be_alive_and_a_small_failure_its_events() {
     rumormill(folder, &["view", "two-losses", "--svg", "failure.svg"]);
     let drawing = read(folder, "failure.svg");
     assert_well_formed(&drawing);
-    for text in ["n0 to n1: rumor 1, lost", "n2 is read for the last time, without 1", "5.9 s later"] {
+    for text in ["rumor message 1, hops 1  (lost)", "read → lacks 1  ✗", "5.9 s without a message"] {
         assert!(drawing.contains(text), "{text}: {drawing}");
     }
 }

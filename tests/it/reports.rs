@@ -279,7 +279,7 @@ fn the_page_shows_an_acknowledgement_that_caused_the_failure() {
     let program = ["--virtual", "--bin", "python3", "--", "node.py"];
     let output =
         workspace.run_verbose(["shrink", "scenario.json", "--budget", "1h"].into_iter().chain(program));
-    assert!(output.stdout.contains("got_it 3") && !output.contains("not shown"), "{output:?}");
+    assert!(output.stdout.contains("got_it number 3") && !output.contains("not shown"), "{output:?}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The events that explain a failure, as the rows of a sequence diagram. The terminal and the page both draw this one selection.
 //!
 //! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
-//! evidence. `ranking` gives each a score and takes the best that fit, and `rows` puts those into words. Rows keep the order of the run,
+//! evidence. `scores` rates them, `choice` takes the best that fit, and `rows` puts those into words. Rows keep the order of the run,
 //! so a cause always stands above its effects. No module here knows a protocol.
 
 use std::fmt;
@@ -15,19 +15,21 @@ use crate::workload::{Evidence, Problem};
 
 mod analysis;
 mod causes;
+mod choice;
 mod fault_words;
 mod labels;
 mod log_lines;
 mod mentions;
-mod ranking;
+
 mod repeats;
 mod rows;
+mod scores;
 mod texts;
 mod timeline;
 
 use analysis::Analysis;
 pub use labels::Label;
-use ranking::Candidate;
+use scores::Candidate;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
 
@@ -40,7 +42,7 @@ const MAX_ROWS: usize = 300;
 #[derive(Clone, Debug, Default)]
 pub struct Focus {
     cited: Vec<CitedOperation>,
-    /// The index of the operation whose outcome is wrong.
+    /// The position in `cited` of the operation whose outcome is wrong.
     offending: Option<usize>,
     /// The nodes concerned, the offending one first.
     nodes: Vec<NodeId>,
@@ -63,7 +65,7 @@ impl Focus {
         let Some(evidence) = evidence else { return Focus { values, ..Focus::default() } };
         Focus {
             cited: evidence.operations.clone(),
-            offending: evidence.offending_operation().map(|operation| operation.index),
+            offending: evidence.offending,
             nodes: evidence.nodes.clone(),
             values,
             until: Some(evidence.certain_at),
@@ -189,12 +191,12 @@ pub(super) struct Selector<'a> {
 impl<'a> Selector<'a> {
     pub(super) fn new(timeline: &'a Timeline, focus: &'a Focus) -> Selector<'a> {
         let analysis = Analysis::new(timeline, focus);
-        Selector { candidates: ranking::rank(&analysis), analysis }
+        Selector { candidates: scores::rank(&analysis), analysis }
     }
 
     pub(super) fn select(&self, max_rows: usize) -> Selection {
         let max_rows = max_rows.min(MAX_ROWS);
-        let chosen = ranking::choose(&self.analysis, &self.candidates, max_rows);
+        let chosen = choice::choose(&self.analysis, &self.candidates, max_rows);
         rows::to_selection(&self.analysis, &chosen, max_rows)
     }
 }

@@ -350,9 +350,9 @@ impl Observer for Recorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if !matches!(event, TraceEvent::Log(..)) {
             self.recording.ended = self.recording.ended.max(now);
-            if let Some(timeline) = &mut self.timeline {
-                timeline.see(now, event);
-            }
+        }
+        if let Some(timeline) = &mut self.timeline {
+            timeline.see(now, event);
         }
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {

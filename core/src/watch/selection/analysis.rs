@@ -5,11 +5,12 @@ use super::labels::{Content, Labeller, words};
 use super::mentions::{Written, find_mentions};
 use super::repeats::{Series, find_series};
 use super::texts::{Texts, has_digit, split};
-use super::timeline::{Entry, Event, Fate, Life, Timeline};
+use super::timeline::{Entry, Event, Fate, Life, Outcome, Timeline};
 use super::{Focus, LaneState, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
+use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
 use crate::sim::fault::Fault;
 use crate::workload::ReadOrWrite;
@@ -29,6 +30,8 @@ pub(super) struct Request {
     pub(super) invoke: usize,
     pub(super) end: Option<usize>,
     pub(super) role: Role,
+    /// Its position among the cited operations.
+    pub(super) cited: Option<usize>,
 }
 
 /// What a request has to do with the failure, the least first.
@@ -90,7 +93,7 @@ impl<'a> Analysis<'a> {
         let values: Vec<String> =
             focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
         let texts = Texts::new(entries, Labeller { followed: &followed_words(focus, &values) });
-        let mut requests = find_requests(entries, focus);
+        let mut requests = find_requests(entries, &texts, focus);
         let followed = find_followed(&requests, &texts, &values);
         let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
         for request in requests.iter_mut().filter(|request| request.is_write()) {
@@ -173,6 +176,21 @@ impl<'a> Analysis<'a> {
             && !has_value(envelope.dst, Time::MAX)
     }
 
+    /// Returns the followed values that the successful response at `position` lacks.
+    pub(super) fn lacked_values(&self, position: usize) -> Vec<&str> {
+        let Entry { event, body, .. } = &self.entries[position];
+        if self.values.is_empty()
+            || body.is_empty()
+            || !matches!(event, Event::Ends { outcome: Outcome::Ok, .. })
+        {
+            return Vec::new();
+        }
+        let response = JsonBody::new(body.to_string());
+        let lacked =
+            self.values.iter().zip(&self.focus.values).filter(|(_, value)| !response.mentions(value));
+        lacked.map(|(text, _)| text.as_str()).collect()
+    }
+
     /// Returns whether a message took much longer than most.
     pub(super) fn is_late(&self, position: usize) -> bool {
         let Entry { at, event, .. } = &self.entries[position];
@@ -239,28 +257,47 @@ fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
     numbers.take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
 }
 
-fn find_requests(entries: &[Entry], focus: &Focus) -> Vec<Request> {
+fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request> {
     let mut requests: Vec<Request> = Vec::new();
-    let mut latest: IndexMap<usize, usize> = IndexMap::default();
-    let cited: IndexSet<usize> = focus.cited.iter().map(|cited| cited.index).collect();
+    // For each operation, the indices of its requests.
+    let mut sent: IndexMap<usize, Vec<usize>> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
         match entry.event {
             Event::Invoke { operation, client, node, access } => {
-                let role = if cited.contains(&operation) { Role::Cited } else { Role::Other };
-                latest.insert(operation, requests.len());
-                requests.push(Request { operation, client, node, access, invoke: position, end: None, role });
+                sent.entry(operation).or_default().push(requests.len());
+                requests.push(Request {
+                    operation,
+                    client,
+                    node,
+                    access,
+                    invoke: position,
+                    end: None,
+                    role: Role::Other,
+                    cited: None,
+                });
             }
             Event::Ends { operation, .. } => {
-                if let Some(index) = latest.get(&operation) {
+                if let Some(index) = sent.get(&operation).and_then(|indices| indices.last()) {
                     requests[*index].end.get_or_insert(position);
                 }
             }
             _ => {}
         }
     }
-    // Of an operation with several requests, the first has the outcome that judges look at, such as a poll before its commit.
-    if let Some(request) = requests.iter_mut().find(|request| Some(request.operation) == focus.offending) {
-        request.role = Role::Offending;
+    for (position, cited) in focus.cited.iter().enumerate() {
+        // An operation can have several requests, such as a poll and then its commit. Their types and times tell which one is cited.
+        let kind = cited.request.as_ref().map(|body| Labeller::default().label(&body.text()).0.head);
+        let mismatch = |index: &usize| {
+            let Request { invoke, cited: other, .. } = requests[*index];
+            let is_other_kind = kind.as_ref().is_some_and(|kind| *kind != texts.at(invoke).label.head);
+            (other.is_some(), is_other_kind, entries[invoke].at != cited.invoked)
+        };
+        if let Some(index) =
+            sent.get(&cited.index).and_then(|indices| indices.iter().copied().min_by_key(mismatch))
+        {
+            let role = if focus.offending == Some(position) { Role::Offending } else { Role::Cited };
+            (requests[index].role, requests[index].cited) = (role, Some(position));
+        }
     }
     requests
 }

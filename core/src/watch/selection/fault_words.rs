@@ -1,9 +1,11 @@
 //! Faults in plain words, such as "n4 is cut off" and "the network heals".
 
 use crate::base::id::{NodeId, NodeSet};
+use crate::base::ratio::Rate;
 use crate::base::text::truncate_chars;
+use crate::base::time::Offset;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind, Group, Partition};
+use crate::sim::fault::{Fault, FaultKind, Group, Partition, Skew};
 use crate::watch::descriptions::fault_without_index;
 
 const MAX_NODES_CHARS: usize = 40;
@@ -12,6 +14,11 @@ const MAX_NODES_CHARS: usize = 40;
 pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<String> {
     Some(match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => describe_partition(groups, cluster),
+        FaultKind::Partition(Partition::Ring { ring }) if ring.iter().count() == 3 => {
+            let round: Vec<String> =
+                ring.iter().chain(ring.iter().take(1)).map(|node| node.to_string()).collect();
+            format!("messages pass only {}", round.join(" → "))
+        }
         FaultKind::Partition(Partition::Ring { ring }) => {
             format!("each node hears only its neighbours in the ring {}", names(ring))
         }
@@ -21,7 +28,7 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
             format!("messages from {} to {} are held back", names(from), names(to))
         }
         FaultKind::Link(_) => format!("the network gets worse: {}", fault_without_index(fault)),
-        FaultKind::Skew(_) => format!("clocks go wrong: {}", fault_without_index(fault)),
+        FaultKind::Skew(skew) => describe_skew(skew),
         FaultKind::Busy(busy) => format!("{} slow: an input every {}", subject(&busy.nodes), busy.every),
         FaultKind::Disk(_) => fault_without_index(fault),
         FaultKind::Crash(_)
@@ -53,6 +60,22 @@ pub(super) fn describe_deviation(deviation: &Deviation) -> Option<String> {
         }
         Deviation::Lose(_) | Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
     }
+}
+
+fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
+    let mut errors = Vec::new();
+    if *offset != Offset::ZERO {
+        let offset = offset.to_string();
+        errors.push(match offset.strip_prefix('-') {
+            Some(span) => format!("is {span} behind"),
+            None => format!("is {} ahead", offset.trim_start_matches('+')),
+        });
+    }
+    if *rate != Rate::default() || errors.is_empty() {
+        let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");
+        errors.push(format!("runs at {rate} times the speed"));
+    }
+    format!("the clock of {} {}", names(nodes), errors.join(" and "))
 }
 
 fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {

@@ -58,7 +58,9 @@ pub(super) enum Content {
     Readable,
     /// Bytes in an unknown encoding, whose numbers mean nothing.
     Opaque,
-    /// A packet that opens, acknowledges or closes a TCP connection.
+    /// A packet that opens a TCP connection. It matters only if it is dropped.
+    TcpOpen,
+    /// A packet that accepts, acknowledges, probes or closes a TCP connection.
     TcpControl,
 }
 
@@ -155,11 +157,17 @@ impl Labeller<'_> {
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
         let string = |key: &str| as_string(packet.get(key)?.get());
         let name = short_text(&string("type").unwrap_or_default());
-        if name.starts_with("tcp_") {
-            return (Label::plain(name), Content::TcpControl);
+        match name.split(':').next().unwrap_or_default() {
+            "tcp" | "udp" => {}
+            "tcp_open" => return (Label::plain(name), Content::TcpOpen),
+            "tcp_reset" | "udp_refused" => return (Label::plain(name), Content::Opaque),
+            _ => return (Label::plain(name), Content::TcpControl),
         }
         if let Some(text) = string("text") {
-            return (self.label_text(&text), Content::Readable);
+            let label = self.label_text(&text);
+            let has_type = label.head.is_empty() || label.head.contains(char::is_alphabetic);
+            let label = if has_type { label } else { Label { head: name, fields: vec![label.to_string()] } };
+            return (label, Content::Readable);
         }
         let data = string("base64").and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
         if let Some(content) = packet.get("content") {

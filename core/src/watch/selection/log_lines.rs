@@ -60,6 +60,8 @@ const TROUBLE: [&str; 36] = [
 /// How alarming a line is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tone {
+    /// It has a level such as "DEBUG".
+    Chatty,
     Calm,
     /// It has a word such as "ignoring" or "stale".
     Troubled,
@@ -73,6 +75,8 @@ pub(super) fn tone(line: &str) -> Tone {
         Tone::Alarmed
     } else if words(&line).any(|word| TROUBLE.iter().any(|start| word.starts_with(start))) {
         Tone::Troubled
+    } else if words(&line).any(|word| ["debug", "dbg", "trace"].contains(&word)) {
+        Tone::Chatty
     } else {
         Tone::Calm
     }

@@ -14,6 +14,8 @@ use crate::base::time::{Span, Time};
 const MIN_PERIODIC: usize = 5;
 /// A pause of this many usual intervals ends a series of repeats.
 const MAX_INTERVALS: u64 = 3;
+/// A longer pause ends a series in a stream that is too short to have a usual interval.
+const MAX_RETRY_PAUSE: Span = Span::from_secs(2);
 
 /// An event that is not a repeat, with the repeats that follow it.
 #[derive(Clone, Copy, Debug)]
@@ -28,6 +30,8 @@ pub(super) struct Series {
     /// How often the stream has news of this sort: 1 for its first event, and otherwise the number of changes of the rarest number
     /// that has changed.
     pub(super) frequency: usize,
+    /// Whether a periodic timer caused it, as far as its time shows.
+    pub(super) is_on_schedule: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -37,11 +41,11 @@ struct Stream {
     template: u64,
 }
 
-/// Returns all series in order of position. An event for which `stands_alone` holds repeats only an equal one for which it holds too.
+/// Returns all series in order of position. `request_behind` returns the request that an event serves: such an event begins a series.
 pub(super) fn find_series(
     entries: &[Entry],
     texts: &Texts,
-    stands_alone: &dyn Fn(usize) -> Option<usize>,
+    request_behind: &dyn Fn(usize) -> Option<usize>,
 ) -> Vec<Series> {
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
     let mut restarts: IndexMap<NodeId, Vec<usize>> = IndexMap::default();
@@ -49,6 +53,7 @@ pub(super) fn find_series(
         let Text { template, content, .. } = *texts.at(position);
         let (node, receiver) = match entry.event {
             Event::Message(..) if content == Content::TcpControl => continue,
+            Event::Message(_, Fate::Delivered) if content == Content::TcpOpen => continue,
             Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate == Fate::Delivered))),
             Event::Note(node, _) => (node, None),
             Event::Life(node, Life::Restarts) => {
@@ -63,14 +68,14 @@ pub(super) fn find_series(
     for (stream, positions) in &streams {
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
         let phase =
-            |position| (restarts.partition_point(|restart| *restart < position), stands_alone(position));
+            |position| (restarts.partition_point(|restart| *restart < position), request_behind(position));
         split_stream(entries, texts, positions, &phase, &mut all);
     }
     all.sort_by_key(|series| series.position);
     all
 }
 
-/// Appends the series of one stream to `all`. Events in different phases never belong to one series.
+/// Appends the series of one stream to `all`. `phase` returns the number of restarts before an event, and the request that it serves.
 fn split_stream(
     entries: &[Entry],
     texts: &Texts,
@@ -83,40 +88,82 @@ fn split_stream(
         let (old, new) = (&texts.at(pair[0]).numbers, &texts.at(pair[1]).numbers);
         (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
     };
-    let interval = |pair: &[usize]| entries[pair[1]].at.since(entries[pair[0]].at);
     let mut changes: Vec<usize> = Vec::new();
     for index in positions.windows(2).flat_map(changed) {
         changes.resize(changes.len().max(index + 1), 0);
         changes[index] += 1;
     }
-    let mut intervals: Vec<Span> =
-        positions.windows(2).map(interval).filter(|span| !span.is_zero()).collect();
-    intervals.sort_unstable();
-    let longest_pause = match intervals.get(intervals.len() / 2) {
-        Some(usual) if stream_length >= MIN_PERIODIC => usual.as_nanos().saturating_mul(MAX_INTERVALS),
-        Some(_) | None => Span::from_secs(2).as_nanos(),
-    };
     let is_counter =
         |index: &usize| stream_length >= MIN_PERIODIC && 3 * changes[*index] >= 2 * (stream_length - 1);
-    let begin = |position: usize, frequency| Series {
-        position,
-        count: 1,
-        until: entries[position].at,
-        stream_length,
-        frequency,
+    let pace =
+        Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
+    let begin = |index: usize, frequency| {
+        let (position, is_on_schedule) = (positions[index], pace.is_on_schedule(index));
+        Series { position, count: 1, until: entries[position].at, stream_length, frequency, is_on_schedule }
     };
-    let mut series = begin(positions[0], 1);
-    for pair in positions.windows(2) {
+    let mut series = begin(0, 1);
+    for (pair, index) in positions.windows(2).zip(1..) {
         let news = changed(pair).filter(|index| !is_counter(index)).map(|index| changes[index]).min();
-        let is_same_phase = phase(pair[0]) == phase(pair[1]);
-        let is_equal_enough = phase(pair[1]).1.is_none() || changed(pair).next().is_none();
-        if news.is_none() && is_same_phase && is_equal_enough && interval(pair).as_nanos() <= longest_pause {
+        let [(old_restarts, old_request), (restarts, request)] = [pair[0], pair[1]].map(phase);
+        let is_equal = changed(pair).next().is_none();
+        let is_own_story = match (old_request, request) {
+            _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
+            (None, None) => false,
+            (Some(_), None) => !is_equal,
+            (_, Some(_)) => !is_equal || old_request != request,
+        };
+        if news.is_none() && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
             (series.count, series.until) = (series.count + 1, entries[pair[1]].at);
         } else {
             // A stream that only resumes is as surprising as one whose numbers change now and then.
             let frequency = news.unwrap_or(stream_length.isqrt() + 1);
-            all.push(std::mem::replace(&mut series, begin(pair[1], frequency)));
+            all.push(std::mem::replace(&mut series, begin(index, frequency)));
         }
     }
     all.push(series);
+}
+
+/// Returns when a node sent a message or wrote a note.
+fn departure(entry: &Entry) -> Time {
+    match entry.event {
+        Event::Message(envelope, _) => envelope.sent,
+        _ => entry.at,
+    }
+}
+
+/// The intervals between the events of a stream, in nanoseconds.
+struct Pace {
+    intervals: Vec<u64>,
+    /// The median of those that are not zero, if the stream is long enough to have a pace.
+    usual: Option<u64>,
+    /// Whether at least half of them are the usual one.
+    is_regular: bool,
+}
+
+impl Pace {
+    fn new(times: &[Time]) -> Pace {
+        let intervals: Vec<u64> =
+            times.windows(2).map(|pair| pair[1].as_nanos().abs_diff(pair[0].as_nanos())).collect();
+        let mut sorted: Vec<u64> = intervals.iter().copied().filter(|interval| *interval > 0).collect();
+        sorted.sort_unstable();
+        let usual = sorted.get(sorted.len() / 2).copied().filter(|_| times.len() >= MIN_PERIODIC);
+        let pace = Pace { intervals, usual, is_regular: false };
+        let usual_count = sorted.iter().filter(|interval| pace.is_usual(**interval)).count();
+        Pace { is_regular: usual_count + 1 >= MIN_PERIODIC && 2 * usual_count >= sorted.len(), ..pace }
+    }
+
+    fn is_usual(&self, interval: u64) -> bool {
+        self.usual.is_some_and(|usual| interval.abs_diff(usual) <= usual / 20)
+    }
+
+    /// Returns whether an event comes at the usual interval after the previous one, or, if it is the first, before the next.
+    fn is_on_schedule(&self, index: usize) -> bool {
+        self.is_regular && self.is_usual(self.intervals[index.saturating_sub(1)])
+    }
+
+    fn follows_pause(&self, index: usize) -> bool {
+        let longest =
+            self.usual.map_or(MAX_RETRY_PAUSE.as_nanos(), |usual| usual.saturating_mul(MAX_INTERVALS));
+        self.intervals[index - 1] > longest
+    }
 }

@@ -3,11 +3,12 @@
 //! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its end, equal lines of several
 //! nodes, equal messages to one node.
 
-use super::analysis::{Analysis, Request, Role};
+use super::analysis::{Analysis, FaultPeriod, Request, Role};
+use super::choice::SMALL_CLUSTER;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::labels::{Label, Labeller};
-use super::ranking::{Candidate, SMALL_CLUSTER, Subject};
 use super::repeats::Series;
+use super::scores::{Candidate, Subject};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::IndexSet;
@@ -15,11 +16,11 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
 use crate::base::text::{format_count, format_thousands};
 use crate::base::time::{Span, Time};
-use crate::node::wire::{JsonBody, Payload as _};
+
 use crate::sim::{Cause, Envelope};
 
-/// Minimum time between two rows that is worth a row of its own. It must also be a quarter of the whole diagram's time.
-const MIN_GAP: Span = Span::from_secs(1);
+/// Minimum time between two rows that is worth a row of its own. It must also be a third of the whole diagram's time.
+const MIN_GAP: Span = Span::from_secs(2);
 /// The row of an outcome repeats a request up to this length, in characters, and otherwise only its type.
 const MAX_REPEATED_CHARS: usize = 32;
 
@@ -45,6 +46,14 @@ fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<
         }
     }
     items.sort_by_key(|item| item.position);
+    for index in 1..items.len() {
+        if is_immediate_answer(analysis, items[index]) {
+            // The messages that the same handler sent are not causes of the answer.
+            let is_message = |item: &&Item<'_>| matches!(item.candidate.subject, Subject::Messages(_));
+            let messages = items[..index].iter().rev().take_while(is_message).count();
+            items[index - messages..=index].rotate_right(1);
+        }
+    }
     let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
     for item in items {
         match rows.last_mut() {
@@ -53,6 +62,17 @@ fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<
         }
     }
     rows
+}
+
+/// Returns whether an item is an answer that its node gave at once. The wrong answer does not count, because it ends the diagram.
+fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
+    let Subject::Request(index) = item.candidate.subject else { return false };
+    let Request { invoke, end, role, .. } = analysis.requests[index];
+    let origin = analysis.origins[item.position];
+    end == Some(item.position)
+        && role != Role::Offending
+        && (origin.chain, origin.depth) == (invoke, 2)
+        && analysis.entries[invoke].at == analysis.entries[item.position].at
 }
 
 /// Returns whether an item belongs into the row directly above it.
@@ -114,7 +134,7 @@ pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_r
         let first = items[0].position;
         if let Some(previous) = previous.filter(|_| spare_rows > 0) {
             let gap = analysis.entries[first].at.since(analysis.entries[previous].at);
-            if gap >= MIN_GAP && gap.as_nanos() >= whole.as_nanos() / 4 {
+            if gap >= MIN_GAP && gap.as_nanos() >= whole.as_nanos() / 3 {
                 rows.push(writer.gap(previous, first, gap));
                 spare_rows -= 1;
             }
@@ -192,10 +212,12 @@ impl<'a> RowWriter<'a> {
     }
 
     fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
-        let between = &self.analysis.entries[after + 1..before];
+        let between = &self.analysis.entries[after.min(before)..before];
         let is_silent = self.analysis.total.messages > 0
             && self.analysis.is_whole
-            && !between.iter().any(|entry| matches!(entry.event, Event::Message(..)));
+            && !between
+                .iter()
+                .any(|entry| matches!(entry.event, Event::Message(..)) && entry.at > between[0].at);
         let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
@@ -226,13 +248,11 @@ impl<'a> RowWriter<'a> {
     }
 
     fn request(&mut self, request: &Request, items: &[Item<'_>]) -> Row {
-        let Analysis { entries, texts, focus, requests, .. } = self.analysis;
+        let Analysis { entries, texts, focus, .. } = self.analysis;
         let position = items[0].position;
         let has_request = position == request.invoke;
         let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
-        // The evidence describes an operation as a whole, which fits only if the operation is one request.
-        let is_whole = || requests.iter().filter(|other| other.operation == request.operation).count() == 1;
-        let cited = focus.cited(request.operation).filter(|_| is_whole());
+        let cited = request.cited.map(|position| &focus.cited[position]);
         let label = &texts.at(request.invoke).label;
         let mut text = cited.map_or_else(|| label.to_string(), |cited| cited.request_text.clone());
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
@@ -252,7 +272,15 @@ impl<'a> RowWriter<'a> {
                     remarks.push(format!("at {}", self.time(end)));
                 }
             }
-            None if request.end.is_none() => remarks.push("no answer yet".to_owned()),
+            None if request.end.is_none() => match cited.and_then(|cited| Some((cited, cited.completed?))) {
+                // The evidence knows an outcome that comes after the violation.
+                Some((cited, at)) => {
+                    text = format!("{text} → {}", cited.outcome_text);
+                    let at = self.format.format(at);
+                    remarks.extend((at != self.time(position)).then(|| format!("at {at}")));
+                }
+                None => remarks.push("no answer yet".to_owned()),
+            },
             None => {}
         }
         self.shown.requests += usize::from(has_request);
@@ -265,7 +293,7 @@ impl<'a> RowWriter<'a> {
     }
 
     fn describe_outcome(&self, request: &Request, end: usize, cited: Option<&str>) -> String {
-        let Analysis { entries, texts, focus, values, .. } = self.analysis;
+        let Analysis { entries, texts, values, .. } = self.analysis;
         let Event::Ends { outcome, .. } = entries[end].event else {
             unreachable!("a request ends with an outcome")
         };
@@ -279,9 +307,7 @@ impl<'a> RowWriter<'a> {
             (Outcome::Ok, Some(cited)) => cited.to_owned(),
             (Outcome::Ok, None) if body.is_empty() => "ok".to_owned(),
             (Outcome::Ok, None) if !request.is_write() && !values.is_empty() => {
-                let response = JsonBody::new(body.to_owned());
-                let lacked = values.iter().zip(&focus.values).filter(|(_, value)| !response.mentions(value));
-                match lacked.map(|(text, _)| text.as_str()).collect::<Vec<_>>()[..] {
+                match self.analysis.lacked_values(end)[..] {
                     [] => format!("has {}", values.join(", ")),
                     ref lacked => format!("lacks {}", lacked.join(", ")),
                 }
@@ -437,8 +463,7 @@ impl<'a> RowWriter<'a> {
 
     fn describe_omitted(&self) -> String {
         let analysis = self.analysis;
-        let has_row =
-            |period: &&super::analysis::FaultPeriod<'_>| describe_beginning(period.fault, &[]).is_some();
+        let has_row = |period: &&FaultPeriod<'_>| describe_beginning(period.fault, &[]).is_some();
         let stops = analysis.lives.values().flatten().filter(|(_, life)| is_fault(*life));
         let total = Tally {
             faults: analysis.faults.values().filter(has_row).count() + stops.count(),

@@ -7,10 +7,13 @@ use super::labels::{Content, Label, Labeller, words};
 use super::log_lines::{Tone, tone, without_prefix};
 use super::timeline::{Entry, Event, Note, Outcome};
 use crate::base::hash::{IndexMap, hash_of};
-use crate::base::text::printable;
+use crate::base::id::NodeId;
+use crate::base::text::{printable, truncate_chars};
 
 /// Maximum number of numbers that are kept of one text.
 const MAX_NUMBERS: usize = 64;
+/// The tone of a log line is that of its first characters.
+const MAX_TONE_CHARS: usize = 300;
 
 /// The text of an event.
 #[derive(Debug)]
@@ -25,6 +28,8 @@ pub(super) struct Text {
     /// The hash of the template of the label's head: for a message, of its type.
     pub(super) kind: u64,
     pub(super) numbers: Vec<Number>,
+    /// The length of the label, in characters.
+    pub(super) length: usize,
 }
 
 /// A word with a digit, such as "12", "n3" or "7f3a".
@@ -48,7 +53,7 @@ pub(super) struct Texts {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Format {
     Json,
-    Log(crate::base::id::NodeId),
+    Log(NodeId),
     Plain,
 }
 
@@ -72,7 +77,11 @@ impl Texts {
                     Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
                     Format::Plain => (Label::plain(printable(body)), Content::Readable),
                 };
-                let tone = if matches!(format, Format::Log(_)) { tone(&label.head) } else { Tone::Calm };
+                let tone = if matches!(format, Format::Log(_)) {
+                    tone(&truncate_chars(body, MAX_TONE_CHARS))
+                } else {
+                    Tone::Calm
+                };
                 distinct.push(Text::new(label, content, tone));
                 distinct.len() as u32 - 1
             }));
@@ -91,7 +100,16 @@ impl Text {
         let (template, mut numbers) = split(&text);
         numbers.truncate(MAX_NUMBERS);
         let kind = if label.fields.is_empty() { template } else { split(&label.head).0 };
-        Text { hash: hash_of(&text), label, content, tone, template, kind, numbers }
+        Text {
+            hash: hash_of(&text),
+            length: text.chars().count(),
+            label,
+            content,
+            tone,
+            template,
+            kind,
+            numbers,
+        }
     }
 }
 

@@ -132,7 +132,9 @@ impl<'a> Layout<'a> {
         let row = &self.selection.rows[index];
         let suffix = row.suffix();
         let prefix = if self.pitch.is_some() { String::new() } else { name_nodes(&row.shape) };
-        let room = self.text_width.saturating_sub(width_of(&prefix) + width_of(&suffix));
+        // Wrapping at spaces leaves a part of each line empty.
+        let room =
+            (self.text_width * self.row_lines * 7 / 8).saturating_sub(width_of(&prefix) + width_of(&suffix));
         let label = shortened_label(&self.selection.rows, index, room);
         let is_on_arrow = self.labels_arrows && matches!(row.shape, Shape::Arrows(_));
         let text = if is_on_arrow { row.remark.clone() } else { format!("{prefix}{label}{suffix}") };
@@ -146,9 +148,7 @@ impl<'a> Layout<'a> {
         // Further lines are indented, so that they do not look like rows.
         let texts = match width_of(&text) <= self.text_width {
             true => vec![text],
-            false => {
-                wrap(&text, self.text_width - MARGIN, self.row_lines + usize::from(row.operation.is_some()))
-            }
+            false => wrap(&text, self.text_width - MARGIN, self.row_lines + usize::from(row.is_offending)),
         };
         let mut lines = Vec::new();
         for (number, text) in texts.iter().enumerate() {
@@ -222,7 +222,7 @@ fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
     }
     let is_rightwards = from < to;
     cells[from] = match (cells[from], is_rightwards) {
-        ('┤' | '┼', true) | ('├' | '┼', false) => '┼',
+        ('┤' | '┼' | '─', true) | ('├' | '┼' | '─', false) => '┼',
         (_, true) => '├',
         (_, false) => '┤',
     };

@@ -1,4 +1,4 @@
-//! Fits the text of a row into a width. It drops the fields that a row above has shown, then wraps, and cuts only as a last resort.
+//! Fits the text of a row into a width. It wraps, then drops the fields that a row above has shown, and cuts only as a last resort.
 
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
@@ -10,6 +10,7 @@ pub(super) fn width_of(text: &str) -> usize {
 }
 
 /// Returns the label of a row. If it is wider than `width`, fields that are the same in all rows of its type are left to the first.
+/// Any field may be the deciding one, so `width` is all the room that the row may wrap into.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
     let is_same_type = |row: &&Row| matches!(row.shape, Shape::Arrows(_)) && row.label.head == label.head;

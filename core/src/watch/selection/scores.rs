@@ -1,38 +1,34 @@
-//! Gives each event that could be a row a score, and takes the best ones that fit.
+//! Gives each event that could be a row a score.
 //!
 //! A score adds up points for what makes an event telling: it is unusual, it serves a cited request, it carries a cited value, it is
-//! close to the violation. The choice is greedy. Each chosen event lowers the scores of those that say the same, and raises those of
-//! its causes. Points matter only in comparison: about 100 is a fault of a shrunk run, and 50 an ordinary line of a log.
+//! close to the violation. Points matter only in comparison: about 100 is a fault of a shrunk run, and 50 an ordinary line of a log.
 
 use super::analysis::{Analysis, Request, Role};
 use super::fault_words::{describe_beginning, describe_deviation};
 use super::labels::{Content, words};
 use super::log_lines::Tone;
 use super::repeats::Series;
-use super::rows::count_rows;
+use super::texts::has_digit;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
-use crate::base::hash::{IndexMap, IndexSet, hash_of};
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::sim::Cause;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultKind;
+use crate::sim::{Cause, Envelope};
 
 /// The score of cited operations, which are always shown.
-const CITED: i32 = 1_000_000;
+pub(super) const CITED: i32 = 1_000_000;
 /// The points that the end of a fault lacks until its beginning is chosen.
-const NEVER_ALONE: i32 = 100_000;
-/// An event with a lower score is not worth a row, unless the diagram may have [`ROWS_FOR_ALL`].
-const MIN_SCORE: i32 = 8;
-const ROWS_FOR_ALL: usize = 40;
+pub(super) const NEVER_ALONE: i32 = 100_000;
 /// Only this many of the best events are considered.
 const MAX_CANDIDATES: usize = 3_000;
-/// The choice ends when this many events in a row do not fit.
-const MAX_MISFITS: usize = 24;
-/// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
-pub(super) const SMALL_CLUSTER: usize = 5;
 /// In a run with at most this many faults, each of them probably matters.
 const FEW_FAULTS: usize = 4;
+/// A longer label usually takes two lines.
+const LONG_LABEL_CHARS: usize = 70;
+/// Only this many of the last requests are searched for reads that lack a value.
+const MAX_SEARCHED_READS: usize = 100;
 
 /// An event that could be shown.
 #[derive(Clone, Debug)]
@@ -41,9 +37,7 @@ pub(super) struct Candidate {
     pub(super) subject: Subject,
     /// The nodes that need a lane for it.
     pub(super) nodes: Vec<NodeId>,
-    score: i32,
-    /// Candidates of one family say the same kind of thing.
-    family: u64,
+    pub(super) score: i32,
 }
 
 #[derive(Clone, Debug)]
@@ -76,89 +70,8 @@ pub(super) fn rank(analysis: &Analysis<'_>) -> Vec<Candidate> {
     candidates
 }
 
-/// Returns the cited operations, and as many other candidates as fit into `max_rows`.
-pub(super) fn choose<'a>(
-    analysis: &Analysis<'_>,
-    candidates: &'a [Candidate],
-    max_rows: usize,
-) -> Vec<&'a Candidate> {
-    let (cited, others) =
-        candidates.split_at(candidates.partition_point(|candidate| candidate.score == CITED));
-    let mut open: Vec<(i32, &Candidate)> =
-        others.iter().map(|candidate| (candidate.score, candidate)).collect();
-    let mut chosen: Vec<&Candidate> = cited.iter().collect();
-    let mut lanes: IndexSet<NodeId> = cited.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
-    lanes.extend(analysis.focus.nodes.first());
-    let (min_score, max_lanes) = if max_rows < ROWS_FOR_ALL {
-        (MIN_SCORE, SMALL_CLUSTER + 1)
-    } else {
-        (-NEVER_ALONE / 2, 2 * SMALL_CLUSTER)
-    };
-    let lane_cost = if analysis.cluster.len() > SMALL_CLUSTER { 14 } else { 4 };
-    let max_rows = max_rows.max(count_rows(analysis, &chosen));
-    let mut misfits = 0;
-    while misfits < MAX_MISFITS {
-        let score_now = |(index, (score, candidate)): (usize, &(i32, &Candidate))| {
-            let new_lanes = candidate.nodes.iter().filter(|node| !lanes.contains(*node)).count();
-            let fits = new_lanes == 0 || lanes.len() + new_lanes <= max_lanes;
-            let cost = lane_cost * (lanes.len() + new_lanes).saturating_sub(lanes.len().max(3)) as i32;
-            fits.then_some((score - cost, std::cmp::Reverse(index)))
-        };
-        let best = open.iter().enumerate().filter_map(score_now).max();
-        let Some((_, std::cmp::Reverse(index))) = best.filter(|(score, _)| *score >= min_score) else {
-            break;
-        };
-        let (_, candidate) = open.remove(index);
-        chosen.push(candidate);
-        if count_rows(analysis, &chosen) > max_rows {
-            chosen.pop();
-            misfits += 1;
-            continue;
-        }
-        misfits = 0;
-        lanes.extend(&candidate.nodes);
-        for (score, other) in &mut open {
-            *score += influence(analysis, candidate, other);
-        }
-    }
-    chosen
-}
-
-/// Returns the points that `other` gains or loses because `chosen` is shown.
-fn influence(analysis: &Analysis<'_>, chosen: &Candidate, other: &Candidate) -> i32 {
-    let input = |candidate: &Candidate| analysis.origins[candidate.position].input;
-    let is_input_of =
-        |copies: &[Series], effect| copies.iter().any(|copy| Some(copy.position) == input(effect));
-    let points_if = |condition: bool, points: i32| if condition { points } else { 0 };
-    let is_same_family = chosen.family == other.family;
-    let is_same_node = chosen.nodes.first() == other.nodes.first();
-    match (&chosen.subject, &other.subject) {
-        (Subject::Note(_, Note::Asks(_), _), Subject::Note(_, Note::Told(_), _))
-        | (Subject::Note(_, Note::Told(_), _), Subject::Note(_, Note::Asks(_), _)) => {
-            points_if(input(chosen) == input(other), 40)
-        }
-        (Subject::Note(..), Subject::Note(..)) => {
-            -1 - points_if(is_same_family, 12 + points_if(is_same_node, 4))
-        }
-        (Subject::Note(..), Subject::Messages(copies)) => points_if(is_input_of(copies, chosen), 8),
-        (Subject::Messages(copies), Subject::Note(..)) => points_if(is_input_of(copies, other), 4),
-        (Subject::Messages(copies), Subject::Messages(others)) => {
-            let is_linked = is_input_of(copies, other) || is_input_of(others, chosen);
-            points_if(is_linked, 6) - 2 - points_if(is_same_family, 9)
-        }
-        (Subject::Messages(copies), Subject::FaultBegins(index)) => {
-            let fate = Fate::Dropped(Cause::Cut(*index));
-            let is_cut = |copy: &Series| matches!(analysis.entries[copy.position].event, Event::Message(_, f) if f == fate);
-            points_if(copies.iter().any(is_cut), 60)
-        }
-        (Subject::FaultBegins(begun), Subject::FaultEnds(ended)) => points_if(begun == ended, NEVER_ALONE),
-        (Subject::FaultBegins(_), Subject::FaultBegins(_)) => -8,
-        (Subject::Life(..), Subject::Life(..)) => -3,
-        (Subject::Request(_), Subject::Request(index)) => {
-            -points_if(is_same_family, if analysis.requests[*index].role == Role::Other { 15 } else { 4 })
-        }
-        _ => 0,
-    }
+pub(super) fn points_if(condition: bool, points: i32) -> i32 {
+    if condition { points } else { 0 }
 }
 
 /// Returns `points` for each doubling of `count`.
@@ -224,12 +137,19 @@ impl<'a> Scorer<'a> {
                 !matches!(entries[end].event, Event::Ends { outcome: Outcome::Error | Outcome::Dropped, .. })
             });
             // The first number of a request is usually its key.
-            let is_related =
-                focus.cited.is_empty() || text.numbers.first().is_some_and(|key| keys.contains(key));
+            let is_related = text.numbers.first().is_some_and(|key| keys.contains(key));
             let score = match request.role {
                 Role::Cited | Role::Offending => CITED,
                 Role::Suspect => 96,
-                Role::Other if focus.until.is_none() => 80 - age,
+                Role::Other if !focus.values.is_empty() => {
+                    let lacks_value = |end| !self.analysis.lacked_values(end).is_empty();
+                    let is_searched = focus.cited.is_empty() && requests.len() - index <= MAX_SEARCHED_READS;
+                    match request.end.filter(|_| is_searched && !request.is_write()) {
+                        Some(end) => 45 - age + points_if(lacks_value(end), 50),
+                        None => -age,
+                    }
+                }
+                Role::Other if focus.cited.is_empty() => 80 - age,
                 Role::Other
                     if requests.len() <= 8 && entries[request.invoke].at < entries[entries.len() - 1].at =>
                 {
@@ -244,7 +164,7 @@ impl<'a> Scorer<'a> {
                 request.end.and_then(|end| entries[end].event.actor()).filter(|node| *node != request.node),
             );
             let subject = Subject::Request(index);
-            candidates.push(Candidate { position: request.invoke, subject, nodes, score, family: text.kind });
+            candidates.push(Candidate { position: request.invoke, subject, nodes, score });
         }
         candidates
     }
@@ -265,7 +185,7 @@ impl<'a> Scorer<'a> {
         };
         let mut candidates = Vec::new();
         let mut add = |position, subject, nodes: Option<NodeId>, score| {
-            candidates.push(Candidate { position, subject, nodes: Vec::from_iter(nodes), score, family: 0 });
+            candidates.push(Candidate { position, subject, nodes: Vec::from_iter(nodes), score });
         };
         for (index, period) in &analysis.faults {
             let only_cuts = matches!(period.fault.fault, FaultKind::Partition(_) | FaultKind::Cut { .. });
@@ -276,7 +196,7 @@ impl<'a> Scorer<'a> {
             add(period.begin, Subject::FaultBegins(*index), None, points(period.end));
             // The beginning says when the fault ends, so the end is worth less. It is never shown alone.
             if let Some(end) = period.end {
-                add(end, Subject::FaultEnds(*index), None, points(period.end) / 2 - NEVER_ALONE);
+                add(end, Subject::FaultEnds(*index), None, points(period.end) / 3 - NEVER_ALONE);
             }
         }
         for (position, entry) in analysis.entries.iter().enumerate() {
@@ -290,8 +210,8 @@ impl<'a> Scorer<'a> {
                         Life::Crashes | Life::LosesDisk | Life::LosesWrites | Life::Pauses => {
                             points(analysis.recovery_after(node, position))
                         }
-                        Life::Starts | Life::Restarts => points(Some(position)) * 3 / 4,
-                        Life::Resumes => points(Some(position)) / 2,
+                        Life::Starts | Life::Restarts => points(Some(position)) * 2 / 3,
+                        Life::Resumes => points(Some(position)) * 2 / 5,
                     };
                     let bonus = if analysis.focus.nodes.contains(&node) { 12 } else { 0 };
                     add(position, Subject::Life(node, life), Some(node), score + bonus);
@@ -313,23 +233,19 @@ impl<'a> Scorer<'a> {
                 Event::Note(node, note) => {
                     let score = self.score_note(node, note, series) + self.score_place(index);
                     let subject = Subject::Note(node, note, *series);
-                    candidates.push(Candidate {
-                        position,
-                        subject,
-                        nodes: vec![node],
-                        score,
-                        family: text.template,
-                    });
+                    candidates.push(Candidate { position, subject, nodes: vec![node], score });
                 }
                 Event::Message(envelope, fate) => {
-                    let score = self.score_message(envelope.src, envelope.dst, fate, series)
-                        + self.score_place(index);
+                    let score = self.score_message(envelope, fate, series) + self.score_place(index);
                     // In real time, the copies are sent a few microseconds apart.
                     let send =
                         (envelope.src, origins[position].input, envelope.sent.as_nanos() >> 20, text.hash);
                     let copy_of = sends.get(&send).map(|index| &mut candidates[*index]);
                     let is_new_copy = |copies: &[Series]| {
-                        let is_same_link = |copy: &Series| matches!(entries[copy.position].event, Event::Message(other, _) if other.dst == envelope.dst);
+                        let is_same_link = |copy: &Series| match entries[copy.position].event {
+                            Event::Message(other, _) => other.dst == envelope.dst,
+                            _ => false,
+                        };
                         !self.analysis.is_late(position) && !copies.iter().rev().take(8).any(is_same_link)
                     };
                     if let Some(Candidate { subject: Subject::Messages(copies), nodes, score: best, .. }) =
@@ -345,8 +261,8 @@ impl<'a> Scorer<'a> {
                     sends.insert(send, candidates.len());
                     let (subject, nodes) =
                         (Subject::Messages(vec![*series]), vec![envelope.src, envelope.dst]);
-                    let family = hash_of(&(text.kind, fate == Fate::Delivered));
-                    candidates.push(Candidate { position, subject, nodes, score, family });
+
+                    candidates.push(Candidate { position, subject, nodes, score });
                 }
                 _ => unreachable!("a series consists of messages or notes"),
             }
@@ -356,122 +272,113 @@ impl<'a> Scorer<'a> {
 
     /// Returns the points for where the series with this index stands: in causes, and in the order of the run.
     fn score_place(&self, index: usize) -> i32 {
-        let analysis = self.analysis;
-        let position = analysis.series[index].position;
+        let Analysis { series, entries, origins, is_past, focus, .. } = self.analysis;
+        let position = series[index].position;
         let next = self.anchors.partition_point(|anchor| *anchor <= index);
         let previous = next.checked_sub(1).map(|previous| index - self.anchors[previous]);
         let distance = (self.anchors[next] - index).min(previous.unwrap_or(usize::MAX));
-        let mut score = -per_doubling(distance, if analysis.focus.cited.is_empty() { 4 } else { 2 });
-        score += match self.role_behind(position) {
-            Role::Offending => 32,
-            Role::Cited => 22,
-            Role::Suspect => 14,
-            Role::Other => 0,
-        };
-        if position >= self.first_cited || analysis.focus.cited.is_empty() {
-            score += 12;
-        }
-        if !analysis.is_past[position] {
-            score -= 10;
-        }
-        // What a node does first after a restart shows what it remembers.
-        let origin = analysis.origins[position];
-        match analysis.entries[origin.chain].event {
-            Event::Life(_, Life::Restarts) if origin.depth <= 2 => score + 20,
-            Event::Life(_, Life::Resumes) if origin.depth <= 2 => score + 8,
-            Event::Life(_, Life::Starts)
-                if origin.depth <= 1 && self.role_behind(position) == Role::Other =>
-            {
-                score - 18
+        let mut score = -per_doubling(distance, if focus.cited.is_empty() { 4 } else { 2 });
+        // If a node has stopped the run, the last thing that it did is the best clue.
+        score += points_if(focus.cited.is_empty() && focus.until.is_some() && distance <= 2, 30);
+        score += points_if(position >= self.first_cited || focus.cited.is_empty(), 12);
+        score -= points_if(!is_past[position], 10);
+        let origin = origins[position];
+        score
+            + match (self.role_behind(&series[index]), &entries[origin.chain].event) {
+                (Role::Offending, _) => 30,
+                (Role::Cited, _) => 18,
+                (Role::Suspect, _) => 12,
+                // What a node does first after a restart shows what it remembers.
+                (Role::Other, Event::Life(_, Life::Restarts)) if origin.depth <= 2 => 22,
+                (Role::Other, Event::Life(_, Life::Resumes)) if origin.depth <= 2 => 8,
+                (Role::Other, Event::Life(_, Life::Starts)) if origin.depth <= 1 => -24,
+                (Role::Other, Event::Invoke { .. }) if !focus.cited.is_empty() => -8,
+                (Role::Other, _) => 0,
             }
-            _ => score,
-        }
     }
 
-    fn role_behind(&self, position: usize) -> Role {
-        self.analysis.request_behind(position).map_or(Role::Other, |index| self.analysis.requests[index].role)
+    /// Returns the role of the request that a series serves. A heartbeat serves none, even if it is sent in the same instant.
+    fn role_behind(&self, series: &Series) -> Role {
+        let request = self.analysis.request_behind(series.position).filter(|_| !series.is_on_schedule);
+        request.map_or(Role::Other, |index| self.analysis.requests[index].role)
     }
 
     /// Returns the points that a series loses for being usual. What serves a cited request is telling even if it is usual.
     fn usualness(&self, series: &Series, per_length: i32, per_frequency: i32) -> i32 {
         let points =
             per_doubling(series.stream_length, per_length) + per_doubling(series.frequency, per_frequency);
-        if self.role_behind(series.position) >= Role::Cited { points / 3 } else { points }
+        if self.role_behind(series) >= Role::Cited { points / 3 } else { points }
     }
 
     fn score_note(&self, node: NodeId, note: Note, series: &Series) -> i32 {
-        let Analysis { texts, mentions, origins, entries, focus, cluster, .. } = self.analysis;
+        let Analysis { texts, mentions, focus, cluster, .. } = self.analysis;
         let text = texts.at(series.position);
         let mut score = match note {
-            Note::Log => 50,
+            Note::Log => 50 + self.score_wording(series.position),
+            Note::Emits if focus.cited.is_empty() && !focus.nodes.is_empty() => {
+                let label = text.label.to_string();
+                let is_named = |node: &NodeId| words(&label).any(|word| word.parse().ok() == Some(*node));
+                if focus.nodes.iter().take(4).any(is_named) { 65 } else { 25 }
+            }
             Note::Emits => 40,
             Note::MissesAnswer(_) => 45,
             Note::Asks(_) | Note::Told(_) => 32,
             Note::BeginsSync | Note::HasSynced => {
                 let lives = self.analysis.lives.get(&node).map_or(&[][..], Vec::as_slice);
-                let next = lives[lives.partition_point(|(at, _)| *at < series.position)..].iter().take(2);
-                if next.into_iter().any(|(_, life)| *life == Life::LosesWrites) { 45 } else { 5 }
+                let mut next = lives[lives.partition_point(|(at, _)| *at < series.position)..].iter().take(2);
+                if next.any(|(_, life)| *life == Life::LosesWrites) { 45 } else { 0 }
             }
         };
         score -= self.usualness(series, 6, 3);
-        score += match text.tone {
-            Tone::Alarmed => 24,
-            Tone::Troubled => 14,
-            Tone::Calm => 0,
-        };
-        if cluster.len() > 1 && self.speakers.get(&text.template) == Some(&1) && series.stream_length <= 2 {
-            score += 10;
-        }
-        if mentions[series.position] {
-            score += 14;
-        }
-        if self.is_offender(node) {
-            score += 8;
-        }
-        if note == Note::Emits && focus.cited.is_empty() && !focus.nodes.is_empty() {
-            let label = text.label.to_string();
-            let names = |node: &NodeId| words(&label).any(|word| word.parse() == Ok(*node));
-            let is_about_focus = focus.nodes.iter().take(4).any(names);
-            score += if is_about_focus { 25 } else { -15 };
-        }
-        // A line that only prints the message that has arrived says less than the message's arrow.
-        if let Some(input) = origins[series.position].input
-            && matches!(entries[input].event, Event::Message(..) | Event::Arrives { .. })
-            && text.label.head.contains('{')
-            && text.label.head.contains("type")
-        {
-            score -= 45;
-        }
-        score
-    }
-
-    fn score_message(&self, src: NodeId, dst: NodeId, fate: Fate, series: &Series) -> i32 {
-        let (analysis, position) = (self.analysis, series.position);
-        let Event::Message(envelope, _) = analysis.entries[position].event else { return 0 };
-        let has_value = analysis.mentions[position];
-        let mut score = 32 - self.usualness(series, 1, 5);
-        if has_value {
-            score += 22;
-        } else if analysis.withholds_value(position) && self.is_offender(dst) {
-            score += 18;
-        } else if analysis.origins[position].input.is_some_and(|input| analysis.mentions[input]) {
-            score += 8;
-        }
-        if self.is_offender(dst) || self.is_offender(src) {
-            score += 6;
-        }
-        if analysis.is_late(position) {
-            score += 14;
-        }
-        if analysis.texts.at(position).content == Content::Opaque {
+        // What every node says is routine. What one node says once, and not for a request, is the likeliest clue.
+        let speakers = self.speakers[&text.template];
+        if speakers == 1 && series.stream_length <= 2 {
+            score += 8 + points_if(note == Note::Log && self.role_behind(series) == Role::Other, 10);
+        } else if speakers == cluster.len() {
             score -= 4;
         }
+        score + points_if(mentions[series.position], 12) + points_if(self.is_offender(node), 8)
+    }
+
+    /// Returns the points for the words of a log line. People write a sentence for what is special, and a few numbers for routine.
+    fn score_wording(&self, position: usize) -> i32 {
+        let text = self.analysis.texts.at(position);
+        let line = &text.label.head;
+        // A line that prints a whole message says no more than the message's arrow.
+        if line.contains('{') && words(line).any(|word| word == "type") {
+            return -45;
+        }
+        let prose =
+            line.split(' ').filter(|word| word.len() > 1 && !has_digit(word) && !word.contains('=')).count();
+        2 * prose.clamp(3, 9) as i32 - 6
+            + match text.tone {
+                Tone::Alarmed => 24,
+                Tone::Troubled => 14,
+                Tone::Calm => 0,
+                Tone::Chatty => -5,
+            }
+    }
+
+    fn score_message(&self, Envelope { src, dst, sent }: Envelope, fate: Fate, series: &Series) -> i32 {
+        let (analysis, position) = (self.analysis, series.position);
+        let text = analysis.texts.at(position);
+        let (has_value, role) = (analysis.mentions[position], self.role_behind(series));
+        let follows_value = !analysis.values.is_empty() && text.content == Content::Readable;
+        let mut score = 32 - self.usualness(series, 1, 5);
+        score += match analysis.origins[position].input {
+            _ if has_value => 18 + points_if(follows_value, 10),
+            _ if analysis.withholds_value(position) && self.is_offender(dst) => 18,
+            // It may be the wrong acknowledgement of a value.
+            Some(input) if analysis.mentions[input] => 8,
+            Some(_) | None => -points_if(follows_value && role == Role::Other, 34),
+        };
+        score += points_if(self.is_offender(dst) || self.is_offender(src), 6);
+        score += points_if(analysis.is_late(position), 14);
+        score -= points_if(text.content == Content::Opaque, 4) + points_if(text.length > LONG_LABEL_CHARS, 6);
         match fate {
             Fate::Delivered => score,
-            _ if self.lost_on_purpose.contains(&(src, dst, envelope.sent)) => score.max(0) + 105,
-            _ if has_value || self.role_behind(position) >= Role::Cited => {
-                score + 14 + 10 * i32::from(self.is_offender(dst))
-            }
+            _ if self.lost_on_purpose.contains(&(src, dst, sent)) => score.max(0) + 105,
+            _ if has_value || role >= Role::Cited => score + 16 + points_if(self.is_offender(dst), 10),
             Fate::Dropped(Cause::Loss) | Fate::Unsent(_) => score + 6,
             // The row of the fault already says that messages are dropped.
             Fate::Dropped(_) => score - 6,

@@ -1,0 +1,292 @@
+//! Diagrams of runs whose events are written by hand.
+
+use expect_test::expect;
+use rumormill::id::ClientId;
+use rumormill::sim::fault::Fault;
+use rumormill::sim::{Cause, Envelope, Observer as _, TraceEvent};
+use rumormill::time::Time;
+use rumormill::wire::JsonBody;
+use rumormill::workload::{Evidence, ReadOrWrite};
+use rumormill::{NodeId, Value};
+use rumormill_core::internal::{DiagramStyle, Focus, Timeline, draw_diagram};
+use serde_json::{Value as Json, json};
+
+/// A run with a cited write and a wrong read. Times are in milliseconds, and messages take no time.
+#[derive(Default)]
+struct Script {
+    timeline: Timeline,
+    now: Time,
+    cited: Vec<Json>,
+}
+
+impl Script {
+    fn at(&mut self, millis: u64) -> &mut Script {
+        self.now = Time::from_nanos(millis * 1_000_000);
+        self
+    }
+
+    fn see(&mut self, event: TraceEvent<'_>) -> &mut Script {
+        self.timeline.see(self.now, &event);
+        self
+    }
+
+    fn log(&mut self, node: u32, line: &str) -> &mut Script {
+        self.see(TraceEvent::Log(NodeId(node), line))
+    }
+
+    fn deliver(&mut self, src: u32, dst: u32, body: &Json) -> &mut Script {
+        let envelope = Envelope { src: NodeId(src), dst: NodeId(dst), sent: self.now };
+        self.see(TraceEvent::Deliver(envelope, &JsonBody::new(body.to_string())))
+    }
+
+    fn cut(&mut self, src: u32, dst: u32, body: &Json) -> &mut Script {
+        let envelope = Envelope { src: NodeId(src), dst: NodeId(dst), sent: self.now };
+        self.see(TraceEvent::Drop(envelope, Cause::Cut(0), &JsonBody::new(body.to_string())))
+    }
+
+    /// Sends a request, which the evidence cites by `text` and `outcome`.
+    fn ask(&mut self, node: u32, request: &Json, [text, outcome]: [&str; 2]) -> &mut Script {
+        let operation = self.cited.len();
+        self.cited.push(json!({
+            "operation": operation, "client": "c0", "node": format!("n{node}"), "final": false, "invoked_ns": self.now.as_nanos(),
+            "completed_ns": null, "outcome": "ok", "request_text": text, "outcome_text": outcome,
+        }));
+        let access = if request["type"] == "read" { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
+        self.see(TraceEvent::Invoke(
+            operation,
+            ClientId(0),
+            NodeId(node),
+            &JsonBody::new(request.to_string()),
+            access,
+        ));
+        self.see(TraceEvent::Request(operation, ClientId(0), NodeId(node)))
+    }
+
+    fn answer(&mut self, node: u32) -> &mut Script {
+        let body = JsonBody::new(r#"{"type": "ok"}"#.to_owned());
+        self.see(TraceEvent::Response(self.cited.len() - 1, ClientId(0), NodeId(node), Ok(&body)))
+    }
+
+    fn write(&mut self, node: u32) -> &mut Script {
+        self.ask(node, &json!({ "type": "write", "key": 0, "value": 4 }), ["write key 0 = 4", "ok"])
+    }
+
+    fn read(&mut self, node: u32) -> &mut Script {
+        self.ask(node, &json!({ "type": "read", "key": 0 }), ["read key 0", "null"])
+    }
+
+    /// Returns the focus for a violation that is certain now.
+    fn focus(&self) -> Focus {
+        let last = self.cited.len() - 1;
+        let evidence = json!({
+            "certain_at_ns": self.now.as_nanos(), "nodes": [self.cited[last]["node"]], "operations": self.cited, "offending": last,
+        });
+        Focus::new(Some(&serde_json::from_str::<Evidence>(&evidence.to_string()).unwrap()), &[])
+    }
+
+    fn draw(&self, focus: &Focus, width: usize, lines: usize) -> String {
+        // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
+        format!(
+            ".\n{}",
+            draw_diagram(&self.timeline, focus, DiagramStyle { width, lines, ..DiagramStyle::default() })
+        )
+    }
+}
+
+/// n0 leads and is cut off. n1 takes over and accepts a write, and n0 still answers a read.
+fn change_of_leader() -> (Script, Focus) {
+    let (mut script, mut focus) = (Script::default(), Focus::default());
+    let fault: Fault =
+        serde_json::from_str(r#"{ "at": "5s", "fault": { "partition": [["n0"], ["rest"]] } }"#).unwrap();
+    for beat in 1..100 {
+        let stamp = format!("2024-01-01 12:00:{:02},{:03}", beat / 5, beat % 5 * 200);
+        let heartbeat =
+            |term| json!({ "type": "append", "commit": 0, "msg_id": beat, "round": beat, "term": term });
+        script.at(beat * 200);
+        if beat == 25 {
+            script.see(TraceEvent::FaultBegins(0, &fault));
+        }
+        script.log(0, &format!("{stamp} DEBUG heartbeat {beat}"));
+        for peer in [1, 2] {
+            _ = if beat < 25 {
+                script.deliver(0, peer, &heartbeat(1))
+            } else {
+                script.cut(0, peer, &heartbeat(1))
+            };
+        }
+        script.at(beat * 200 + 50);
+        if beat == 32 {
+            script.log(1, &format!("{stamp} WARN no leader, taking over in term 2"));
+        }
+        if beat >= 32 {
+            script.log(1, &format!("{stamp} DEBUG heartbeat {beat}")).cut(1, 0, &heartbeat(2)).deliver(
+                1,
+                2,
+                &heartbeat(2),
+            );
+        }
+        script.at(beat * 200 + 100);
+        if beat == 50 {
+            let entry =
+                json!({ "type": "append", "commit": 0, "entries": [{ "key": 0, "value": 4 }], "term": 2 });
+            script.write(2).deliver(2, 1, &json!({ "type": "forward", "key": 0, "value": 4 }));
+            script
+                .cut(1, 0, &entry)
+                .deliver(1, 2, &entry)
+                .deliver(2, 1, &json!({ "type": "ack", "term": 2 }))
+                .answer(1);
+        } else if beat == 70 {
+            script.read(0).log(0, &format!("{stamp} INFO lease is valid, reading locally")).answer(0);
+            focus = script.focus();
+            script.log(2, "ERROR too late to matter");
+        } else if beat == 80 {
+            script.see(TraceEvent::Crash(NodeId(1)));
+        }
+    }
+    (script, focus)
+}
+
+#[test]
+fn heartbeats_give_way_to_what_is_new() {
+    let (script, focus) = change_of_leader();
+    expect![[r#"
+        .
+                    n0     n1     n2  ● client's request  ▪ node's log
+           0.200 s  ├─────▶│─────▶│  append commit 0, round 1, term 1  (x24, until 4.800 s)
+                    ┆      ┆      ┆  4.8 s later
+           5.000 s  │      │      │  n0 is cut off  (132 messages dropped)
+           6.450 s  │      ▪      │  WARN no leader, taking over in term 2
+          10.100 s  │      │      ●  write key 0 = 4
+                    │      │◀─────┤  forward key 0, value 4
+                    │╳─────┼─────▶│  append commit 0, entries [{key 0, value 4}], term 2  (dropped to n0)
+                    │      │◀─────┤  ack term 2
+                    │      ●      │  write key 0 = 4 → ok
+          14.100 s  ●      │      │  read key 0
+                    ▪      │      │  lease is valid, reading locally
+                    ●      │      │  read key 0 → null  ✗
+                    not shown: 170 messages, 109 log lines
+    "#]]
+    .assert_eq(&script.draw(&focus, 100, 16));
+}
+
+#[test]
+fn a_short_form_has_the_evidence_and_the_fault() {
+    let (script, focus) = change_of_leader();
+    expect![[r#"
+        .
+                   n0     n1     n2
+          10.10 s  │      │      ●  write key 0 = 4
+                   │      ●      │  write key 0 = 4 → ok
+          14.10 s  ●      │      │  read key 0
+                   ▪      │      │  lease is valid, reading locally
+                   ●      │      │  read key 0 → null  ✗
+    "#]]
+    .assert_eq(&script.draw(&focus, 100, 6));
+}
+
+#[test]
+fn a_narrow_terminal_gets_a_list() {
+    let (script, focus) = change_of_leader();
+    expect![[r#"
+        .
+           5.00 s  n0 is cut off  (132 messages dropped)
+           6.45 s  n1 ▪ WARN no leader, taking over
+                     in term 2
+          10.10 s  n2 ● write key 0 = 4
+                   n2 → n1: forward key 0, value 4
+                   n1 → n0, n2: append commit 0,
+                     entries [{key 0, value 4}],
+                     term 2  (dropped to n0)
+                   n2 → n1: ack term 2
+                   n1 ● write key 0 = 4 → ok
+          14.10 s  n0 ● read key 0
+                   n0 ▪ lease is valid, reading locally
+                   n0 ● read key 0 → null  ✗
+                   not shown: 218 messages, 109 log
+                   lines
+    "#]]
+    .assert_eq(&script.draw(&focus, 48, 16));
+}
+
+#[test]
+fn a_small_number_is_a_value_only_after_its_write_and_where_values_stand() {
+    let mut script = Script::default();
+    let packet = |text: &str| json!({ "type": "tcp:6379", "text": text, "packet_header": "" });
+    for offset in 1..9 {
+        script.at(offset * offset * 10).deliver(1, 0, &packet(&format!("ACK {offset}")));
+    }
+    script.at(1_000).ask(0, &json!({ "type": "add", "element": 4 }), ["add 4", "ok"]).answer(0);
+    script.at(4_000).deliver(0, 1, &packet("*2\r\n$4\r\nSADD\r\n$1\r\n4\r\n"));
+    script.at(8_000).deliver(1, 0, &packet("ACK 4"));
+    script.at(9_000).ask(1, &json!({ "type": "read" }), ["read", "lacks 4"]).answer(1);
+    let text = script.draw(&script.focus(), 100, 4);
+    assert!(text.contains("SADD 4") && !text.contains("ACK"), "{text}");
+}
+
+#[test]
+fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
+    let mut script = Script::default();
+    script.at(1).write(0).answer(0);
+    for second in 1..60 {
+        for (src, dst) in [(0, 1), (1, 0), (0, 2), (2, 0), (1, 2), (2, 1)] {
+            let text = format!("GET /probe?at={second} HTTP/1.1\r\nHost: n{dst}\r\n\r\n");
+            script.at(second * 1_000).deliver(
+                src,
+                dst,
+                &json!({ "type": "tcp:80", "text": text, "packet_header": "" }),
+            );
+            script.deliver(dst, src, &json!({ "type": "tcp_ack:80", "packet_header": "" }));
+        }
+        if second == 30 {
+            script.at(30_500).deliver(
+                1,
+                0,
+                &json!({ "type": "udp:7", "base64": "AAFyZXNldAD/", "packet_header": "" }),
+            );
+        }
+    }
+    script.at(60_000).read(0).answer(0);
+    expect![[r#"
+        .
+                    n0     n1     n2
+           0.001 s  ●      │      │  write key 0 = 4 → ok
+           1.000 s  ├─────▶│      │  GET /probe?at=1  (x59, until 59.000 s)
+                    │◀─────┤      │  GET /probe?at=1  (x59, until 59.000 s)
+                    ┆      ┆      ┆  29.5 s later
+          30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset"
+                    ┆      ┆      ┆  29.5 s later
+          60.000 s  ●      │      │  read key 0 → null  ✗
+                    not shown: 590 messages
+    "#]]
+    .assert_eq(&script.draw(&script.focus(), 100, 12));
+}
+
+#[test]
+fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
+    let fill = |script: &mut Script| {
+        let filler = json!({ "type": "filler", "data": "x".repeat(10_000) });
+        script.at(1).write(0).deliver(0, 1, &json!({ "type": "early" })).answer(0);
+        for millis in 2..2_000 {
+            script.at(millis).deliver(1, 2, &filler);
+        }
+        script.at(3_000).read(2).log(2, "the last word").answer(2);
+    };
+    let mut first = Script::default();
+    fill(&mut first);
+    let (focus, text) = (first.focus(), first.draw(&first.focus(), 200, 12));
+    assert!(!first.timeline.is_complete() && text.contains("too long") && text.contains('✗'), "{text}");
+    let mut second = Script { timeline: Timeline::focused(&focus), ..Script::default() };
+    fill(&mut second);
+    let text = second.draw(&focus, 200, 12);
+    assert!(
+        second.timeline.is_complete() && text.contains("early") && text.contains("the last word"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_message_to_its_own_sender_has_no_arrow() {
+    let mut script = Script::default();
+    script.deliver(0, 0, &json!({ "type": "note", "message": 3 }));
+    assert!(script.draw(&Focus::with_values(None, [Value::from(3)]), 100, 12).contains("↺  note 3"));
+}
