@@ -68,7 +68,8 @@ impl Terminal {
             ColourMode::Colour => Colour::Ansi,
             ColourMode::Plain => Colour::Plain,
         };
-        let focus = Focus::new(summary.evidence(), &summary.problems);
+        let quoted = summary.programs.failures.first().map_or(&[][..], |failure| &failure.stderr);
+        let focus = Focus::new(summary.evidence(), &summary.problems).without_lines(quoted);
         draw_diagram(timeline, &focus, DiagramStyle { width: self.width, lines, colour })
     }
 

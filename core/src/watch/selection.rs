@@ -10,7 +10,7 @@ use crate::base::id::NodeId;
 use crate::base::text::format_thousands;
 use crate::base::time::Time;
 use crate::base::value::Value;
-use crate::workload::evidence::CitedOperation;
+use crate::workload::evidence::{CitedOperation, Proof};
 use crate::workload::{Evidence, Problem};
 
 mod analysis;
@@ -50,6 +50,10 @@ pub struct Focus {
     values: Vec<Value>,
     /// The time of the violation.
     until: Option<Time>,
+    /// The indices of the operations that the problem calls T1, T2, and so on.
+    transactions: Vec<usize>,
+    /// Log lines that the report shows elsewhere.
+    quoted_lines: Vec<String>,
 }
 
 impl Focus {
@@ -69,7 +73,19 @@ impl Focus {
             nodes: evidence.nodes.clone(),
             values,
             until: Some(evidence.certain_at),
+            transactions: match &evidence.proof {
+                Some(Proof::Cycle(cycle)) => {
+                    cycle.operations.iter().map(|operation| operation.index).collect()
+                }
+                Some(Proof::Linearizability(_)) | None => Vec::new(),
+            },
+            quoted_lines: Vec::new(),
         }
+    }
+
+    /// Leaves out these log lines, because the report quotes them.
+    pub fn without_lines(self, lines: &[String]) -> Focus {
+        Focus { quoted_lines: lines.iter().map(|line| line.trim().to_owned()).collect(), ..self }
     }
 
     fn cited(&self, operation: usize) -> Option<&CitedOperation> {

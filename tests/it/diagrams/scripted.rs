@@ -151,20 +151,22 @@ fn heartbeats_give_way_to_what_is_new() {
     let (script, focus) = change_of_leader();
     expect![[r#"
         .
-                    n0     n1     n2  ● client's request  ▪ node's log
-           0.200 s  ├─────▶│─────▶│  append commit 0, round 1, term 1  (x24, until 4.800 s)
-                    ┆      ┆      ┆  4.8 s later
-           5.000 s  │      │      │  n0 is cut off  (132 messages dropped)
-           6.450 s  │      ▪      │  WARN no leader, taking over in term 2
-          10.100 s  │      │      ●  write key 0 = 4
-                    │      │◀─────┤  forward key 0, value 4
-                    │╳─────┼─────▶│  append commit 0, entries [{key 0, value 4}], term 2  (dropped to n0)
-                    │      │◀─────┤  ack term 2
-                    │      ●      │  write key 0 = 4 → ok
-          14.100 s  ●      │      │  read key 0
-                    ▪      │      │  lease is valid, reading locally
-                    ●      │      │  read key 0 → null  ✗
-                    not shown: 170 messages, 109 log lines
+                   n0     n1     n2  ● client's request  ▪ node's log
+           5.00 s  │      │      │  n0 is cut off  (132 messages dropped)
+                   ├─────╳│─────╳│  append commit 0, round 25, term 1  (dropped, x46, until 14.00 s)
+           6.45 s  │      ▪      │  WARN no leader, taking over in term 2
+                   │╳─────┼─────▶│  append commit 0, round 32, term 2  (dropped to n0, x39, until 14.05 s)
+                   ┆      ┆      ┆  3.65 s later
+          10.10 s  │      │      ●  write key 0 = 4
+                   │      │◀─────┤  forward key 0, value 4
+                   │╳─────┼─────▶│  append commit 0, entries [{key 0, value 4}], term 2  (dropped to n0)
+                   │      │◀─────┤  ack term 2
+                   │      ●      │  write key 0 = 4 → ok
+                   ┆      ┆      ┆  4 s later
+          14.10 s  ●      │      │  read key 0
+                   ▪      │      │  lease is valid, reading locally
+                   ●      │      │  read key 0 → null  ✗
+                   not shown: 48 messages, 109 log lines
     "#]]
     .assert_eq(&script.draw(&focus, 100, 16));
 }
@@ -175,11 +177,11 @@ fn a_short_form_has_the_evidence_and_the_fault() {
     expect![[r#"
         .
                    n0     n1     n2
+           5.00 s  │      │      │  n0 is cut off  (132 messages dropped)
+           6.45 s  │      ▪      │  WARN no leader, taking over in term 2
           10.10 s  │      │      ●  write key 0 = 4
                    │      ●      │  write key 0 = 4 → ok
-          14.10 s  ●      │      │  read key 0
-                   ▪      │      │  lease is valid, reading locally
-                   ●      │      │  read key 0 → null  ✗
+          14.10 s  ●      │      │  read key 0 → null  ✗
     "#]]
     .assert_eq(&script.draw(&focus, 100, 6));
 }
@@ -253,7 +255,7 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
            1.000 s  ├─────▶│      │  GET /probe?at=1  (x59, until 59.000 s)
                     │◀─────┤      │  GET /probe?at=1  (x59, until 59.000 s)
                     ┆      ┆      ┆  29.5 s later
-          30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset"
+          30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset", 0x00ff
                     ┆      ┆      ┆  29.5 s later
           60.000 s  ●      │      │  read key 0 → null  ✗
                     not shown: 590 messages
@@ -282,6 +284,29 @@ fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
         second.timeline.is_complete() && text.contains("early") && text.contains("the last word"),
         "{text}"
     );
+}
+
+#[test]
+fn a_rare_line_between_the_cited_operations_outranks_their_routine() {
+    let mut script = Script::default();
+    script.at(1_000).write(0);
+    for step in ["prepare", "promise", "accept", "accepted", "commit", "done"] {
+        for peer in [1, 2] {
+            script.deliver(0, peer, &json!({ "type": step, "key": 0, "value": 4, "peer": peer }));
+            script.log(peer, &format!("DEBUG got {step} {peer}"));
+        }
+    }
+    script.answer(0).at(5_000).log(1, "compacted up to index 7").at(9_000).read(1).answer(1);
+    let text = script.draw(&script.focus(), 100, 10);
+    assert!(text.contains("compacted"), "{text}");
+}
+
+#[test]
+fn lines_that_the_report_quotes_are_left_out() {
+    let mut script = Script::default();
+    script.read(0).log(0, "about to read").log(0, "  KeyError: 0").answer(0);
+    let text = script.draw(&script.focus().without_lines(&["  KeyError: 0".to_owned()]), 100, 10);
+    assert!(text.contains("about to read") && !text.contains("KeyError"), "{text}");
 }
 
 #[test]

@@ -254,7 +254,8 @@ fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
     }
     let numbers =
         focus.cited.iter().flat_map(|cited| words(&cited.request_text)).filter(|word| has_digit(word));
-    numbers.take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
+    let distinct: IndexSet<&str> = numbers.collect();
+    distinct.into_iter().take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
 }
 
 fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request> {

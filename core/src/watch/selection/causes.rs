@@ -53,7 +53,9 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
             Event::Arrives { operation, node } => {
                 (invokes.get(&operation).map_or(first, |invoke| after(*invoke)), Some(node))
             }
-            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error, .. } => (effect_of(node, *at), None),
+            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error(_), .. } => {
+                (effect_of(node, *at), None)
+            }
             Event::Ends { .. } => (first, None),
             Event::Message(envelope, fate) => {
                 (effect_of(envelope.src, envelope.sent), (fate == Fate::Delivered).then_some(envelope.dst))

@@ -9,6 +9,7 @@ use super::scores::{CITED, Candidate, NEVER_ALONE, Subject, points_if};
 use super::timeline::{Event, Fate, Note};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
+use crate::base::time::Span;
 use crate::sim::Cause;
 
 /// An event with a lower score is not worth a row, unless the diagram may have [`ROWS_FOR_ALL`].
@@ -86,17 +87,21 @@ fn influence(analysis: &Analysis<'_>, chosen: &Candidate, other: &Candidate) -> 
             -1 - crowding - points_if(is_same_template, 12 + points_if(is_same_node, 4))
         }
         (Subject::Note(..), Subject::Messages(copies)) => {
-            points_if(is_input_of(copies, chosen), 8) - crowding / 2
+            points_if(is_input_of(copies, chosen), 14) - crowding / 2
         }
         (Subject::Messages(copies), Subject::Note(..)) => {
             points_if(is_input_of(copies, other), 4) - crowding / 2
         }
         (Subject::Messages(copies), Subject::Messages(others)) => {
             let is_linked = is_input_of(copies, other) || is_input_of(others, chosen);
-            let are_periodic = copies[0].is_on_schedule && others[0].is_on_schedule;
-            let sameness = points_if(text.kind == other_text.kind, 2)
-                + points_if(is_same_template, 4 + points_if(is_same_node, 6) + points_if(are_periodic, 12));
-            points_if(is_linked, 8) - 1 - crowding - sameness
+            let [begun, other_begun] =
+                [chosen, other].map(|candidate| analysis.entries[candidate.position].at);
+            let is_simultaneous = begun.since(other_begun).max(other_begun.since(begun)) < Span::from_secs(1);
+            let are_periodic =
+                copies[0].is_on_schedule && others[0].is_on_schedule && (is_same_node || is_simultaneous);
+            let sameness = points_if(text.kind == other_text.kind, 2 + points_if(is_same_node, 6))
+                + points_if(is_same_template, 4 + points_if(is_same_node, 2) + points_if(are_periodic, 12));
+            points_if(is_linked, 8) - 1 - 2 * crowding - sameness
         }
         (Subject::Messages(copies), Subject::FaultBegins(index)) => {
             let cut = Fate::Dropped(Cause::Cut(*index));
@@ -107,8 +112,8 @@ fn influence(analysis: &Analysis<'_>, chosen: &Candidate, other: &Candidate) -> 
             points_if(copies.iter().any(is_cut), 60)
         }
         (Subject::FaultBegins(begun), Subject::FaultEnds(ended)) => points_if(begun == ended, NEVER_ALONE),
-        (Subject::FaultBegins(_), Subject::FaultBegins(_)) => -8,
-        (Subject::Life(..), Subject::Life(..)) => -3,
+        (Subject::FaultBegins(_), Subject::FaultBegins(_)) => -12,
+        (Subject::Life(..), Subject::Life(..)) => -5,
         (Subject::Request(_), Subject::Request(index)) => {
             let is_other = analysis.requests[*index].role == Role::Other;
             -points_if(text.kind == other_text.kind, if is_other { 15 } else { 4 })

@@ -22,12 +22,16 @@ const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "method"];
 const CONTENT_KEYS: [&str; 7] = ["value", "message", "messages", "echo", "delta", "element", "txn"];
 /// A longer list is shown by its ends and the followed values in it.
 const MAX_LIST_ITEMS: usize = 6;
+/// Of a list of objects that is longer than this, in bytes of JSON, only one is shown.
+const MAX_RECORDS_BYTES: usize = 100;
 const MAX_STRING_CHARS: usize = 60;
 const MAX_FIELD_CHARS: usize = 300;
 const MAX_FIELDS: usize = 24;
 const MAX_DEPTH: usize = 8;
-/// Binary data without words is shown in hexadecimal up to this many bytes.
+/// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes.
 const MAX_HEX_BYTES: usize = 24;
+/// Random bytes rarely have this many letters of the same case in a row.
+const MIN_WORD_BYTES: usize = 5;
 
 /// The text of a row. It is safe to print.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -132,7 +136,24 @@ impl Labeller<'_> {
         truncate_chars(&text, MAX_FIELD_CHARS).into_owned()
     }
 
+    /// Shows one of several records, such as the entries of a log: the last that has the followed values, or else the last.
+    fn records(self, items: &[&RawValue], depth: usize) -> String {
+        let is_followed = |text: &str| {
+            let found = self.followed.iter().filter(|value| words(text).any(|word| word == *value));
+            found.count() >= self.followed.len().clamp(1, 2)
+        };
+        let index = items.iter().rposition(|item| is_followed(item.get())).unwrap_or(items.len() - 1);
+        let others = |count: usize| (count > 0).then(|| format!("{count} more"));
+        let parts =
+            [others(index), Some(self.field(items[index].get(), depth + 1)), others(items.len() - index - 1)];
+        format!("[{}]", parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+    }
+
     fn list(self, items: &[&RawValue], depth: usize) -> String {
+        let length: usize = items.iter().map(|item| item.get().len()).sum();
+        if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {
+            return self.records(items, depth);
+        }
         let (mut texts, mut omitted) = (Vec::new(), 0);
         for (index, item) in items.iter().enumerate() {
             let is_at_end = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
@@ -180,11 +201,12 @@ impl Labeller<'_> {
             return (label, Content::Readable);
         }
         let mut fields = vec![format_count(data.len() as u64, "byte")];
-        let strings = printable_strings(&data);
+        let (strings, tail) = printable_strings(&data);
         if !strings.is_empty() {
             fields.push(format!("\"{}\"", truncate_chars(&strings.join(" "), MAX_FIELD_CHARS)));
-        } else if (1..=MAX_HEX_BYTES).contains(&data.len()) {
-            fields.push(data.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
+        }
+        if (1..=MAX_HEX_BYTES).contains(&tail.len()) {
+            fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
         }
         (Label { head: name, fields }, Content::Opaque)
     }
@@ -251,12 +273,19 @@ fn short_text(text: &str) -> String {
     printable(&truncate_chars(text, MAX_STRING_CHARS))
 }
 
-/// Returns the runs of printable bytes that contain a word. Random bytes rarely have four letters of the same case in a row.
-fn printable_strings(data: &[u8]) -> Vec<&str> {
+/// Returns the runs of printable bytes that contain a word, and the data after the last of them.
+fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
     let is_word =
-        |four: &[u8]| four.iter().all(u8::is_ascii_lowercase) || four.iter().all(u8::is_ascii_uppercase);
-    let runs = data.split(|byte| !(b' '..=b'~').contains(byte)).filter(|run| run.windows(4).any(is_word));
-    runs.filter_map(|run| str::from_utf8(run).ok()).take(MAX_FIELDS).collect()
+        |bytes: &[u8]| bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase);
+    let (mut strings, mut tail, mut offset) = (Vec::new(), data, 0);
+    for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
+        if strings.len() < MAX_FIELDS && run.windows(MIN_WORD_BYTES).any(is_word) {
+            strings.extend(str::from_utf8(run));
+            tail = &data[offset + run.len()..];
+        }
+        offset += run.len() + 1;
+    }
+    (strings, tail)
 }
 
 #[cfg(test)]
@@ -281,6 +310,12 @@ mod tests {
 
     #[test]
     fn a_long_list_keeps_the_followed_values() {
+        let entries: Vec<_> =
+            (35..45).map(|value| serde_json::json!({ "term": 1, "value": value })).collect();
+        assert_eq!(
+            label(&serde_json::json!({ "log": entries }).to_string()),
+            "log [5 more, {term 1, value 40}, 4 more]"
+        );
         let body = serde_json::json!({ "type": "all", "messages": (0..500).collect::<Vec<_>>() });
         assert_eq!(label(&body.to_string()), "all [0, .., 40, .., 498, 499]");
     }
@@ -295,7 +330,7 @@ mod tests {
         assert_eq!(packet("text", "PUT /k HTTP/1.1\r\nHost: n1\r\n\r\n{\"v\": 4}"), "PUT /k v 4");
         assert_eq!(
             packet("base64", &STANDARD.encode(b"\x80\x04xQ\x8c\x05value\x94")),
-            "tcp:80 12 bytes, \"value\""
+            "tcp:80 12 bytes, \"value\", 0x94"
         );
         assert_eq!(packet("base64", &STANDARD.encode([1, 0xff])), "tcp:80 2 bytes, 0x01ff");
     }

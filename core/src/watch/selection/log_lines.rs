@@ -3,6 +3,7 @@
 //! This module knows the habits of logging libraries, but no program.
 
 use super::labels::{Labeller, words};
+use super::texts::has_digit;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::watch::descriptions::Fields;
@@ -128,7 +129,9 @@ fn from_words(line: &str, node: &str) -> String {
             || is_part_of_date
             || (is_leading && is_seconds(value(&TIME_KEYS).or(value(&["t"])).unwrap_or(text)));
         let is_own_name = value(&["node", "id"]).unwrap_or(text) == node;
-        let is_filler = is_leading && (is_own_name || text.is_empty());
+        // As in "I | text".
+        let is_initial_of_level = ["I", "N", "D"].contains(word) && all.get(index + 1) == Some(&"|");
+        let is_filler = is_leading && (is_own_name || is_initial_of_level || text.is_empty());
         let is_dropped = (is_leading || kept.len() <= 2) && (is_time || is_level(&QUIET_LEVELS)) || is_filler;
         if index < PREFIX_WORDS && is_dropped {
             match (word.starts_with('['), word.contains(']')) {
@@ -142,7 +145,7 @@ fn from_words(line: &str, node: &str) -> String {
             }
         } else {
             is_leading &= is_level(&LOUD_LEVELS);
-            kept.push(open_bracket.take().into_iter().chain(word.chars()).collect());
+            kept.push(open_bracket.take().into_iter().chain(shorten_id(word).chars()).collect());
         }
     }
     kept.join(" ")
@@ -158,6 +161,16 @@ fn split_python_prefix(line: &str) -> String {
     }
 }
 
+/// Shortens a long hexadecimal id to its first digits, which are enough to tell it from others.
+fn shorten_id(word: &str) -> String {
+    let id = word.trim_matches(|c: char| !c.is_alphanumeric());
+    let is_id = id.len() >= 15
+        && id.chars().all(|c| c.is_ascii_hexdigit())
+        && id.contains(char::is_alphabetic)
+        && has_digit(id);
+    if is_id { word.replacen(id, &format!("{}..", &id[..6]), 1) } else { word.to_owned() }
+}
+
 /// Returns a word without the brackets and separators around it.
 fn bare(word: &str) -> &str {
     word.trim_matches(|c| "[]()<>|:-,*\"".contains(c))
@@ -171,6 +184,8 @@ fn is_clock(word: &str) -> bool {
 }
 
 fn is_date_part(word: &str) -> bool {
+    // Go's logger puts its prefix directly before the date.
+    let word = if word.contains('/') { word.trim_start_matches(char::is_alphabetic) } else { word };
     MONTHS.contains(&word)
         || (!word.is_empty() && word.chars().all(|c| c.is_ascii_digit() || "-/.".contains(c)))
 }
@@ -199,6 +214,8 @@ mod tests {
             ("time=2024-01-01T12:00:07Z level=INFO msg=won term=3", "msg=won term=3"),
             ("WARNING:root:no quorum: 1 of 3", "WARNING no quorum: 1 of 3"),
             (r#"{"level":"warn","ts":1.5,"msg":"slow disk","took":"2s"}"#, r#"warn slow disk took="2s""#),
+            ("raft2024/01/01 12:00:07 INFO: 66ccd30745dd9b16: won", "66ccd3..: won"),
+            ("2024-01-01 12:00:07.25 I | server: ready", "server: ready"),
             ("3 votes, info follows", "3 votes, info follows"),
             ("12:00:07", "12:00:07"),
         ] {

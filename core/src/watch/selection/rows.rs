@@ -258,7 +258,11 @@ impl<'a> RowWriter<'a> {
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
             text.clone_from(&label.head);
         }
-        if self.names_clients {
+        if let Some(position) =
+            focus.transactions.iter().position(|operation| *operation == request.operation)
+        {
+            text = format!("T{}: {text}", position + 1);
+        } else if self.names_clients {
             text = format!("{}: {text}", request.client);
         }
         let mut remarks = Vec::new();
@@ -302,9 +306,9 @@ impl<'a> RowWriter<'a> {
             (Outcome::TimedOut, _) => "no answer".to_owned(),
             (Outcome::Dropped, _) => format!("not received by {}", request.node),
             // A program's own words for an error may name the cause.
-            (Outcome::Error, Some(cited)) if !body.contains(',') => cited.to_owned(),
-            (Outcome::Error, _) => texts.at(end).label.to_string(),
-            (Outcome::Ok, Some(cited)) => cited.to_owned(),
+            (Outcome::Error(code), _) if !body.is_empty() => format!("error {code}, {}", texts.at(end).label),
+            (Outcome::Error(code), None) => format!("error {code}"),
+            (Outcome::Ok | Outcome::Error(_), Some(cited)) => cited.to_owned(),
             (Outcome::Ok, None) if body.is_empty() => "ok".to_owned(),
             (Outcome::Ok, None) if !request.is_write() && !values.is_empty() => {
                 match self.analysis.lacked_values(end)[..] {
@@ -420,7 +424,9 @@ impl<'a> RowWriter<'a> {
 
     fn messages(&mut self, items: &[Item<'_>]) -> Row {
         let (analysis, position) = (self.analysis, items[0].position);
-        let (mut arrows, mut others, mut drops) = (Vec::new(), 0, Vec::new());
+        let (mut arrows, mut drops) = (Vec::new(), Vec::new());
+        // The copies to nodes without a lane.
+        let (mut others, mut others_dropped) = (0, 0);
         let mut longest: Option<Series> = None;
         for item in items {
             let Subject::Messages(copies) = &item.candidate.subject else { continue };
@@ -429,6 +435,7 @@ impl<'a> RowWriter<'a> {
                 self.shown.messages += copy.count;
                 if self.lanes.binary_search(&dst).is_err() {
                     others += 1;
+                    others_dropped += u64::from(fate != Fate::Delivered);
                     continue;
                 }
                 arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
@@ -452,7 +459,8 @@ impl<'a> RowWriter<'a> {
             }
         }
         if others > 0 {
-            remarks.push(format!("also to {}", format_count(others, "other node")));
+            let verb = if others_dropped == others { "dropped" } else { "sent" };
+            remarks.push(format!("also {verb} to {}", format_count(others, "other node")));
         }
         if analysis.is_late(position) {
             remarks.push(format!("sent at {}", self.format.format(message(analysis, position).0.sent)));

@@ -1,7 +1,7 @@
 //! Gives each event that could be a row a score.
 //!
 //! A score adds up points for what makes an event telling: it is unusual, it serves a cited request, it carries a cited value, it is
-//! close to the violation. Points matter only in comparison: about 100 is a fault of a shrunk run, and 50 an ordinary line of a log.
+//! close to the violation. Points matter only in comparison: about 120 is a fault of a shrunk run, and 50 an ordinary line of a log.
 
 use super::analysis::{Analysis, Request, Role};
 use super::fault_words::{describe_beginning, describe_deviation};
@@ -9,10 +9,10 @@ use super::labels::{Content, words};
 use super::log_lines::Tone;
 use super::repeats::Series;
 use super::texts::has_digit;
-use super::timeline::{Event, Fate, Life, Note, Outcome};
+use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Cause, Envelope};
@@ -25,7 +25,9 @@ pub(super) const NEVER_ALONE: i32 = 100_000;
 const MAX_CANDIDATES: usize = 3_000;
 /// In a run with at most this many faults, each of them probably matters.
 const FEW_FAULTS: usize = 4;
-/// A longer label usually takes two lines.
+/// Nodes that begin to use a template within this time have begun together.
+const MIN_SENIORITY: Span = Span::from_secs(1);
+/// A label takes another line for about this many characters.
 const LONG_LABEL_CHARS: usize = 70;
 /// Only this many of the last requests are searched for reads that lack a value.
 const MAX_SEARCHED_READS: usize = 100;
@@ -79,14 +81,30 @@ fn per_doubling(count: usize, points: i32) -> i32 {
     (libm::log2(count.max(1) as f64) * f64::from(points)) as i32
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Usage {
+    /// When a node first used the template.
+    since: Time,
+    /// The number of nodes that use it.
+    nodes: usize,
+    /// The number of events with it.
+    count: usize,
+}
+
 struct Scorer<'a> {
     analysis: &'a Analysis<'a>,
     /// The position of the first cited request, or the end of the run if there is none.
     first_cited: usize,
+    /// The position of the first fault or request. What happens before it is the start of the cluster, which any run has.
+    first_disturbance: usize,
     /// For each request and outcome of a cited operation, and for the end of the run: the number of series before it.
     anchors: Vec<usize>,
-    /// For each template of a note: the number of nodes that use it.
-    speakers: IndexMap<u64, usize>,
+    /// How each template is used.
+    usages: IndexMap<u64, Usage>,
+    /// For each template and node: the position of the first event with it.
+    first_uses: IndexMap<(u64, NodeId), usize>,
+    /// For each type of message: the number of those that are delivered.
+    deliveries: IndexMap<u64, usize>,
     /// The messages that deviations lose, as (sender, receiver, send time).
     lost_on_purpose: IndexSet<(NodeId, NodeId, Time)>,
 }
@@ -99,11 +117,21 @@ impl<'a> Scorer<'a> {
         positions.sort_unstable();
         let series_before =
             |position: &usize| analysis.series.partition_point(|series| series.position < *position);
-        let mut uses: IndexSet<(u64, NodeId)> = IndexSet::default();
+        let mut usages: IndexMap<u64, Usage> = IndexMap::default();
+        let mut first_uses: IndexMap<(u64, NodeId), usize> = IndexMap::default();
+        let mut deliveries: IndexMap<u64, usize> = IndexMap::default();
         let mut lost_on_purpose = IndexSet::default();
         for (position, entry) in analysis.entries.iter().enumerate() {
+            let text = analysis.texts.at(position);
+            if let Some(node) = entry.event.actor().filter(|_| entry.event.is_traffic()) {
+                let usage =
+                    usages.entry(text.template).or_insert(Usage { since: entry.at, nodes: 0, count: 0 });
+                usage.count += 1;
+                usage.nodes +=
+                    usize::from(*first_uses.entry((text.template, node)).or_insert(position) == position);
+            }
             match &entry.event {
-                Event::Note(node, _) => _ = uses.insert((analysis.texts.at(position).template, *node)),
+                Event::Message(_, Fate::Delivered) => *deliveries.entry(text.kind).or_default() += 1,
                 Event::Deviates(deviation) => {
                     if let Deviation::Lose(sent) = **deviation {
                         lost_on_purpose.insert((sent.from, sent.to, sent.at));
@@ -112,12 +140,22 @@ impl<'a> Scorer<'a> {
                 _ => {}
             }
         }
-        let mut speakers: IndexMap<u64, usize> = IndexMap::default();
-        for (template, _) in uses {
-            *speakers.entry(template).or_default() += 1;
-        }
+
         let anchors = positions.iter().map(series_before).collect();
-        Scorer { analysis, first_cited: positions[0], anchors, speakers, lost_on_purpose }
+        let is_disturbance = |entry: &Entry| {
+            matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_) | Event::Invoke { .. })
+        };
+        let first_disturbance = analysis.entries.iter().position(is_disturbance).unwrap_or(0);
+        Scorer {
+            analysis,
+            first_cited: positions[0],
+            first_disturbance,
+            anchors,
+            usages,
+            first_uses,
+            deliveries,
+            lost_on_purpose,
+        }
     }
 
     fn is_offender(&self, node: NodeId) -> bool {
@@ -134,13 +172,16 @@ impl<'a> Scorer<'a> {
             let text = texts.at(request.invoke);
             let age = per_doubling(requests.len() - index, 5);
             let has_effect = request.end.is_none_or(|end| {
-                !matches!(entries[end].event, Event::Ends { outcome: Outcome::Error | Outcome::Dropped, .. })
+                !matches!(
+                    entries[end].event,
+                    Event::Ends { outcome: Outcome::Error(_) | Outcome::Dropped, .. }
+                )
             });
             // The first number of a request is usually its key.
             let is_related = text.numbers.first().is_some_and(|key| keys.contains(key));
             let score = match request.role {
                 Role::Cited | Role::Offending => CITED,
-                Role::Suspect => 96,
+                Role::Suspect => 110,
                 Role::Other if !focus.values.is_empty() => {
                     let lacks_value = |end| !self.analysis.lacked_values(end).is_empty();
                     let is_searched = focus.cited.is_empty() && requests.len() - index <= MAX_SEARCHED_READS;
@@ -177,11 +218,11 @@ impl<'a> Scorer<'a> {
         let before = |position: usize| begins.partition_point(|begin| *begin < position);
         // A fault that was over before the cited operations began counts less with each fault that followed it.
         let points = |end: Option<usize>| match end {
-            _ if begins.len() <= FEW_FAULTS => 105,
+            _ if begins.len() <= FEW_FAULTS => 125,
             Some(end) if end < self.first_cited => {
-                60 - 15 * (before(self.first_cited) - before(end)).min(4) as i32
+                70 - 18 * (before(self.first_cited) - before(end)).min(4) as i32
             }
-            Some(_) | None => 80,
+            Some(_) | None => 95,
         };
         let mut candidates = Vec::new();
         let mut add = |position, subject, nodes: Option<NodeId>, score| {
@@ -196,13 +237,13 @@ impl<'a> Scorer<'a> {
             add(period.begin, Subject::FaultBegins(*index), None, points(period.end));
             // The beginning says when the fault ends, so the end is worth less. It is never shown alone.
             if let Some(end) = period.end {
-                add(end, Subject::FaultEnds(*index), None, points(period.end) / 3 - NEVER_ALONE);
+                add(end, Subject::FaultEnds(*index), None, points(period.end) / 4 - NEVER_ALONE);
             }
         }
         for (position, entry) in analysis.entries.iter().enumerate() {
             match entry.event {
                 Event::Deviates(ref deviation) if describe_deviation(deviation).is_some() => {
-                    add(position, Subject::Deviation, None, 105);
+                    add(position, Subject::Deviation, None, 125);
                 }
                 Event::Life(_, Life::Starts) if entry.at == Time::ZERO => {}
                 Event::Life(node, life) => {
@@ -210,8 +251,8 @@ impl<'a> Scorer<'a> {
                         Life::Crashes | Life::LosesDisk | Life::LosesWrites | Life::Pauses => {
                             points(analysis.recovery_after(node, position))
                         }
-                        Life::Starts | Life::Restarts => points(Some(position)) * 2 / 3,
-                        Life::Resumes => points(Some(position)) * 2 / 5,
+                        Life::Starts | Life::Restarts => points(Some(position)) / 2,
+                        Life::Resumes => points(Some(position)) / 3,
                     };
                     let bonus = if analysis.focus.nodes.contains(&node) { 12 } else { 0 };
                     add(position, Subject::Life(node, life), Some(node), score + bonus);
@@ -225,11 +266,14 @@ impl<'a> Scorer<'a> {
     /// Returns the candidates for messages and notes.
     fn traffic(&self) -> Vec<Candidate> {
         let Analysis { series: all, entries, texts, origins, .. } = self.analysis;
+        let quoted = &self.analysis.focus.quoted_lines;
         let mut candidates: Vec<Candidate> = Vec::new();
         let mut sends: IndexMap<(NodeId, Option<usize>, u64, u64), usize> = IndexMap::default();
         for (index, series) in all.iter().enumerate() {
             let (position, text) = (series.position, texts.at(series.position));
             match entries[position].event {
+                Event::Note(_, Note::Log)
+                    if quoted.iter().any(|line| line == entries[position].body.trim()) => {}
                 Event::Note(node, note) => {
                     let score = self.score_note(node, note, series) + self.score_place(index);
                     let subject = Subject::Note(node, note, *series);
@@ -281,17 +325,29 @@ impl<'a> Scorer<'a> {
         // If a node has stopped the run, the last thing that it did is the best clue.
         score += points_if(focus.cited.is_empty() && focus.until.is_some() && distance <= 2, 30);
         score += points_if(position >= self.first_cited || focus.cited.is_empty(), 12);
-        score -= points_if(!is_past[position], 10);
-        let origin = origins[position];
+        score -= points_if(!is_past[position], 10) + points_if(position < self.first_disturbance, 14);
+        let (origin, is_note) = (origins[position], matches!(entries[position].event, Event::Note(..)));
         score
             + match (self.role_behind(&series[index]), &entries[origin.chain].event) {
-                (Role::Offending, _) => 30,
-                (Role::Cited, _) => 18,
-                (Role::Suspect, _) => 12,
+                (Role::Offending, _) => {
+                    if is_note {
+                        30
+                    } else {
+                        22
+                    }
+                }
+                (Role::Cited, _) => {
+                    if is_note {
+                        18
+                    } else {
+                        14
+                    }
+                }
+                (Role::Suspect, _) => 10,
                 // What a node does first after a restart shows what it remembers.
                 (Role::Other, Event::Life(_, Life::Restarts)) if origin.depth <= 2 => 22,
                 (Role::Other, Event::Life(_, Life::Resumes)) if origin.depth <= 2 => 8,
-                (Role::Other, Event::Life(_, Life::Starts)) if origin.depth <= 1 => -24,
+                (Role::Other, Event::Life(_, Life::Starts)) if origin.depth <= 1 => -40,
                 (Role::Other, Event::Invoke { .. }) if !focus.cited.is_empty() => -8,
                 (Role::Other, _) => 0,
             }
@@ -330,12 +386,11 @@ impl<'a> Scorer<'a> {
             }
         };
         score -= self.usualness(series, 6, 3);
-        // What every node says is routine. What one node says once, and not for a request, is the likeliest clue.
-        let speakers = self.speakers[&text.template];
-        if speakers == 1 && series.stream_length <= 2 {
-            score += 8 + points_if(note == Note::Log && self.role_behind(series) == Role::Other, 10);
-        } else if speakers == cluster.len() {
-            score -= 4;
+        // What every node says is routine. A rare line that no request explains marks a change of state, and is the likeliest clue.
+        let Usage { nodes, count, .. } = self.usages[&text.template];
+        score += points_if(nodes == 1 && count <= 2, 8) - points_if(nodes == cluster.len() && nodes > 1, 4);
+        if note == Note::Log && self.role_behind(series) == Role::Other && !series.is_on_schedule {
+            score += (24 - per_doubling(count, 6)).max(0);
         }
         score + points_if(mentions[series.position], 12) + points_if(self.is_offender(node), 8)
     }
@@ -345,7 +400,7 @@ impl<'a> Scorer<'a> {
         let text = self.analysis.texts.at(position);
         let line = &text.label.head;
         // A line that prints a whole message says no more than the message's arrow.
-        if line.contains('{') && words(line).any(|word| word == "type") {
+        if line.contains('{') && words(line).any(|word| word == "type" || word == "msg_id") {
             return -45;
         }
         let prose =
@@ -365,6 +420,18 @@ impl<'a> Scorer<'a> {
         let (has_value, role) = (analysis.mentions[position], self.role_behind(series));
         let follows_value = !analysis.values.is_empty() && text.content == Content::Readable;
         let mut score = 32 - self.usualness(series, 1, 5);
+        // A node that begins to send what another one has sent for long has changed its role, as a new leader has.
+        let is_first = self.first_uses.get(&(text.template, src)).is_some_and(|first| {
+            analysis.entries[position].at.since(analysis.entries[*first].at) <= analysis.usual_latency
+        });
+        let is_newcomer = is_first && sent.since(self.usages[&text.template].since) >= MIN_SENIORITY;
+        score += points_if(is_newcomer && role == Role::Other && series.stream_length > 2, 16);
+        // Rare types of messages, such as votes, change more than the usual ones.
+        let delivered = self.deliveries.get(&text.kind).copied().unwrap_or(0);
+        score += points_if(
+            fate == Fate::Delivered && role == Role::Other && 10 * delivered <= analysis.total.messages,
+            10,
+        );
         score += match analysis.origins[position].input {
             _ if has_value => 18 + points_if(follows_value, 10),
             _ if analysis.withholds_value(position) && self.is_offender(dst) => 18,
@@ -374,10 +441,11 @@ impl<'a> Scorer<'a> {
         };
         score += points_if(self.is_offender(dst) || self.is_offender(src), 6);
         score += points_if(analysis.is_late(position), 14);
-        score -= points_if(text.content == Content::Opaque, 4) + points_if(text.length > LONG_LABEL_CHARS, 6);
+        score -= points_if(text.content == Content::Opaque, 4)
+            + 8 * (text.length / LONG_LABEL_CHARS).min(3) as i32;
         match fate {
             Fate::Delivered => score,
-            _ if self.lost_on_purpose.contains(&(src, dst, sent)) => score.max(0) + 105,
+            _ if self.lost_on_purpose.contains(&(src, dst, sent)) => score.max(0) + 125,
             _ if has_value || role >= Role::Cited => score + 16 + points_if(self.is_offender(dst), 10),
             Fate::Dropped(Cause::Loss) | Fate::Unsent(_) => score + 6,
             // The row of the fault already says that messages are dropped.

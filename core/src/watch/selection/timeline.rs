@@ -21,6 +21,7 @@ const MAX_TRAFFIC: usize = 100_000;
 const MAX_TEXT_BYTES: usize = 16 << 20;
 /// Number of messages and notes after each event of a cited operation that are not given up for newer ones.
 const PINNED_AFTER_CITED: usize = 500;
+const MAX_ERROR_CHARS: usize = 200;
 
 /// An observer that keeps the events of a run, for the diagram of its failure.
 #[derive(Clone, Debug, Default)]
@@ -105,7 +106,8 @@ pub(super) enum Life {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Ok,
-    Error,
+    /// An error with this code. The body is its text.
+    Error(u64),
     TimedOut,
     /// The node was down, or did not read the request.
     Dropped,
@@ -249,11 +251,11 @@ impl Observer for Timeline {
                 self.push_operation(now, operation, ends(operation, node, Outcome::Ok), &|| response.body());
             }
             TraceEvent::Response(operation, _, node, Err(rejection)) => {
-                let describe = || match rejection.code_and_text() {
-                    (code, "") => format!("error {code}"),
-                    (code, text) => format!("error {code}, {}", truncate_chars(text, 200)),
-                };
-                self.push_operation(now, operation, ends(operation, node, Outcome::Error), &describe);
+                let (code, text) = rejection.code_and_text();
+                let event = ends(operation, node, Outcome::Error(code));
+                self.push_operation(now, operation, event, &|| {
+                    truncate_chars(text, MAX_ERROR_CHARS).into_owned()
+                });
             }
             TraceEvent::Deliver(envelope, message) => {
                 self.push_traffic(now, Event::Message(envelope, Fate::Delivered), Ok(message));
