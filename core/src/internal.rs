@@ -7,6 +7,7 @@ pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
+pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::programs::{
     MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents, format_stderr_tail,
     looks_like_error,

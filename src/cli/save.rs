@@ -16,7 +16,7 @@ use crate::scenario::document::Document;
 
 mod failing_run;
 
-pub(super) use failing_run::FailingRun;
+pub(super) use failing_run::{FailingRun, ObservedRun};
 
 /// Writes a scenario to a file, with all random choices written out.
 pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -> Result<(), Failure> {

@@ -9,7 +9,6 @@ use super::page::{Annotations, Html, rerun_for_page};
 use super::progress::now;
 use super::save::FailingRun;
 use super::tested_program::RunArgs;
-use super::tracing::record_timeline;
 use super::{CliResult, Exit, Failure, format_row, print};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable, wrapped};
@@ -78,14 +77,9 @@ pub(super) fn shrink(
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
     let text = if terminal.is_verbose() {
-        describe_in_full(protocol, &result, terminal)
+        describe_in_full(&result, terminal)
     } else {
-        describe_briefly(
-            protocol,
-            &result,
-            terminal,
-            Findings { elapsed: now() - started_at, ..Findings::default() },
-        )
+        describe_briefly(&result, terminal, Findings { elapsed: now() - started_at, ..Findings::default() })
     };
     print(out, &text)?;
     let page_result = write_page(protocol, &result, &args.html);
@@ -107,12 +101,7 @@ pub(super) const SMALL_RUN_HINT: &str =
     "`view` in place of `run` draws it; `replay` lists every event; --verbose has all figures";
 
 /// Returns the short report of the smallest run. `findings` has what the command knows besides the search.
-pub(super) fn describe_briefly(
-    protocol: &dyn Protocol,
-    result: &ShrinkResult,
-    terminal: Terminal,
-    findings: Findings<'_>,
-) -> String {
+pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findings: Findings<'_>) -> String {
     let ScenarioRun { scenario, summary } = &result.after;
     let mut commands = Vec::new();
     if result.write_result.is_ok() {
@@ -133,10 +122,10 @@ pub(super) fn describe_briefly(
         let tried = format_count(result.candidates_tried, "scenario");
         Row::warning(&format!("the search {reason} after {tried}, so a smaller failure may exist"))
     }));
-    let timeline = record_timeline(protocol, scenario, summary);
     let shrunk_from = Some((&result.before.scenario, &result.before.summary));
     let Findings { seeds, elapsed, .. } = findings;
-    let findings = Findings { seeds, shrunk_from, timeline: timeline.as_ref(), remarks, commands, elapsed };
+    let findings =
+        Findings { seeds, shrunk_from, timeline: Some(&result.timeline), remarks, commands, elapsed };
     Report::new(scenario, summary, Overridden::Yes, "").failure_text(terminal, &findings)
         + &format_unwritten(result)
 }
@@ -181,15 +170,14 @@ fn describe_search(result: &ShrinkResult) -> String {
 }
 
 /// Returns the result of a search with all of its figures.
-pub(super) fn describe_in_full(protocol: &dyn Protocol, result: &ShrinkResult, terminal: Terminal) -> String {
+pub(super) fn describe_in_full(result: &ShrinkResult, terminal: Terminal) -> String {
     const DIAGRAM_LINES: usize = 120;
     let mut text = describe_search(result) + "\n";
-    let ScenarioRun { scenario, summary } = &result.after;
+    let summary = &result.after.summary;
     for problem in &summary.problems {
         text += &(wrapped(&format!("  - {}", printable(&problem.text)), 4) + "\n");
     }
-    let timeline = record_timeline(protocol, scenario, summary).unwrap_or_default();
-    let diagram = terminal.draw_diagram(&timeline, summary, DIAGRAM_LINES);
+    let diagram = terminal.draw_diagram(&result.timeline, summary, DIAGRAM_LINES);
     text += &format!("\n{diagram}\n{}", format_row("digest", &summary.digest.to_string()));
     if result.write_result.is_err() {
         return text + &format_unwritten(result);

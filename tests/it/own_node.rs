@@ -154,7 +154,7 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
     };
     let load = "-w auction --node-count 3 --rate 10 --time-limit 5";
     let told = run(&format!("test {load} --seeds 0..20 --settle 0.05 --shrink --verbose"));
-    for part in ["known_after (ms)", "auction: missed bid", "n2: raised 980985"] {
+    for part in ["known_after (ms)", "auction: missed bid", "raised price 997395"] {
         assert!(told.contains(part), "{part}: {told}");
     }
     let told = run(&format!("test {load} --settle 0.001 --latency 10000 --json"));

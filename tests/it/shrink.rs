@@ -12,6 +12,8 @@ use rumormill::workload::Verdict;
 use crate::program::Workspace;
 use crate::support::few_or_many;
 
+mod search;
+
 /// Creates a storm with all kinds of faults for this number of nodes.
 fn storm(protocol: &dyn Protocol, knobs: &str, nodes: u32, seed: u64) -> Scenario {
     let text = format!(
@@ -234,7 +236,7 @@ fn links_do_not_name_removed_nodes() {
     let workspace = Workspace::with("deaf.json", deaf);
     let output = workspace.run_verbose(["shrink", "deaf.json"]);
     assert!(output.code == 0 && output.contains("nodes           3 -> 2"), "{output:?}");
-    let links = r#""links": [{ "from": ["n0"], "to": ["n1"], "loss": 1.0 }]"#;
+    let links = r#""links": [{ "from": ["n0"], "to": ["n2"], "loss": 1.0 }]"#;
     assert!(workspace.read("deaf.small.json").contains(links), "{}", workspace.read("deaf.small.json"));
 }
 

@@ -35,6 +35,10 @@ enum Task {
 }
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
+    // A program in virtual time is started by a copy of the executable that simulates it, with this hidden command.
+    if std::env::args_os().nth(1).is_some_and(|command| command == "guard") {
+        return Ok(rumormill::cli::main(rumormill::protocol::all()));
+    }
     match Task::parse() {
         Task::Gate { steps } => {
             let failed = gate::run(&steps);

@@ -10,6 +10,7 @@ pub mod membership;
 pub mod overlays;
 mod section;
 pub mod seeded_runs;
+mod shrinking;
 mod swarm;
 
 /// A generated page.
@@ -31,6 +32,8 @@ pub enum Page {
     Membership,
     /// Overlays, trees and push-pull, compared with published figures (two minutes).
     Overlays,
+    /// How much `shrink` simulates for 30 failures, and how small they become.
+    Shrinking,
     /// How many seeds each nemesis needs to find ten bugs in Raft.
     Swarm,
 }
@@ -90,6 +93,7 @@ impl Page {
             Page::Gossipsub => gossipsub::generate(scale),
             Page::Membership => membership::generate(scale),
             Page::Overlays => overlays::generate(scale),
+            Page::Shrinking => shrinking::generate(scale),
             Page::Swarm => swarm::generate(scale),
         }
     }

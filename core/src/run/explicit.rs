@@ -67,6 +67,10 @@ impl ExplicitRecorder {
 }
 
 impl Observer for ExplicitRecorder {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
             && self.needs_run()

@@ -1,42 +1,74 @@
 //! Shrinks a failing scenario: searches for a smaller one that still fails for the same [reason](Reason).
 //!
-//! The search neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller answers whether each still fails. The
-//! proposals depend only on these answers. So [`shrink`] can test several candidates in parallel and still get the same result.
+//! A [`Shrinker`] neither runs scenarios nor judges them. It proposes simpler scenarios, and the caller answers whether each still fails. The
+//! proposals depend only on these answers. So several candidates can be tested in parallel with the same result.
 //!
-//! Each round first removes ever shorter ranges from the lists of faults, deviations, operations and nodes, as in delta debugging (Zeller
-//! and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Then it simplifies each remaining setting. Rounds repeat
-//! until one changes nothing: a fixed point.
+//! The largest gains come first. A round begins with cuts that remove most of the scenario, guided by the evidence of the failure. Then it
+//! removes ever shorter ranges from the lists of operations, faults, deviations and nodes, as in delta debugging (Zeller and Hildebrandt,
+//! "Simplifying and Isolating Failure-Inducing Input", 2002). Last it simplifies times and settings. Rounds repeat until one removes nothing.
 
-use std::ops::{ControlFlow, Range};
+use std::ops::ControlFlow;
 
 use crate::base::ratio::Chance;
 use crate::base::thread_pool::run_in_order;
+use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::scenario::Scenario;
 use crate::sim::network::NetworkConfig;
 
+mod clues;
+mod controls;
+mod cuts;
 mod lists;
 mod reason;
+pub(crate) mod search;
 mod sites;
 mod solvable;
+mod times;
+mod trials;
 
 pub use reason::Reason;
 pub use solvable::Reference;
 pub(super) use solvable::dead_links;
 
-use lists::List;
+use clues::Clues;
+use cuts::Cut;
+use lists::{Entries, Grain, List};
 use sites::Setting;
+
+/// The passes over lists. Long ranges go from all lists before short ones go from any, because those take many runs.
+const LIST_PASSES: [(List, Entries, Grain); 10] = [
+    (List::Operations, Entries::Uncited, Grain::Coarse),
+    (List::Faults, Entries::Uncited, Grain::Coarse),
+    (List::Deviations, Entries::Uncited, Grain::Coarse),
+    (List::Nodes, Entries::Uncited, Grain::Coarse),
+    (List::Faults, Entries::Uncited, Grain::Fine),
+    (List::Deviations, Entries::Uncited, Grain::Fine),
+    (List::Operations, Entries::Uncited, Grain::Fine),
+    (List::Nodes, Entries::Uncited, Grain::Fine),
+    (List::Operations, Entries::Cited, Grain::Fine),
+    (List::Nodes, Entries::Cited, Grain::Fine),
+];
+
+/// Up to this number of operations, faults, deviations and nodes, a scenario is simplified again after any change.
+const TINY_SCENARIO: usize = 5;
 
 /// State of the search for a smaller failing scenario. The scenario must list its operations and faults explicitly.
 #[derive(Clone, Debug)]
 pub struct Shrinker {
     /// The smallest failing scenario found so far.
     smallest: Scenario,
+    /// What the run of `smallest` has shown.
+    clues: Clues,
     pass: ShrinkPass,
+    /// The size of the scenario when all its settings were last simplified. `None` in the first round.
+    polished: Option<Size>,
     /// Whether the current round has changed anything.
     has_progressed: bool,
     /// The proposed scenario, until it is accepted or rejected.
     candidate: Option<Scenario>,
+    /// Whether `candidate` only ends `smallest` at its violation, and so does not belong to `pass`.
+    is_trimming: bool,
     /// Number of candidates accepted or rejected so far.
     decided_count: u64,
 }
@@ -44,12 +76,38 @@ pub struct Shrinker {
 /// Position of the search within a round.
 #[derive(Clone, Debug)]
 enum ShrinkPass {
-    /// Tries to remove `chunk_len` entries of a list, from index `start`.
-    List { list: List, chunk_len: usize, start: usize },
+    /// Tries the entry of [`Cut::ALL`] with this index.
+    Cut(usize),
+    /// Tries to remove `chunk_len` entries from position `start`, in the entry of [`LIST_PASSES`] with this index.
+    List { index: usize, chunk_len: usize, start: usize },
     /// Tries to simplify one setting. `candidates` holds the untried scenarios, the simplest first.
     Setting { setting: Setting, candidates: std::vec::IntoIter<Scenario> },
     /// The fixed point is reached.
     Done,
+}
+
+/// How much a reader of a scenario has to follow.
+#[derive(Clone, Copy, Debug)]
+struct Size {
+    /// Number of operations, faults, deviations and nodes.
+    entries: usize,
+    storm_end: Time,
+}
+
+impl Size {
+    fn of(scenario: &Scenario) -> Size {
+        let steps = scenario.operations.as_ref().map_or(0, Vec::len)
+            + scenario.faults.len()
+            + scenario.deviations.len();
+        let entries = steps + scenario.members().present_count() as usize;
+        Size { entries, storm_end: times::storm_end(scenario).unwrap_or_default() }
+    }
+
+    /// Returns whether the scenario has changed so much that settings which had to stay are worth another try.
+    fn is_well_below(self, earlier: Size) -> bool {
+        self.entries <= TINY_SCENARIO.max(earlier.entries * 3 / 4)
+            || self.storm_end.as_nanos() < earlier.storm_end.as_nanos() / 2
+    }
 }
 
 impl Shrinker {
@@ -58,13 +116,24 @@ impl Shrinker {
     /// # Panics
     /// Panics if the scenario leaves its operations or faults to be drawn from the seed.
     pub fn new(failing: Scenario) -> Shrinker {
+        Shrinker::with_clues(failing, Clues::default())
+    }
+
+    fn with_clues(failing: Scenario, clues: Clues) -> Shrinker {
         assert!(
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
-        let pass = ShrinkPass::for_list(List::FIRST, &failing);
-        let mut shrinker =
-            Shrinker { smallest: failing, pass, has_progressed: false, candidate: None, decided_count: 0 };
+        let mut shrinker = Shrinker {
+            smallest: failing,
+            clues,
+            pass: ShrinkPass::Cut(0),
+            polished: None,
+            has_progressed: false,
+            candidate: None,
+            is_trimming: false,
+            decided_count: 0,
+        };
         shrinker.propose();
         shrinker
     }
@@ -91,17 +160,26 @@ impl Shrinker {
     /// # Panics
     /// Panics if there is no candidate.
     pub fn accept(&mut self) {
+        self.accept_with(Clues::default());
+    }
+
+    /// Accepts the candidate, whose run has given these clues.
+    fn accept_with(&mut self, clues: Clues) {
         self.smallest = self.candidate.take().expect("there is a candidate");
+        self.clues = clues;
         self.decided_count += 1;
         self.has_progressed = true;
         match &mut self.pass {
-            // Stay at this index: the entries after the removed range have moved here.
-            ShrinkPass::List { .. } => {}
+            // Stay in place: the cut may apply again, and the entries after a removed range have moved here.
+            ShrinkPass::Cut(_) | ShrinkPass::List { .. } => {}
             ShrinkPass::Setting { setting, candidates } => {
                 *candidates = setting.candidates(&self.smallest).into_iter();
             }
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
+        // The violation may now come earlier. Then all later candidates are shorter if the rest goes at once.
+        self.candidate = Cut::AtViolation.apply(&self.smallest, &self.clues);
+        self.is_trimming = self.candidate.is_some();
         self.propose();
     }
 
@@ -112,27 +190,38 @@ impl Shrinker {
     pub fn reject(&mut self) {
         assert!(self.candidate.take().is_some(), "there is no candidate to reject");
         self.decided_count += 1;
-        if let ShrinkPass::List { chunk_len, start, .. } = &mut self.pass {
-            *start += *chunk_len;
+        if !std::mem::take(&mut self.is_trimming) {
+            self.skip();
         }
         self.propose();
     }
 
+    /// Moves past the current cut or range.
+    fn skip(&mut self) {
+        match &mut self.pass {
+            ShrinkPass::Cut(index) => *index += 1,
+            ShrinkPass::List { chunk_len, start, .. } => *start += *chunk_len,
+            ShrinkPass::Setting { .. } | ShrinkPass::Done => {}
+        }
+    }
+
     /// Advances through the passes until there is a new candidate or the search is done.
     fn propose(&mut self) {
-        while self.candidate.is_none() && !matches!(self.pass, ShrinkPass::Done) {
+        while self.candidate.is_none() {
             match &mut self.pass {
-                ShrinkPass::List { list, chunk_len, start } => {
-                    let length = list.length(&self.smallest);
-                    if *start < length {
-                        let range = *start..(*start + *chunk_len).min(length);
-                        self.candidate = list.without(&self.smallest, range);
-                        if self.candidate.is_none() {
-                            *start += *chunk_len;
-                        }
-                    } else if *chunk_len > 1 {
-                        // Go through the list again with chunks of half the length.
-                        (*chunk_len, *start) = (chunk_len.div_ceil(2).min(length.max(1)), 0);
+                ShrinkPass::Cut(index) => match Cut::ALL.get(*index) {
+                    Some(cut) if cut.is_guess() && self.polished.is_some() => self.skip(),
+                    Some(cut) => self.propose_or_skip(cut.apply(&self.smallest, &self.clues)),
+                    None => self.next_pass(),
+                },
+                ShrinkPass::List { index, chunk_len, start } => {
+                    let (list, entries, grain) = LIST_PASSES[*index];
+                    let positions = list.positions(&self.smallest, &self.clues, entries);
+                    if *start < positions.len() {
+                        let chunk = &positions[*start..(*start + *chunk_len).min(positions.len())];
+                        self.propose_or_skip(list.without(&self.smallest, chunk));
+                    } else if let Some(shorter) = grain.next_chunk_len(*chunk_len, positions.len()) {
+                        (*chunk_len, *start) = (shorter, 0);
                     } else {
                         self.next_pass();
                     }
@@ -141,35 +230,58 @@ impl Shrinker {
                     Some(candidate) => self.candidate = Some(candidate),
                     None => self.next_pass(),
                 },
-                ShrinkPass::Done => {}
+                ShrinkPass::Done => return,
             }
         }
     }
 
-    /// Advances to the next list, or else to the next setting. After the last setting, starts another round if this one made progress.
+    fn propose_or_skip(&mut self, candidate: Option<Scenario>) {
+        if candidate.is_none() {
+            self.skip();
+        }
+        self.candidate = candidate;
+    }
+
+    /// Advances from the cuts to the lists, and from those to the settings. Then starts another round if this one made progress.
     fn next_pass(&mut self) {
-        let (next_list, next_setting) = match &self.pass {
-            ShrinkPass::List { list, .. } => (list.next(), Some(Setting::FIRST)),
-            ShrinkPass::Setting { setting, .. } => (None, setting.next(&self.smallest)),
-            ShrinkPass::Done => (None, None),
-        };
-        self.pass = match (next_list, next_setting) {
-            (Some(list), _) => ShrinkPass::for_list(list, &self.smallest),
-            (None, Some(setting)) => {
-                ShrinkPass::Setting { setting, candidates: setting.candidates(&self.smallest).into_iter() }
-            }
-            (None, None) if std::mem::take(&mut self.has_progressed) => {
-                ShrinkPass::for_list(List::FIRST, &self.smallest)
-            }
-            (None, None) => ShrinkPass::Done,
+        self.pass = match self.pass {
+            ShrinkPass::Cut(_) => self.list_pass(0),
+            ShrinkPass::List { index, .. } => self.list_pass(index + 1),
+            ShrinkPass::Setting { setting, .. } => match self.setting_after(setting) {
+                Some(next) => self.setting_pass(next),
+                None if std::mem::take(&mut self.has_progressed) => ShrinkPass::Cut(0),
+                None => ShrinkPass::Done,
+            },
+            ShrinkPass::Done => ShrinkPass::Done,
         };
     }
-}
 
-impl ShrinkPass {
-    /// Starts a pass over a list by trying to remove all entries at once.
-    fn for_list(list: List, scenario: &Scenario) -> ShrinkPass {
-        ShrinkPass::List { list, chunk_len: list.length(scenario).max(1), start: 0 }
+    /// Returns the first pass of [`LIST_PASSES`] from this index on that is due, or else the first over a setting.
+    fn list_pass(&self, first_index: usize) -> ShrinkPass {
+        // After the first round, each entry has been found to be needed, so few go together.
+        let is_due = |index: &usize| self.polished.is_none() || LIST_PASSES[*index].2 == Grain::Fine;
+        let Some(index) = (first_index..LIST_PASSES.len()).find(is_due) else {
+            return self.setting_pass(Setting::FIRST);
+        };
+        let (list, entries, grain) = LIST_PASSES[index];
+        let chunk_len = grain.first_chunk_len(list.positions(&self.smallest, &self.clues, entries).len());
+        ShrinkPass::List { index, chunk_len, start: 0 }
+    }
+
+    fn setting_pass(&self, setting: Setting) -> ShrinkPass {
+        ShrinkPass::Setting { setting, candidates: setting.candidates(&self.smallest).into_iter() }
+    }
+
+    /// Returns the next setting of this round. Most settings are tried again only after the scenario has shrunk much.
+    fn setting_after(&mut self, setting: Setting) -> Option<Setting> {
+        if setting == Setting::LAST_OF_EVERY_ROUND {
+            let size = Size::of(&self.smallest);
+            if self.polished.is_some_and(|polished| !size.is_well_below(polished)) {
+                return None;
+            }
+            self.polished = Some(size);
+        }
+        setting.next(&self.smallest)
     }
 }
 
@@ -243,8 +355,4 @@ pub use without_faults as calm;
 /// removed, so it may shrink further.
 pub fn with_total_topology(scenario: &Scenario) -> Scenario {
     Scenario { topology: Topology::Total, topology_seed: None, edges: None, ..scenario.clone() }
-}
-
-fn without_range<T: Clone>(list: &[T], range: Range<usize>) -> Vec<T> {
-    [&list[..range.start], &list[range.end..]].concat()
 }

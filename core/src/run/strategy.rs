@@ -39,7 +39,8 @@ use proptest::test_runner::TestRunner;
 use crate::node::Node;
 use crate::run::cluster::{or_panic, type_name};
 use crate::run::determinism::{check_scenario, replay_hint};
-use crate::run::shrink::{Reason, Shrinker, shrink};
+use crate::run::shrink::Shrinker;
+use crate::run::shrink::search::shrink_in_test;
 use crate::run::{Protocol, Summary, explicit, of, read};
 use crate::scenario::Scenario;
 use crate::workload::Workload;
@@ -152,14 +153,9 @@ impl StormTree {
         if self.checks_determinism {
             or_panic(check_scenario(protocol, scenario));
         }
-        let mut shrinker = Shrinker::new(scenario.clone());
-        match Reason::from_run(protocol, scenario) {
-            None => StormSearch::ByProperty(Box::new(shrinker)),
-            Some((reason, _)) => {
-                let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
-                shrink(&mut shrinker, 1, still_fails, |_| true);
-                StormSearch::ByJudge(Box::new(shrinker.smallest().clone()))
-            }
+        match shrink_in_test(protocol, scenario.clone(), u64::MAX) {
+            Some(shrunk) => StormSearch::ByJudge(Box::new(shrunk.scenario)),
+            None => StormSearch::ByProperty(Box::new(Shrinker::new(scenario.clone()))),
         }
     }
 }

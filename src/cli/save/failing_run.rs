@@ -61,8 +61,11 @@ impl FailingRun {
 
     /// Saves the scenario in `failures/`, and returns the path.
     pub(in crate::cli) fn save(&mut self, interrupt: &Interrupt) -> Result<PathBuf, Failure> {
-        if self.observed.is_none() && ExplicitRecorder::new(self.protocol, &self.scenario).needs_run() {
-            self.make_missing_runs(interrupt)?;
+        // A program is repeated first, because it may notice a new folder: Python lists that of its script.
+        if self.scenario.program.is_some()
+            || (self.observed.is_none() && ExplicitRecorder::new(self.protocol, &self.scenario).needs_run())
+        {
+            self.make_missing_runs(1, interrupt)?;
         }
         match &self.observed {
             Some(run) => save_failing_scenario(self.protocol, &run.explicit.scenario),
@@ -78,7 +81,7 @@ impl FailingRun {
         if self.scenario.program.is_none() {
             return Ok(Repeatability::BuiltIn);
         }
-        self.make_missing_runs(interrupt)?;
+        self.make_missing_runs(1, interrupt)?;
         match self.is_repeatable {
             None => Ok(Repeatability::Interrupted),
             Some(true) => Ok(Repeatability::Same),
@@ -89,14 +92,15 @@ impl FailingRun {
     /// Returns a run, and whether it is repeatable. Returns `None` if a signal comes before that is known.
     pub(in crate::cli) fn observe(
         &mut self,
+        jobs: usize,
         interrupt: &Interrupt,
     ) -> Result<Option<(&ObservedRun, bool)>, Failure> {
-        self.make_missing_runs(interrupt)?;
+        self.make_missing_runs(jobs, interrupt)?;
         Ok(self.observed.as_ref().zip(self.is_repeatable))
     }
 
-    /// Makes the runs that are still missing, side by side: the first one, and for an external program a second one to compare it with.
-    fn make_missing_runs(&mut self, interrupt: &Interrupt) -> Result<(), Failure> {
+    /// Makes the runs that are still missing, on up to `jobs` threads: the first one, and for an external program a second one to compare it with.
+    fn make_missing_runs(&mut self, jobs: usize, interrupt: &Interrupt) -> Result<(), Failure> {
         if self.scenario.program.is_none() {
             self.is_repeatable = Some(true);
         }
@@ -109,7 +113,7 @@ impl FailingRun {
             status.show("repeating the run, to check whether it is deterministic");
         }
         let (protocol, scenario) = (self.protocol, self.scenario.clone());
-        let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count))?;
+        let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count, jobs))?;
         for run in runs.into_iter().flatten() {
             match &self.observed {
                 None => self.observed = Some(run),
@@ -120,15 +124,15 @@ impl FailingRun {
     }
 }
 
-/// Runs a scenario `count` times in parallel. With an observer no process is forked, which could hide that a program is not deterministic.
-fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize) -> Vec<ObservedRun> {
+/// Runs a scenario `count` times. With an observer no process is forked, which could hide that a program is not deterministic.
+fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize, jobs: usize) -> Vec<ObservedRun> {
     let observe = |(): &mut (), _| {
         let mut requests = ExplicitRecorder::new(protocol, scenario);
         let summary = protocol.run(scenario, None, Some(&mut requests));
         Some(ObservedRun { explicit: requests.finish(scenario), summary })
     };
     let mut runs = Vec::new();
-    run_in_order(0..count, &mut vec![(); count], observe, |run| {
+    run_in_order(0..count, &mut vec![(); jobs.clamp(1, count)], observe, |run| {
         runs.push(run);
         ControlFlow::<()>::Continue(())
     });

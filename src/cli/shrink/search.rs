@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rumormill_core::internal::Fingerprint;
+use rumormill_core::internal::{Fingerprint, Search, SearchError, Shrunk, Timeline};
 
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
@@ -11,12 +11,13 @@ use crate::base::time::Span;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{program_path, run_command};
 use crate::cli::progress::{StatusLine, now};
-use crate::cli::save::FailingRun;
+use crate::cli::save::{FailingRun, ObservedRun};
 use crate::cli::tested_program::with_running_program;
+use crate::cli::tracing::record_timeline;
 use crate::cli::{Failure, shell_word};
 use crate::registry::Protocols;
-use crate::run::shrink::{End, Reason, Reference, Shrinker, shrink, with_total_topology};
-use crate::run::{Protocol, Summary, read, run_with_stories};
+use crate::run::shrink::End;
+use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
@@ -63,6 +64,8 @@ pub(in crate::cli) struct ShrinkResult {
     pub(in crate::cli) before: ScenarioRun,
     /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
     pub(in crate::cli) after: ScenarioRun,
+    /// The events of the smallest run, for its diagram.
+    pub(in crate::cli) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
     pub(in crate::cli) fingerprint: String,
     pub(in crate::cli) end: SearchEnd,
@@ -107,29 +110,16 @@ pub(in crate::cli) fn search(
     interrupt: &Interrupt,
 ) -> Result<ShrinkResult, Failure> {
     let protocol = failing.protocol;
+    let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
-    let (observed, is_repeatable) = failing.observe(interrupt)?.ok_or_else(interrupted)?;
-    let failing = observed.explicit.scenario.clone();
-    let scenario = failing.clone();
-    let first_run = interrupt.run_interruptible(move || Reason::from_run(protocol, &scenario))?;
-    let (reason, before) = first_run.ok_or_else(interrupted)?.ok_or_else(|| no_failure_error(&failing))?;
-    // A program that is not deterministic must fail twice, so that a candidate is not accepted by chance.
-    let required_failures = if is_repeatable { 1 } else { 2 };
-    let reference = built_in
-        .one_for_each_workload()
-        .find(|protocol| protocol.workload == failing.workload.name)
-        .and_then(|default| Reference::new(default.protocol, default.name, &failing));
-    let is_solvable =
-        |candidate: &Scenario| reference.as_ref().is_none_or(|reference| reference.passes(candidate));
-    let still_fails = |candidate: &Scenario| {
-        (0..required_failures).all(|_| reason.is_reproduced_by(protocol, candidate)) && is_solvable(candidate)
-    };
+    let (observed, is_repeatable) = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
+    let ObservedRun { explicit, summary: before } = observed;
+    let failing = &explicit.scenario;
+    let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
+    let reference = default.map(|entry| (entry.protocol, entry.name));
     let budget = Duration::from_nanos(limits.budget.as_nanos());
     let (started_at, status) = (now(), StatusLine::new());
-    // Start from a full mesh if that fails too, because more nodes can be removed from it without disconnecting the cluster.
-    let full_mesh = Some(with_total_topology(&failing)).filter(|_| reason.keeps_connected());
-    let mut shrinker = Shrinker::new(full_mesh.filter(still_fails).unwrap_or_else(|| failing.clone()));
-    let should_continue = |smallest: &Scenario| {
+    let mut keep_going = |smallest: &Scenario| {
         let elapsed = now() - started_at;
         status.show(&format!(
             "{} faults, {} operations, {} nodes; {} of {} s",
@@ -141,30 +131,34 @@ pub(in crate::cli) fn search(
         ));
         elapsed < budget && !interrupt.is_set()
     };
-    let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
-    let end = shrink(&mut shrinker, jobs, still_fails, should_continue);
+    let shrunk = Search { protocol, reference, is_repeatable, jobs }.run(explicit, before, &mut keep_going);
     drop(status);
+    let Shrunk { scenario, summary: after, timeline, fingerprint, end, candidate_count } =
+        shrunk.map_err(|error| to_failure(&error, failing))?;
     let end = match end {
         End::FixedPoint => SearchEnd::Finished,
         End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
         End::Stopped => SearchEnd::BudgetUsedUp,
     };
-    let fingerprint = reason.fingerprint().to_owned();
-    let smallest = note_origin(shrinker.smallest(), &failing, &fingerprint);
-    // An interrupt may abort the verification. It cancels only the run in progress, so a second try can succeed.
-    let verify = || verify_and_pin(protocol, smallest.clone(), &fingerprint);
-    let (smallest, after) =
-        verify().or_else(|error| if interrupt.is_set() { verify() } else { Err(error) })?;
+    let mut smallest = note_origin(&scenario, failing, &fingerprint);
+    smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
+    if is_repeatable {
+        smallest.expect.pin(after.digest.to_string());
+    }
+    // A long run, which a stopped search may leave, is recorded again near its failure.
+    let focused = (!timeline.is_complete()).then(|| record_timeline(protocol, &smallest, &after));
+    let timeline = focused.flatten().unwrap_or(timeline);
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         rerun_command: run_command(protocol, &smallest, &file),
         continue_command: (end != SearchEnd::Finished)
             .then(|| continue_command(protocol, &file, limits.budget)),
-        before: ScenarioRun { scenario: failing, summary: before },
+        before: ScenarioRun { scenario: failing.clone(), summary: before.clone() },
         after: ScenarioRun { scenario: smallest, summary: after },
+        timeline,
         fingerprint,
         end,
-        candidates_tried: shrinker.decided_count(),
+        candidates_tried: candidate_count,
         path: path.to_owned(),
         write_result: Ok(()),
     };
@@ -181,13 +175,26 @@ fn continue_command(protocol: &dyn Protocol, file: &str, budget: Span) -> String
     command.trim_end().to_owned()
 }
 
-fn no_failure_error(scenario: &Scenario) -> Failure {
-    let Scenario { name, seed, .. } = scenario;
-    Failure::usage(format!(
-        "{name} with seed {seed} does not fail, so there is nothing to shrink; to find a seed that fails, use \
-         `{} test ... --seeds 0..1000`, which saves the first failing scenario in failures/",
-        program_path()
-    ))
+fn to_failure(error: &SearchError, failing: &Scenario) -> Failure {
+    let Scenario { name, seed, .. } = failing;
+    match error {
+        SearchError::NoFailure => Failure::usage(format!(
+            "{name} with seed {seed} does not fail, so there is nothing to shrink; to find a seed that fails, use \
+             `{} test ... --seeds 0..1000`, which saves the first failing scenario in failures/",
+            program_path()
+        )),
+        SearchError::Unreadable(error) => {
+            Failure::internal(format!("a smaller scenario cannot be read: {error}"))
+        }
+        SearchError::NotDeterministic([first, second]) if first != second => Failure::internal(format!(
+            "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
+             `run --check-determinism`"
+        )),
+        SearchError::NotDeterministic(_) => Failure::internal(
+            "the smaller scenario is not deterministic: it failed during the search, but not when it was run again. To find the cause, \
+             use `run --check-determinism`",
+        ),
+    }
 }
 
 /// Returns `smallest` with its origin in `about`. Drops its expectations, except a bound whose violation is the failure.
@@ -204,39 +211,6 @@ fn note_origin(smallest: &Scenario, failing: &Scenario, fingerprint: &str) -> Sc
     Scenario { about, expect, ..smallest.clone() }
 }
 
-/// Runs the serialized scenario twice to check that it still fails deterministically. Records the verdict and the digest in `expect`.
-fn verify_and_pin(
-    protocol: &dyn Protocol,
-    smallest: Scenario,
-    fingerprint: &str,
-) -> Result<(Scenario, Summary), Failure> {
-    let text = smallest.to_concise_json();
-    let run_once = || {
-        let scenario = read(protocol, "the smaller scenario", &text)
-            .map_err(|error| Failure::internal(format!("a smaller scenario cannot be read: {error}")))?;
-        let summary = run_with_stories(protocol, &scenario, None);
-        Ok::<_, Failure>((summary.fingerprint(&scenario).as_deref() == Some(fingerprint), summary))
-    };
-    let runs = [run_once()?, run_once()?];
-    let [first, second] = runs.each_ref().map(|(_, summary)| summary.digest);
-    let is_repeatable = first == second;
-    let failing_run = runs.into_iter().find(|(has_same_failure, _)| *has_same_failure);
-    // An external program need not be deterministic, so one failing run is enough.
-    let Some((_, summary)) = failing_run.filter(|_| is_repeatable || smallest.program.is_some()) else {
-        let text = format!(
-            "the smaller scenario is not deterministic: two runs have the digests {first} and {second}. To find the cause, use \
-             `run --check-determinism`"
-        );
-        return Err(Failure::internal(text));
-    };
-    let verdict = (summary.verdict != Verdict::Pass).then_some(summary.verdict);
-    let mut expect = Expect { verdict, digest: None, engine: None, ..smallest.expect.clone() };
-    if is_repeatable {
-        expect.pin(summary.digest.to_string());
-    }
-    Ok((Scenario { expect, ..smallest }, summary))
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
@@ -245,7 +219,7 @@ mod tests {
     use crate::base::rng::Reseed;
     use crate::cli::Exit;
     use crate::protocol::gossip::Gossip;
-    use crate::run::{DrawnSchedule, RepeatedRuns, of};
+    use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
     use crate::scenario::document::{Document, ScenarioError};
     use crate::sim::Observer;
 

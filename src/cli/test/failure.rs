@@ -36,7 +36,7 @@ impl VirtualTest<'_> {
         let search_result = path.map(|path| self.shrink(failing, path)).transpose();
         findings.elapsed = now() - self.started_at;
         if let Ok(Some(result)) = search_result {
-            print(out, &shrink::describe_briefly(failing.protocol, &result, self.terminal, findings))?;
+            print(out, &shrink::describe_briefly(&result, self.terminal, findings))?;
             return Ok(self.finish_search(failing, result));
         }
         findings.commands.extend(saved.iter().map(|path| Row::command("saved", &from_os(path.as_os_str()))));
@@ -61,7 +61,7 @@ impl VirtualTest<'_> {
         }
         let result = self.shrink(failing, saved_path)?;
         if !self.args.json {
-            print(out, &format!("\n{}", shrink::describe_in_full(failing.protocol, &result, self.terminal)))?;
+            print(out, &format!("\n{}", shrink::describe_in_full(&result, self.terminal)))?;
         } else if let Some(command) = &result.continue_command {
             print_note(format_row("continue", command).trim_end());
         }

@@ -5,10 +5,11 @@
 //! scenario. It does not know how a node makes a mistake.
 
 use rumormill::node::Node;
-use rumormill::run::{Summary, explicit, of, read};
+use rumormill::run::{Summary, of, read};
 use rumormill::scenario::Scenario;
-use rumormill::shrink::{End, Reason, Shrinker, shrink};
+use rumormill::shrink::End;
 use rumormill::workload::{Metric, Problem, Verdict, Workload};
+use rumormill_core::internal::{ExplicitRecorder, Search};
 use serde::{Deserialize, Serialize};
 
 use crate::support::{few_or_many, run_text};
@@ -153,23 +154,29 @@ fn check_shrinking<N: Liar>() {
     let correct = read(&N::scenario(NO_LIE, 0)).protocol;
     for Mistake { lie, name, .. } in N::MISTAKES {
         let failing = |seed| {
-            let failing = explicit(protocol, &read(&scenario::<N>(*lie, seed, "20s", &storm)));
-            Reason::from_run(protocol, &failing).map(|(reason, _)| (reason, failing))
+            let scenario = read(&scenario::<N>(*lie, seed, "20s", &storm));
+            let mut recorder = ExplicitRecorder::new(protocol, &scenario);
+            let summary = protocol.run(&scenario, None, Some(&mut recorder));
+            summary
+                .fingerprint(&scenario)
+                .map(|fingerprint| (fingerprint, recorder.finish(&scenario), summary))
         };
-        let (reason, failing) = (0..100).find_map(failing).unwrap_or_else(|| panic!("{name}: no seed fails"));
-        let mut shrinker = Shrinker::new(failing);
-        let end = shrink(&mut shrinker, 2, |candidate| reason.holds(protocol, candidate), |_| true);
-        assert_eq!(end, End::FixedPoint, "{name}");
+        let (fingerprint, failing, summary) =
+            (0..100).find_map(failing).unwrap_or_else(|| panic!("{name}: no seed fails"));
+        let shrunk =
+            Search { jobs: 2, ..Search::new(protocol) }.run(&failing, &summary, &mut |_| true).unwrap();
+        assert_eq!(shrunk.end, End::FixedPoint, "{name}");
 
-        let smallest = shrinker.smallest();
-        let shown = || format!("{name}, {}: {smallest:#?}", reason.fingerprint());
+        let smallest = &shrunk.scenario;
+        let shown = || format!("{name}, {fingerprint}: {}", smallest.to_concise_json());
         let operations = smallest.operations.as_ref().unwrap().len();
-        let is_small = smallest.members().present() <= 3 && operations <= 3 && smallest.faults.len() <= 2;
+        // A lost update takes four requests: a write, the two updates that race, and a read.
+        let is_small = smallest.members().present() <= 3 && operations <= 4 && smallest.faults.len() <= 2;
         assert!(is_small, "{}", shown());
         let run = |scenario: &Scenario| protocol.run(scenario, None, None);
         let summary = run(smallest);
         assert_eq!(summary.digest, run(smallest).digest, "{}", shown());
-        assert_eq!(summary.fingerprint(smallest).as_deref(), Some(reason.fingerprint()), "{}", shown());
+        assert_eq!(summary.fingerprint(smallest).as_deref(), Some(fingerprint.as_str()), "{}", shown());
 
         // If the correct node acknowledged no request in the short run, there is nothing to judge, and its verdict is unknown.
         let summary = run(&Scenario { protocol: correct.clone(), ..smallest.clone() });

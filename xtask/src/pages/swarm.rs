@@ -7,7 +7,7 @@ use rumormill::run::{of, read};
 use rumormill::workload::Verdict;
 use serde_json::{Value, json};
 
-mod raft;
+pub(super) mod raft;
 
 use raft::{BUGS, Bug, Raft};
 

@@ -5,7 +5,7 @@ use crate::base::time::{Span, Time};
 use crate::node::{LogLine, Node};
 use crate::run::determinism::{check_scenario, replay_hint};
 use crate::run::panics::QuietThread;
-use crate::run::shrink::{Reason, Shrinker, shrink};
+use crate::run::shrink::search::shrink_in_test;
 use crate::run::{Protocol, Summary, explicit, of, run_with_stories};
 use crate::scenario::document::Raw;
 use crate::scenario::draw::explicit_operations;
@@ -97,17 +97,12 @@ fn failure_report(
     max_candidates: u64,
 ) -> String {
     let _quiet = QuietThread::begin();
-    let original = explicit(protocol, scenario);
-    let Some((reason, _)) = run_failed.then(|| Reason::from_run(protocol, &original)).flatten() else {
+    let shrink = || shrink_in_test(protocol, explicit(protocol, scenario), max_candidates);
+    let Some(shrunk) = run_failed.then(shrink).flatten() else {
         return format!("This scenario repeats the run:\n{}", scenario.to_concise_json());
     };
-    let mut shrinker = Shrinker::new(original);
-    let still_fails = |candidate: &Scenario| reason.is_reproduced_by(protocol, candidate);
-    // With one thread, `shrink` calls the last closure once before each candidate, so counting the calls limits the candidates.
-    let mut budget = 0..max_candidates;
-    shrink(&mut shrinker, 1, still_fails, |_| budget.next().is_some());
-    let smallest = shrinker.smallest().to_concise_json();
-    format!("The smallest scenario that fails for the same reason ({}):\n{smallest}", reason.fingerprint())
+    let smallest = shrunk.scenario.to_concise_json();
+    format!("The smallest scenario that fails for the same reason ({}):\n{smallest}", shrunk.fingerprint)
 }
 
 #[cfg(test)]

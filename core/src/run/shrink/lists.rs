@@ -2,9 +2,9 @@
 //!
 //! A removed node becomes absent, so the other nodes keep their names. Faults, deviations and links that name it are adjusted or removed.
 
-use std::ops::Range;
-
-use super::without_range;
+use super::clues::Clues;
+use super::solvable::is_connected;
+use super::with_total_topology;
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
 use crate::scenario::groups::NodeGroup;
@@ -20,45 +20,86 @@ pub(super) enum List {
     Nodes,
 }
 
+/// The entries of a list that one pass tries to remove.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Entries {
+    /// Those that the evidence does not name. Without evidence, these are all.
+    Uncited,
+    Cited,
+}
+
+/// The lengths of the ranges that one pass tries to remove.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Grain {
+    /// The whole list, its halves and its quarters.
+    Coarse,
+    /// From eighths of the list down to single entries.
+    Fine,
+}
+
+impl Grain {
+    pub(super) fn first_chunk_len(self, list_len: usize) -> usize {
+        match self {
+            Grain::Coarse => list_len.max(1),
+            Grain::Fine => (list_len / 8).max(1),
+        }
+    }
+
+    /// Returns the length with which the list is gone through again, or `None` if the pass is over.
+    pub(super) fn next_chunk_len(self, chunk_len: usize, list_len: usize) -> Option<usize> {
+        let half = chunk_len.min(list_len).div_ceil(2);
+        match self {
+            Grain::Coarse => (half > 1 && half >= list_len / 4).then_some(half),
+            Grain::Fine => (chunk_len > 1).then_some(half.max(1)),
+        }
+    }
+}
+
 impl List {
-    pub(super) const FIRST: List = List::Faults;
-
-    pub(super) fn next(self) -> Option<List> {
-        match self {
-            List::Faults => Some(List::Deviations),
-            List::Deviations => Some(List::Operations),
-            List::Operations => Some(List::Nodes),
-            List::Nodes => None,
-        }
-    }
-
-    pub(super) fn length(self, scenario: &Scenario) -> usize {
-        match self {
-            List::Faults => scenario.faults.len(),
-            List::Deviations => scenario.deviations.len(),
-            List::Operations => scenario.operations.as_ref().map_or(0, Vec::len),
-            List::Nodes => scenario.members().present_count() as usize,
-        }
-    }
-
-    /// Returns the scenario without the entries in `range`. Returns `None` if that removes its last node.
-    pub(super) fn without(self, scenario: &Scenario, range: Range<usize>) -> Option<Scenario> {
-        Some(match self {
-            List::Faults => Scenario { faults: without_range(&scenario.faults, range), ..scenario.clone() },
-            List::Deviations => {
-                Scenario { deviations: without_range(&scenario.deviations, range), ..scenario.clone() }
-            }
+    /// Returns the positions of these entries in the list.
+    pub(super) fn positions(self, scenario: &Scenario, clues: &Clues, entries: Entries) -> Vec<usize> {
+        let is_cited: Vec<bool> = match self {
+            List::Faults => vec![false; scenario.faults.len()],
+            List::Deviations => vec![false; scenario.deviations.len()],
             List::Operations => {
-                let operations = scenario.operations.as_ref().map(|list| without_range(list, range));
-                Scenario { operations, ..scenario.clone() }
+                let indices = 0..scenario.operations.as_ref().map_or(0, Vec::len);
+                indices.map(|index| clues.operations.binary_search(&index).is_ok()).collect()
             }
             List::Nodes => {
-                let present: Vec<NodeId> = scenario.members().iter().collect();
-                let removed = NodeSet::from_nodes(present[range].iter().copied());
-                (removed.iter().count() < present.len()).then(|| without_nodes(scenario, &removed))?
+                scenario.members().iter().map(|node| clues.nodes.binary_search(&node).is_ok()).collect()
             }
-        })
+        };
+        (0..is_cited.len()).filter(|position| is_cited[*position] == (entries == Entries::Cited)).collect()
     }
+
+    /// Returns the scenario without the entries at these ascending positions. Returns `None` if that removes its last node.
+    pub(super) fn without(self, scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
+        let mut smaller = scenario.clone();
+        match self {
+            List::Faults => remove_at(&mut smaller.faults, positions),
+            List::Deviations => remove_at(&mut smaller.deviations, positions),
+            List::Operations => remove_at(smaller.operations.get_or_insert_default(), positions),
+            List::Nodes => {
+                let present: Vec<NodeId> = scenario.members().iter().collect();
+                if positions.len() == present.len() {
+                    return None;
+                }
+                let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
+                smaller = without_nodes(scenario, &removed);
+                // No node can be expected to pass in a split topology. A full mesh stays connected whichever nodes are removed.
+                if !is_connected(&smaller) && is_connected(scenario) {
+                    smaller = with_total_topology(&smaller);
+                }
+            }
+        }
+        Some(smaller)
+    }
+}
+
+/// Removes the entries at these ascending positions.
+fn remove_at<T>(list: &mut Vec<T>, positions: &[usize]) {
+    let mut indices = 0..;
+    list.retain(|_| indices.next().is_some_and(|index| positions.binary_search(&index).is_err()));
 }
 
 /// Marks nodes as absent, and removes their operations and all other references to them.

@@ -13,16 +13,44 @@ const MAX_EVENTS_FACTOR: u64 = 4;
 /// Why a scenario fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
-    fingerprint: String,
+    symptom: Symptom,
     /// Whether the scenario passes once faults and message loss are removed.
     needs_faults: bool,
-    /// Whether any request was acknowledged.
-    has_acknowledgements: bool,
     /// Whether wipes destroyed every copy of the lost values. Then the faults are to blame, and not the protocol.
     no_disk_left: bool,
     /// Whether the topology is a connected graph.
     is_connected: bool,
+}
+
+/// The part of a [`Reason`] that a single run shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Symptom {
+    pub(super) fingerprint: String,
+    /// Whether any request was acknowledged.
+    has_acknowledgements: bool,
     max_events: u64,
+}
+
+impl Symptom {
+    /// Returns `None` if the run passes.
+    pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Symptom> {
+        Some(Symptom {
+            fingerprint: summary.fingerprint(scenario)?,
+            has_acknowledgements: has_acknowledged(summary),
+            max_events: summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000),
+        })
+    }
+
+    pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
+        summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
+            && (!self.has_acknowledgements || has_acknowledged(summary))
+    }
+
+    /// Runs a scenario with the event limit for candidates.
+    pub(super) fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
+        let max_events = scenario.max_events.min(self.max_events);
+        protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
+    }
 }
 
 /// Name of the figure in which all workloads count acknowledged requests.
@@ -32,15 +60,11 @@ impl Reason {
     /// Runs a scenario with explicit operations and faults. Returns why it fails, and the run's summary; `None` if it passes.
     pub fn from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
         let summary = protocol.run(scenario, None, None);
-        let fingerprint = summary.fingerprint(scenario)?;
-        let max_events = summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000);
         let mut reason = Reason {
-            fingerprint,
+            symptom: Symptom::of(scenario, &summary)?,
             needs_faults: false,
-            has_acknowledgements: has_acknowledged(&summary),
             no_disk_left: has_no_disk_left(protocol, scenario, &summary),
             is_connected: is_connected(scenario),
-            max_events,
         };
         reason.needs_faults = reason.passes_without_faults(protocol, scenario);
         Some((reason, summary))
@@ -61,9 +85,8 @@ impl Reason {
         if self.is_connected && must_check_topology && !is_connected(candidate) {
             return false;
         }
-        let summary = self.run(protocol, candidate);
-        summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
-            && (!self.has_acknowledgements || has_acknowledged(&summary))
+        let summary = self.symptom.run(protocol, candidate);
+        self.symptom.is_shown_by(candidate, &summary)
             && self.no_disk_left == has_no_disk_left(protocol, candidate, &summary)
             && (!self.needs_faults || self.passes_without_faults(protocol, candidate))
     }
@@ -77,25 +100,24 @@ impl Reason {
 
     /// Returns a short text that names the failing judge and the kind of failure.
     pub fn fingerprint(&self) -> &str {
-        &self.fingerprint
+        &self.symptom.fingerprint
     }
 
     fn passes_without_faults(&self, protocol: &dyn Protocol, scenario: &Scenario) -> bool {
         let fault_free = without_faults(scenario);
-        self.run(protocol, &fault_free).fingerprint(&fault_free).is_none()
-    }
-
-    /// Runs a scenario with the event limit for candidates.
-    fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
-        let max_events = scenario.max_events.min(self.max_events);
-        protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
+        self.symptom.run(protocol, &fault_free).fingerprint(&fault_free).is_none()
     }
 }
 
 /// Returns whether wipes destroyed every durable copy of the values that the run lost.
 fn has_no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {
-    let values: Vec<Value> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
-    summary.counters.wipes > 0 && no_disk_left(protocol, scenario, &values)
+    lost_after_wipes(summary).is_some_and(|values| no_disk_left(protocol, scenario, &values))
+}
+
+/// Returns the values that the problems of a run name, or `None` if the run wiped no disk.
+pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
+    let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
+    (summary.counters.wipes > 0).then(|| values.collect())
 }
 
 fn has_acknowledged(summary: &Summary) -> bool {

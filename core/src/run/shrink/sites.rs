@@ -4,12 +4,14 @@
 //! never shortened, because every scenario fails if they are short enough.
 
 use super::lists::{targets_mut, without_references};
-use super::without_range;
+use super::times::{
+    MILLISECOND, UNITS_MS, edit_settings, end_of, instants, load_start, min_gap, round_all, round_up,
+    set_storm_end, start_times, storm_end, with_gaps,
+};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::time::{Span, Time};
-use crate::scenario::document::{Document, Raw};
-use crate::scenario::{Choice, ExplicitOperation, Scenario};
+use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
 use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::FaultKind;
@@ -24,10 +26,12 @@ pub(super) enum Setting {
     Disk,
     /// The number of nodes, the edges, the regions and the clients.
     ClusterShape,
+    /// All idle gaps between the steps, shortened together.
+    AllGaps,
+    /// The idle gap with this index.
+    Gap(usize),
     /// All times and durations, rounded together.
     AllTimes,
-    /// All times, moved earlier by the same amount.
-    Shift,
     /// The duration of the fault with this index.
     FaultDuration(usize),
     /// The nodes of the fault with this index.
@@ -40,34 +44,44 @@ pub(super) enum Setting {
     TimeLimit,
 }
 
-/// Units for rounding times and durations, in milliseconds, the coarsest first.
-const UNITS_MS: [u64; 5] = [10_000, 1_000, 100, 10, 1];
+/// Maximum number of requests and faults whose times are simplified one by one. That would not make a larger scenario readable.
+const MAX_STEPS_TO_POLISH: usize = 24;
+
+/// A gap, a fault or a latency is halved only if it is longer than this. Each try takes a run, and gains little for a reader.
+const SHORT_GAP: Span = Span::from_millis(100);
 
 impl Setting {
-    pub(super) const FIRST: Setting = Setting::Network;
+    pub(super) const FIRST: Setting = Setting::TimeLimit;
+    /// The settings up to this one take few runs, and often follow from the removal of a single entry.
+    pub(super) const LAST_OF_EVERY_ROUND: Setting = Setting::ClusterShape;
 
-    /// Returns the next setting to simplify: global settings come first, then each fault, each operation, and the time limit.
+    /// Returns the next setting to simplify: first those that shorten all later runs, then global ones, each fault, and each operation.
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
         let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
-        let operation = |i| if i < operation_count { Setting::Operation(i) } else { Setting::TimeLimit };
-        let fault = |i| if i < scenario.faults.len() { Setting::FaultDuration(i) } else { operation(0) };
+        let is_small = operation_count + scenario.faults.len() <= MAX_STEPS_TO_POLISH;
+        let operation = |i| (is_small && i < operation_count).then_some(Setting::Operation(i));
+        let fault = |i| {
+            if is_small && i < scenario.faults.len() { Some(Setting::FaultDuration(i)) } else { operation(0) }
+        };
+        let gap = |i| if i + 1 < instants(scenario).len() { Setting::Gap(i) } else { Setting::Network };
         Some(match self {
+            Setting::TimeLimit => Setting::ClusterShape,
+            Setting::ClusterShape => Setting::AllGaps,
+            Setting::AllGaps => gap(0),
+            Setting::Gap(i) => gap(i + 1),
             Setting::Network => Setting::Disk,
-            Setting::Disk => Setting::ClusterShape,
-            Setting::ClusterShape => Setting::AllTimes,
-            Setting::AllTimes => Setting::Shift,
-            Setting::Shift => fault(0),
+            Setting::Disk => Setting::AllTimes,
+            Setting::AllTimes => fault(0)?,
             Setting::FaultDuration(i) => Setting::FaultTargets(i),
             Setting::FaultTargets(i) => Setting::FaultStart(i),
-            Setting::FaultStart(i) => fault(i + 1),
-            Setting::Operation(i) => operation(i + 1),
-            Setting::TimeLimit => return None,
+            Setting::FaultStart(i) => fault(i + 1)?,
+            Setting::Operation(i) => operation(i + 1)?,
         })
     }
 
     /// Returns one scenario for each simpler value of this setting, the simplest first.
     pub(super) fn candidates(self, scenario: &Scenario) -> Vec<Scenario> {
-        let mut candidates = Vec::new();
+        let (mut candidates, start) = (Vec::new(), load_start(scenario));
         let mut propose = |edit: &dyn Fn(&mut Scenario)| {
             let mut copy = scenario.clone();
             edit(&mut copy);
@@ -90,20 +104,27 @@ impl Setting {
                 }
             }
             Setting::ClusterShape => return shrink_cluster_shape(scenario),
+            Setting::AllGaps => {
+                let squeezed = |max: Span| {
+                    with_gaps(scenario, |index, length| {
+                        length.min(if max == MILLISECOND { min_gap(scenario, index) } else { max })
+                    })
+                };
+                return [MILLISECOND, SHORT_GAP, Span::from_secs(1)]
+                    .into_iter()
+                    .filter_map(squeezed)
+                    .collect();
+            }
+            Setting::Gap(index) => return shrink_gap(scenario, index),
             Setting::AllTimes => {
-                return UNITS_MS.iter().filter_map(|millis| round_all_times(scenario, *millis)).collect();
+                return UNITS_MS.iter().filter_map(|millis| round_all(scenario, *millis)).collect();
             }
-            Setting::Shift => {
-                let lead_time = event_times(scenario).into_iter().min().unwrap_or_default() - Time::ZERO;
-                for shift in [lead_time, Span::from_nanos(lead_time.as_nanos() / 2)] {
-                    if shift > Span::from_millis(1) {
-                        propose(&|copy| shift_earlier(copy, shift));
-                    }
-                }
-            }
+            // An entry is gone if the scenario was cut at an earlier violation.
+            Setting::FaultDuration(index) | Setting::FaultTargets(index) | Setting::FaultStart(index)
+                if index >= scenario.faults.len() => {}
             Setting::FaultDuration(index) => {
                 if let Some(duration) = scenario.faults[index].lasts.filter(|span| *span != Span::FOREVER) {
-                    for shorter in shorter_spans(duration, Span::from_millis(1)) {
+                    for shorter in shorter_spans(duration, MILLISECOND) {
                         propose(&|copy| copy.faults[index].lasts = Some(shorter));
                     }
                 }
@@ -114,21 +135,28 @@ impl Setting {
                 }
             }
             Setting::FaultStart(index) => {
-                for time in earlier_times(scenario.faults[index].at) {
-                    propose(&|copy| copy.faults[index].at = time);
+                if scenario.faults[index].at > start {
+                    propose(&|copy| copy.faults[index].at = start);
                 }
             }
             Setting::Operation(index) => {
-                for time in earlier_times(scenario.operations.as_deref().unwrap_or_default()[index].at) {
-                    propose(&|copy| copy.operations.get_or_insert_default()[index].at = time);
+                if scenario
+                    .operations
+                    .iter()
+                    .flatten()
+                    .nth(index)
+                    .is_some_and(|operation| operation.at > start)
+                {
+                    propose(&|copy| {
+                        let operations = copy.operations.get_or_insert_default();
+                        operations[index].at = start;
+                        operations.sort_by_key(|operation| operation.at);
+                    });
                 }
             }
             Setting::TimeLimit => {
-                for limit in shorter_time_limits(scenario) {
-                    let assignment = format!("time_limit={limit}");
-                    let set_limit =
-                        |settings: &mut Document| settings.set(&assignment).expect("settings are an object");
-                    propose(&|copy| copy.workload = edit_settings(&scenario.workload, set_limit));
+                for end in earlier_storm_ends(scenario) {
+                    propose(&|copy| set_storm_end(copy, end));
                 }
             }
         }
@@ -189,7 +217,8 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         candidates.push(Scenario { topology_seed: None, ..scenario.clone() });
     }
     for index in 0..scenario.groups.len() {
-        let mut groups = without_range(&scenario.groups, index..index + 1);
+        let mut groups = scenario.groups.clone();
+        groups.remove(index);
         // Drop the groups' client weights too: the remaining ones may be invalid on their own, and explicit operations do not use them.
         groups.iter_mut().for_each(|group| group.clients = None);
         candidates.push(Scenario { groups, ..scenario.clone() });
@@ -218,68 +247,32 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     candidates
 }
 
-/// Returns shorter durations, the shortest first: the minimum, half of the duration, and rounded values.
+/// Returns shorter durations, the shortest first: the minimum, and about half of a duration that is not short already.
 fn shorter_spans(length: Span, min: Span) -> Vec<Span> {
-    let mut shorter = vec![min, Span::from_nanos(length.as_nanos() / 2)];
-    for millis in UNITS_MS {
-        shorter.push(Span::from_millis(length.as_millis() / millis * millis));
+    let half = (length > SHORT_GAP).then(|| round_fraction(length, 2));
+    [min].into_iter().chain(half).filter(|span| *span < length).collect()
+}
+
+/// Returns `length / divisor`, rounded down to one significant digit of its milliseconds.
+fn round_fraction(length: Span, divisor: u64) -> Span {
+    let millis = length.as_millis() / divisor;
+    let unit = 10_u64.pow(millis.checked_ilog10().unwrap_or(0));
+    Span::from_millis(millis / unit * unit)
+}
+
+/// Returns copies of the scenario in which the gap with this index is shorter, the shortest first. A gap that is a small part of the storm stays.
+fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
+    let instants = instants(scenario);
+    let (Some(&[start, end]), Some(&last)) = (instants.get(index..index + 2), instants.last()) else {
+        return Vec::new();
+    };
+    let length = end - start;
+    if length <= SHORT_GAP || length.as_nanos() < (last - instants[0]).as_nanos() / 8 {
+        return Vec::new();
     }
-    shorter.retain(|span| *span < length && *span >= min);
-    shorter.sort_unstable();
-    shorter.dedup();
-    shorter
-}
-
-/// Returns earlier times, the earliest first: the start of the run, and rounded values.
-fn earlier_times(time: Time) -> Vec<Time> {
-    let mut times = vec![Time::ZERO];
-    for millis in UNITS_MS {
-        times.push(Time::from_nanos(round_down(time.as_nanos(), millis)));
-    }
-    times.retain(|earlier| *earlier < time);
-    times.dedup();
-    times
-}
-
-/// Rounds a number of nanoseconds down to a multiple of `unit_millis`.
-fn round_down(nanos: u64, unit_millis: u64) -> u64 {
-    nanos - nanos % (unit_millis * 1_000_000)
-}
-
-/// Rounds the times of operations and faults down to multiples of `millis`. Returns `None` if nothing changes.
-fn round_all_times(scenario: &Scenario, millis: u64) -> Option<Scenario> {
-    let round = |time: Time| Time::from_nanos(round_down(time.as_nanos(), millis));
-    let mut copy = scenario.clone();
-    for operation in copy.operations.as_deref_mut().unwrap_or_default() {
-        operation.at = round(operation.at);
-    }
-    for fault in &mut copy.faults {
-        fault.at = round(fault.at);
-        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER)
-            && let nanos @ 1.. = round_down(duration.as_nanos(), millis)
-        {
-            fault.lasts = Some(Span::from_nanos(nanos));
-        }
-    }
-    (event_times(&copy) != event_times(scenario) || copy.faults != scenario.faults).then_some(copy)
-}
-
-/// Returns the times of all operations, faults and deviations.
-fn event_times(scenario: &Scenario) -> Vec<Time> {
-    let operations = scenario.operations.as_deref().unwrap_or_default();
-    let mut times: Vec<Time> = operations.iter().map(|operation| operation.at).collect();
-    scenario.faults.iter().for_each(|fault| times.push(fault.at));
-    scenario.deviations.iter().for_each(|deviation| times.push(deviation.injection_point().at));
-    times
-}
-
-/// Moves all operations, faults and deviations earlier by `span`.
-fn shift_earlier(scenario: &mut Scenario, span: Span) {
-    let shift = |time: Time| Time::from_nanos(time.as_nanos() - span.as_nanos());
-    let operations = scenario.operations.as_deref_mut().unwrap_or_default();
-    operations.iter_mut().for_each(|operation| operation.at = shift(operation.at));
-    scenario.faults.iter_mut().for_each(|fault| fault.at = shift(fault.at));
-    scenario.deviations.iter_mut().for_each(|deviation| *deviation = deviation.map_times(shift));
+    let min = min_gap(scenario, index);
+    let with_length = |new| with_gaps(scenario, |gap, old| if gap == index { new } else { old });
+    [min, round_fraction(length, 8), round_fraction(length, 2)].into_iter().filter_map(with_length).collect()
 }
 
 /// Returns copies of the fault, each with one node less.
@@ -291,7 +284,8 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
             continue;
         }
         for index in 0..nodes.len() {
-            let (mut smaller, remaining) = (kind.clone(), without_range(&nodes, index..index + 1));
+            let (mut smaller, mut remaining) = (kind.clone(), nodes.clone());
+            remaining.remove(index);
             *targets_mut(&mut smaller)[set_index] = NodeSet::from_nodes(remaining);
             candidates.push(smaller);
         }
@@ -299,36 +293,13 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     candidates
 }
 
-/// Returns shorter durations for the storm, the shortest first. All of them end after the last operation, fault or deviation begins.
-fn shorter_time_limits(scenario: &Scenario) -> Vec<Span> {
-    let Some(limit) = time_limit(&scenario.workload) else { return Vec::new() };
-    let last_start = event_times(scenario).into_iter().max().unwrap_or_default() - Time::ZERO;
-    let mut last_end = last_start;
-    for fault in &scenario.faults {
-        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {
-            last_end = last_end.max(fault.at + duration - Time::ZERO);
-        }
-    }
-    let mut limits = Vec::new();
-    for millis in UNITS_MS {
-        let round_up = |span: Span| Span::from_millis((span.as_millis() / millis + 1) * millis);
-        limits.extend([round_up(last_start), round_up(last_end)]);
-    }
-    limits.retain(|shorter| *shorter < limit);
-    limits.sort_unstable();
-    limits.dedup();
-    limits
-}
-
-/// Reads `time_limit`, the length of the storm, from the workload's settings.
-fn time_limit(workload: &Choice) -> Option<Span> {
-    let config = Document::parse("the workload", &workload.config.0).ok()?;
-    config.get("time_limit")?.ok()
-}
-
-fn edit_settings(workload: &Choice, edit: impl Fn(&mut Document)) -> Choice {
-    let mut settings =
-        Document::parse("the workload", &workload.config.0).expect("its settings were read before");
-    edit(&mut settings);
-    Choice { name: workload.name.clone(), config: Raw(settings.root().json()) }
+/// Returns earlier ends of the storm, the earliest first: right after the last step begins, and right after the last fault ends.
+fn earlier_storm_ends(scenario: &Scenario) -> Vec<Time> {
+    let Some(end) = storm_end(scenario) else { return Vec::new() };
+    let last_start = start_times(scenario).into_iter().fold(load_start(scenario), Time::max);
+    let last_end = scenario.faults.iter().filter_map(end_of).fold(last_start, Time::max);
+    let mut ends = vec![round_up(last_start, 1), round_up(last_end, 1)];
+    ends.retain(|earlier| *earlier + MILLISECOND < end);
+    ends.dedup();
+    ends
 }

@@ -26,10 +26,19 @@ pub struct Reference<'a> {
 impl<'a> Reference<'a> {
     /// Uses the protocol `name`, with its default settings, as the reference. Returns `None` if it does not pass `failing` either.
     pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
+        Reference::unchecked(protocol, name, failing).filter(|reference| reference.passes(failing))
+    }
+
+    /// Like [`new`](Reference::new), but runs nothing. Returns `None` if the scenario is not valid for the protocol.
+    pub(super) fn unchecked(
+        protocol: &'a dyn Protocol,
+        name: &str,
+        failing: &Scenario,
+    ) -> Option<Reference<'a>> {
         let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
         let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
         let choice = read(protocol, "the reference", &scenario.to_concise_json()).ok()?.protocol;
-        Some(Reference { protocol, choice }).filter(|reference| reference.passes(failing))
+        Some(Reference { protocol, choice })
     }
 
     /// Returns whether the protocol passes a scenario.

@@ -66,6 +66,11 @@ impl FinalAnswers {
         self.failures.iter().map(|(node, _)| *node)
     }
 
+    /// Returns whether the workload has a final request.
+    pub(in crate::run) fn has_final_request(&self) -> bool {
+        *self != FinalAnswers::default()
+    }
+
     pub(super) fn is_complete(&self) -> bool {
         self.failures.is_empty() && !self.is_unasked
     }

@@ -1,0 +1,86 @@
+//! What the evidence of a failing run says about the parts of its scenario that matter.
+
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::base::value::Value;
+use crate::run::{Protocol, Summary};
+use crate::scenario::{ExplicitOperation, Scenario};
+use crate::workload::Verdict;
+
+/// The parts of a scenario that its failure probably needs. They only guide the search: every candidate is run. The default is no evidence.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Clues {
+    /// Indices of the cited operations in the scenario, ascending.
+    pub(super) operations: Vec<usize>,
+    /// Indices of all operations that use a key of the evidence, ascending. Empty until [`Clues::with_keys`] has been called.
+    pub(super) operations_of_keys: Vec<usize>,
+    keys: Vec<Value>,
+    /// The nodes of the cited operations, or else those that the evidence names.
+    pub(super) nodes: Vec<NodeId>,
+    /// When the violation was certain. `None` if it took the final requests to show it.
+    pub(super) certain_at: Option<Time>,
+    /// Whether the evidence cites any operation, even if only a final request, which no scenario lists.
+    pub(super) has_citations: bool,
+}
+
+impl Clues {
+    /// Reads the evidence of a run. `position` returns where the scenario lists the operation with an index of that run, if it does.
+    pub(super) fn from_run(summary: &Summary, position: impl Fn(usize) -> Option<usize>) -> Clues {
+        let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
+            return Clues::default();
+        };
+        let cited = &evidence.operations;
+        let listed = cited.iter().filter(|operation| !operation.is_final);
+        let mut operations: Vec<usize> = listed.filter_map(|operation| position(operation.index)).collect();
+        operations.sort_unstable();
+        operations.dedup();
+        let mut nodes: Vec<NodeId> = cited.iter().map(|operation| operation.node).collect();
+        if nodes.is_empty() {
+            nodes.clone_from(&evidence.nodes);
+        }
+        nodes.sort_unstable();
+        nodes.dedup();
+        let needs_final_requests = cited.iter().any(|operation| operation.is_final);
+        Clues {
+            operations,
+            operations_of_keys: Vec::new(),
+            keys: evidence.keys.clone(),
+            nodes,
+            certain_at: (!needs_final_requests).then_some(evidence.certain_at),
+            has_citations: !cited.is_empty(),
+        }
+    }
+
+    /// Looks up the operations that use the keys of the evidence.
+    pub(super) fn with_keys(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Clues {
+        if !self.keys.is_empty() {
+            for (index, operation) in scenario.operations.iter().flatten().enumerate() {
+                let uses_key = || protocol.keys_of(operation).iter().any(|key| self.keys.contains(key));
+                if self.operations.binary_search(&index).is_ok() || uses_key() {
+                    self.operations_of_keys.push(index);
+                }
+            }
+        }
+        self
+    }
+
+    /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be cited.
+    pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
+        let [before, after] = [scenario, smaller].map(|it| it.operations.as_deref().unwrap_or_default());
+        if before.len() == after.len() {
+            return self.clone();
+        }
+        let is_same = |a: &ExplicitOperation, b: &ExplicitOperation| {
+            (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
+        };
+        // Both lists have the same order, so one pass finds all that remain.
+        let (mut operations, mut position) = (Vec::new(), 0);
+        for (index, operation) in before.iter().enumerate() {
+            if after.get(position).is_some_and(|kept| is_same(kept, operation)) {
+                operations.extend(self.operations.binary_search(&index).is_ok().then_some(position));
+                position += 1;
+            }
+        }
+        Clues { operations, operations_of_keys: Vec::new(), ..self.clone() }
+    }
+}

@@ -1,0 +1,108 @@
+//! The first candidates of a search. Each removes most of a scenario at once, so it is cheap to run and gains much if it fails.
+
+use super::clues::Clues;
+use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+
+/// Time that the faults go on after the last cited request, if only the final requests show the violation. Messages need it to meet them.
+const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
+
+/// Minimum number of requests and faults for which guesses without evidence are worth their runs.
+const MIN_STEPS_TO_GUESS: usize = 12;
+
+/// A way to remove most of a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cut {
+    /// Keeps only the cited requests, and ends the storm after them.
+    CitedAndShort,
+    /// Keeps only the cited requests, with the whole storm.
+    Cited,
+    /// Keeps only the first `1 / n` of the storm.
+    Beginning(u64),
+    /// Keeps only the requests for the keys of the evidence.
+    Keys,
+    /// Ends the storm at the violation.
+    AtViolation,
+    /// Keeps only the last `1 / n` of the storm, and moves it to the beginning.
+    End(u64),
+}
+
+impl Cut {
+    /// All cuts, in the order in which they are tried.
+    pub(super) const ALL: [Cut; 9] = [
+        Cut::CitedAndShort,
+        Cut::Beginning(16),
+        Cut::Cited,
+        Cut::Keys,
+        Cut::Beginning(4),
+        Cut::AtViolation,
+        Cut::End(8),
+        Cut::End(4),
+        Cut::End(2),
+    ];
+
+    /// Returns whether the cut rests on no evidence.
+    pub(super) fn is_guess(self) -> bool {
+        matches!(self, Cut::Beginning(_) | Cut::End(_))
+    }
+
+    /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
+    pub(super) fn apply(self, scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
+        let until_violation = |scenario: Scenario| match clues.certain_at {
+            Some(time) => cut_at(&scenario, round_up(time, 1)),
+            None => scenario,
+        };
+        let start = load_start(scenario);
+        let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
+        let cut = match self {
+            Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
+            Cut::Beginning(_) | Cut::End(_) if step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
+            Cut::CitedAndShort if clues.certain_at.is_none() => {
+                let cited = with_only(scenario, &clues.operations);
+                let last = cited.operations.iter().flatten().map(|operation| operation.at).max()?;
+                cut_at(&cited, round_up(last + TIME_AFTER_CITED_REQUEST, 1))
+            }
+            Cut::CitedAndShort | Cut::Cited => until_violation(with_only(scenario, &clues.operations)),
+            Cut::Keys if clues.operations_of_keys.is_empty() => return None,
+            Cut::Keys => until_violation(with_only(scenario, &clues.operations_of_keys)),
+            Cut::AtViolation => until_violation(scenario.clone()),
+            Cut::Beginning(n) => {
+                let end = start + part(storm_end(scenario)?, n);
+                // A stopped run has shown that nothing went wrong before.
+                if clues.certain_at.is_some() && !clues.has_citations {
+                    return None;
+                }
+                cut_at(scenario, end)
+            }
+            Cut::End(n) => {
+                let end = storm_end(scenario)?;
+                from_time(scenario, start + Span::from_millis(part(end, n).as_millis() * (n - 1)))?
+            }
+        };
+        let length = |scenario: &Scenario| storm_end(scenario).map_or(0, Time::as_nanos);
+        let is_much_shorter = length(&cut) < length(scenario) / 4 * 3;
+        (step_count(&cut) < step_count(scenario) || is_much_shorter).then_some(cut)
+    }
+}
+
+fn step_count(scenario: &Scenario) -> usize {
+    scenario.operations.as_ref().map_or(0, Vec::len) + scenario.faults.len() + scenario.deviations.len()
+}
+
+/// Returns the scenario with only the operations at these indices.
+fn with_only(scenario: &Scenario, indices: &[usize]) -> Scenario {
+    let all = scenario.operations.as_deref().unwrap_or_default();
+    let operations = indices.iter().filter_map(|index| all.get(*index).cloned()).collect();
+    Scenario { operations: Some(operations), ..scenario.clone() }
+}
+
+/// Returns the part of the storm that begins at `from`, moved to the beginning. Faults that are active then stay.
+fn from_time(scenario: &Scenario, from: Time) -> Option<Scenario> {
+    let mut rest = scenario.clone();
+    rest.operations.get_or_insert_default().retain(|operation| operation.at >= from);
+    rest.deviations.retain(|deviation| deviation.injection_point().at >= from);
+    rest.faults.retain(|fault| end_of(fault).is_none_or(|end| end > from));
+    let instants = instants(&rest);
+    with_gaps(&rest, |index, _| instants[index + 1].since(instants[index].max(from)))
+}

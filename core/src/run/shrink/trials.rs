@@ -1,0 +1,143 @@
+//! Runs the candidates of a search, and remembers what each has shown, so that none is run twice.
+
+use std::ops::ControlFlow;
+use std::sync::Mutex;
+
+use super::clues::Clues;
+use super::controls::has_faults;
+use super::reason::{Symptom, lost_after_wipes};
+use super::solvable::is_connected;
+use crate::base::hash::{IndexMap, stable_hash};
+use crate::base::thread_pool::{lock, run_in_order};
+use crate::base::time::Span;
+use crate::base::value::Value;
+use crate::run::{Protocol, Summary};
+use crate::scenario::Scenario;
+use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+
+/// Minimum time that a candidate may run past its storm, if the failure is one that stops a run, such as a broken invariant.
+const MIN_OVERTIME: Span = Span::from_millis(250);
+
+/// What the run of a failing candidate has shown.
+#[derive(Clone, Debug)]
+pub(super) struct Failed {
+    pub(super) clues: Clues,
+    /// The values that were lost, if the run wiped a disk.
+    pub(super) lost_after_wipes: Option<Vec<Value>>,
+}
+
+/// Identifies a scenario among those of one search.
+pub(super) fn key_of(scenario: &Scenario) -> u64 {
+    stable_hash(&serde_json::to_string(scenario).expect("a scenario can be written as JSON"))
+}
+
+/// Returns whether a signal has ended a run, whose outcome then means nothing.
+pub(super) fn is_interrupted(summary: &Summary) -> bool {
+    summary.problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::Interrupted))
+}
+
+/// Whether scenarios without faults have passed, by their keys. Such a scenario can be both a candidate and the control of another.
+pub(super) type FaultFreeVerdicts = Mutex<IndexMap<u64, bool>>;
+
+/// The runs of candidates.
+pub(super) struct Trials<'a> {
+    protocol: &'a dyn Protocol,
+    symptom: &'a Symptom,
+    fault_free: &'a FaultFreeVerdicts,
+    /// How often a candidate must fail. A program that is not deterministic must fail twice, so that no candidate is accepted by chance.
+    required_failures: usize,
+    /// Whether the topology of the original scenario is connected. Then no candidate may split it.
+    is_connected: bool,
+    /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to settle.
+    short_settle: Option<Span>,
+    /// For each candidate that was tried, what its run has shown if it failed in the same way.
+    outcomes: IndexMap<u64, Option<Failed>>,
+}
+
+impl<'a> Trials<'a> {
+    pub(super) fn new(
+        protocol: &'a dyn Protocol,
+        symptom: &'a Symptom,
+        fault_free: &'a FaultFreeVerdicts,
+        failing: &Scenario,
+        summary: &Summary,
+        required_failures: usize,
+    ) -> Trials<'a> {
+        let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
+        let short_settle = if has_citations && !summary.stats.final_answers.has_final_request() {
+            // A run goes on until its last request has ended.
+            Some(Span::ZERO)
+        } else if summary.stopped_at_failure() {
+            // In a changed scenario the same event may come somewhat later.
+            let slack = Span::from_millis(summary.ended.as_nanos() / 8_000_000).max(MIN_OVERTIME);
+            Some(summary.ended.since(summary.storm_end) + slack)
+        } else {
+            is_independent_of_settling(summary).then_some(Span::ZERO)
+        };
+        let short_settle = short_settle.filter(|settle| *settle < failing.settle);
+        let (is_connected, outcomes) = (is_connected(failing), IndexMap::default());
+        Trials { protocol, symptom, fault_free, required_failures, is_connected, short_settle, outcomes }
+    }
+
+    /// From now on, runs candidates with their whole time to settle. Returns `false` if they were already run so.
+    pub(super) fn restore_settling(&mut self) -> bool {
+        let was_short = self.short_settle.take().is_some();
+        if was_short {
+            self.outcomes.retain(|_, outcome| outcome.is_none());
+        }
+        was_short
+    }
+
+    /// Returns the outcome of a candidate, or `None` if it has not been tried.
+    pub(super) fn outcome(&self, key: u64) -> Option<Option<&Failed>> {
+        self.outcomes.get(&key).map(Option::as_ref)
+    }
+
+    /// Runs the candidates in parallel. Each comes with its key.
+    pub(super) fn run_all(&mut self, candidates: &[(u64, Scenario)]) {
+        let mut outcomes = Vec::new();
+        let run = |(): &mut (), (key, candidate): &(u64, Scenario)| Some((*key, self.run(*key, candidate)?));
+        run_in_order(candidates.iter(), &mut vec![(); candidates.len()], run, |outcome| {
+            outcomes.push(outcome);
+            ControlFlow::<()>::Continue(())
+        });
+        self.outcomes.extend(outcomes);
+    }
+
+    /// Returns the outcome of a candidate, or `None` if a signal has ended its run.
+    fn run(&self, key: u64, candidate: &Scenario) -> Option<Option<Failed>> {
+        let has_passed_as_control = lock(self.fault_free).get(&key) == Some(&true);
+        if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
+            return Some(None);
+        }
+        let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
+        let mut failed = None;
+        for _ in 0..self.required_failures {
+            let summary = self.symptom.run(self.protocol, shortened.as_ref().unwrap_or(candidate));
+            if is_interrupted(&summary) {
+                return None;
+            }
+            if shortened.is_none() && !has_faults(candidate) {
+                lock(self.fault_free).insert(key, summary.fingerprint(candidate).is_none());
+            }
+            let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
+            if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
+                return Some(None);
+            }
+            let count = candidate.operations.as_ref().map_or(0, Vec::len);
+            let clues = Clues::from_run(&summary, |index| (index < count).then_some(index));
+            failed = Some(Failed { clues, lost_after_wipes: lost_after_wipes(&summary) });
+        }
+        Some(failed)
+    }
+}
+
+/// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped it, or nothing is checked at its end.
+fn is_independent_of_settling(summary: &Summary) -> bool {
+    let is_invariant = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Invariant);
+    summary.stopped_at_failure()
+        || (summary.verdict == Verdict::Fail
+            && !summary.stats.final_answers.has_final_request()
+            && !is_invariant)
+}

@@ -1,0 +1,152 @@
+//! A whole search: it starts from the evidence, runs no candidate twice, and keeps its result sound although it checks only that.
+
+use std::sync::Mutex;
+
+use rumormill::Value;
+use rumormill::protocol::flood::Flood;
+use rumormill::protocol::swim::Swim;
+use rumormill::rng::Reseed;
+use rumormill::run::{DrawnSchedule, Protocol, RepeatedRuns, Summary, of, read};
+use rumormill::scenario::document::{Document, ScenarioError};
+use rumormill::scenario::{ExplicitOperation, Scenario};
+use rumormill::shrink::{End, Reference, without_faults};
+use rumormill::sim::Observer;
+use rumormill::time::Span;
+use rumormill::workload::Verdict;
+use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
+
+use super::storm;
+use crate::liars::Liar;
+use crate::liars::lin_kv::FaultyKv;
+use crate::liars::membership::FaultyDetector;
+use crate::program::Workspace;
+
+/// A protocol that keeps the scenarios of its runs without a digest, which are those of candidates and controls.
+struct Watched {
+    protocol: &'static dyn Protocol,
+    runs: Mutex<Vec<Scenario>>,
+}
+
+impl Watched {
+    fn new(protocol: &'static dyn Protocol) -> Watched {
+        Watched { protocol, runs: Mutex::default() }
+    }
+}
+
+impl Protocol for Watched {
+    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
+        self.protocol.in_full(scenario, document)
+    }
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
+        self.protocol.drawn(scenario)
+    }
+    fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
+        self.protocol.keys_of(operation)
+    }
+    fn run(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+    ) -> Summary {
+        self.protocol.run(scenario, reseed, observer)
+    }
+    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
+        self.runs.lock().unwrap().push(scenario.clone());
+        self.protocol.run_without_digest(scenario)
+    }
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+        self.protocol.trials(scenario)
+    }
+}
+
+/// Shrinks a scenario, with at most this number of batches of runs.
+fn shrink(search: Search<'_>, scenario: &Scenario, batches: usize) -> Shrunk {
+    let mut recorder = ExplicitRecorder::new(search.protocol, scenario);
+    let summary = search.protocol.run(scenario, None, Some(&mut recorder));
+    let mut budget = 0..batches;
+    search.run(&recorder.finish(scenario), &summary, &mut |_| budget.next().is_some()).unwrap()
+}
+
+/// Returns the first scenario of a liar that fails.
+fn first_failure<N: Liar>(lie: u8) -> Scenario {
+    let mut scenarios = (0..100).map(|seed| read(of::<N>(), "a liar", &N::scenario(lie, seed)).unwrap());
+    scenarios.find(|scenario| of::<N>().run_without_digest(scenario).verdict == Verdict::Fail).unwrap()
+}
+
+fn request_count(scenario: &Scenario) -> usize {
+    scenario.operations.as_ref().unwrap().len()
+}
+
+/// Returns the first storm in which flooding without retries loses a value.
+fn lossy_flood() -> Scenario {
+    let mut storms = (0..100).map(|seed| storm(of::<Flood>(), r#""flood": { "retry": null }"#, 5, seed));
+    storms.find(|storm| of::<Flood>().run_without_digest(storm).verdict == Verdict::Fail).unwrap()
+}
+
+#[test]
+fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
+    const INVENTS: u8 = 4;
+    let (protocol, failing) = (Watched::new(of::<FaultyKv>()), first_failure::<FaultyKv>(INVENTS));
+    let summary = protocol.run(&failing, None, None);
+    let evidence = summary.evidence().unwrap();
+    let shrunk = shrink(Search::new(&protocol), &failing, 1);
+    let first = protocol.runs.lock().unwrap()[0].clone();
+    assert_eq!(request_count(&first), evidence.operations.len());
+    assert!(protocol.run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
+    // Only candidates end early.
+    assert_eq!((shrunk.end, shrunk.scenario.settle), (End::Stopped, failing.settle));
+}
+
+#[test]
+fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
+    let failing = lossy_flood();
+    let results = [1, 2, 7].map(|jobs| {
+        let protocol = Watched::new(of::<Flood>());
+        let shrunk = shrink(Search { jobs, ..Search::new(&protocol) }, &failing, usize::MAX);
+        let mut runs: Vec<String> =
+            protocol.runs.lock().unwrap().iter().map(Scenario::to_concise_json).collect();
+        runs.sort();
+        assert_eq!(runs.windows(2).find(|pair| pair[0] == pair[1]), None, "{jobs} threads");
+        assert_eq!((shrunk.end, request_count(&shrunk.scenario)), (End::FixedPoint, 1));
+        (shrunk.scenario.to_concise_json(), shrunk.candidate_count)
+    });
+    assert!(results.iter().all(|result| *result == results[0]), "{results:#?}");
+}
+
+#[test]
+fn wherever_the_search_stops_the_result_fails_and_needs_its_faults() {
+    let (flood, failing) = (of::<Flood>(), lossy_flood());
+    assert_eq!(flood.run_without_digest(&without_faults(&failing)).verdict, Verdict::Pass);
+    for batches in [1, 3, 9, 27, usize::MAX] {
+        let Shrunk { scenario, fingerprint, .. } = shrink(Search::new(flood), &failing, batches);
+        assert_eq!(flood.run_without_digest(&scenario).fingerprint(&scenario), Some(fingerprint));
+        assert_eq!(flood.run_without_digest(&without_faults(&scenario)).verdict, Verdict::Pass, "{batches}");
+    }
+}
+
+#[test]
+fn the_search_turns_back_from_a_scenario_that_a_correct_node_fails() {
+    const NEVER_REMOVES: u8 = 2;
+    let (liar, swim) = (of::<FaultyDetector>(), of::<Swim>());
+    let text =
+        FaultyDetector::scenario(NEVER_REMOVES, 0).replace(r#""time_limit": "3s""#, r#""time_limit": "10s""#);
+    let failing = read(liar, "a liar", &text).unwrap();
+    let reference = Reference::new(swim, "swim", &failing).unwrap();
+    // A failure detector needs time, which the search takes away if nothing stops it.
+    assert!(!reference.passes(&shrink(Search::new(liar), &failing, usize::MAX).scenario));
+    let shrunk =
+        shrink(Search { reference: Some((swim, "swim")), ..Search::new(liar) }, &failing, usize::MAX);
+    assert!(reference.passes(&shrunk.scenario), "{:#?}", shrunk.scenario);
+    assert_eq!((shrunk.end, request_count(&shrunk.scenario)), (End::FixedPoint, 0));
+}
+
+#[test]
+fn a_stopped_search_prints_the_command_that_continues_it() {
+    let workspace = Workspace::new();
+    let stopped = workspace.run(["shrink", "lossy-without-repair", "--budget", "0s", "--out", "a.json"]);
+    let line = stopped.stdout.lines().find(|line| line.trim_start().starts_with("continue")).unwrap();
+    let continued = workspace.run(line.split_whitespace().skip(2));
+    assert!(continued.code == 0 && !continued.contains("continue"), "{continued:?}");
+    assert_eq!(workspace.read("a.small.json").matches("\"request\"").count(), 1);
+}

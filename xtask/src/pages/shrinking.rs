@@ -1,0 +1,98 @@
+//! How much `shrink` simulates for 30 failures, and how small they become: the table of docs/measurements/shrinking.md.
+
+use std::fmt::Write as _;
+
+use rumormill::protocol::all;
+use rumormill::run::{Protocol as _, QuietPanics};
+use rumormill::scenario::Scenario;
+use rumormill::text::grouped;
+use rumormill_core::internal::{ExplicitRecorder, Search};
+
+mod counted;
+mod failures;
+
+use counted::{Counted, Work};
+use failures::Failure;
+
+use super::{Generated, Scale, committed, section};
+
+const HEADER: &str = "| failure | requests | faults | nodes | events of the run | runs in all | events in all |\n|---|---|---|---|---|---|---|\n";
+
+/// The numbers of requests, faults with deviations, nodes and events of a run.
+type Size = [u64; 4];
+
+/// The result of shrinking one failure.
+struct Row {
+    before: Size,
+    after: Size,
+    runs: u64,
+    events: u64,
+}
+
+pub(super) fn generate(scale: Scale) -> Generated {
+    // One of the nodes panics.
+    let _quiet = QuietPanics::begin();
+    let mut failures = failures::in_rust();
+    match scale {
+        Scale::Full => failures.extend(failures::in_python()),
+        Scale::Tiny => failures.truncate(2),
+    }
+    let rows: Vec<Row> = failures.iter().map(shrink).collect();
+    let mut table = HEADER.to_owned();
+    for (failure, Row { before, after, runs, events }) in failures.iter().zip(&rows) {
+        let sizes = format_sizes(*before, *after);
+        _ = writeln!(table, "| {} | {sizes} | {runs} | {} |", failure.name, grouped(*events));
+    }
+    let medians = |size: fn(&Row) -> Size| [0, 1, 2, 3].map(|column| median(&rows, |row| size(row)[column]));
+    let sizes = format_sizes(medians(|row| row.before), medians(|row| row.after));
+    let (runs, events) = (median(&rows, |row| row.runs), grouped(median(&rows, |row| row.events)));
+    _ = writeln!(table, "| **median** | {sizes} | {runs} | {events} |");
+    let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
+    _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
+    let file = "measurements/shrinking.md";
+    Generated::new(file, section::replace(&committed(file), "shrinking", &table))
+}
+
+/// Makes the runs that `shrink --jobs 1` makes.
+fn shrink(failure: &Failure) -> Row {
+    let (scenario, work, built_in) = (failure.scenario(), Work::default(), all());
+    let protocol = &Counted { protocol: failure.protocol, work: &work };
+    let mut recorder = ExplicitRecorder::new(protocol, &scenario);
+    let summary = protocol.run(&scenario, None, Some(&mut recorder));
+    let failing = recorder.finish(&scenario);
+    let is_repeatable =
+        scenario.program.is_none() || protocol.run(&scenario, None, None).digest == summary.digest;
+    let default = built_in.one_for_each_workload().find(|entry| entry.workload == scenario.workload.name);
+    let default = default.expect("each workload has a built-in protocol");
+    let reference = &Counted { protocol: default.protocol, work: &work };
+    let search =
+        Search { reference: Some((reference, default.name)), is_repeatable, ..Search::new(protocol) };
+    let shrunk = search.run(&failing, &summary, &mut |_| true);
+    let shrunk = shrunk.unwrap_or_else(|error| panic!("{}: {error:?}", failure.name));
+    Row {
+        before: size(&failing.scenario, summary.counters.events),
+        after: size(&shrunk.scenario, shrunk.summary.counters.events),
+        runs: work.runs.into_inner(),
+        events: work.events.into_inner(),
+    }
+}
+
+fn size(scenario: &Scenario, events: u64) -> Size {
+    let requests = scenario.operations.as_ref().map_or(0, Vec::len);
+    let faults = scenario.faults.len() + scenario.deviations.len();
+    [requests as u64, faults as u64, scenario.members().present_count().into(), events]
+}
+
+/// Returns the cells of a row, such as "311 → 1".
+fn format_sizes(before: Size, after: Size) -> String {
+    let cells =
+        before.iter().zip(after).map(|(before, after)| format!("{} → {}", grouped(*before), grouped(after)));
+    cells.collect::<Vec<_>>().join(" | ")
+}
+
+/// Returns the median, and of two middle values the larger one.
+fn median(rows: &[Row], value: impl Fn(&Row) -> u64) -> u64 {
+    let mut values: Vec<u64> = rows.iter().map(value).collect();
+    values.sort_unstable();
+    values[values.len() / 2]
+}
