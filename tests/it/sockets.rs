@@ -110,8 +110,8 @@ fn a_lost_datagram_is_shrunk_drawn_and_replayed() {
         line(&output, "operations").ends_with("-> 1") && line(&output, "faults").ends_with("-> 1"),
         "{output:?}"
     );
-    let value = line(&output, "was acknowledged").split_whitespace().nth(2).unwrap().to_owned();
-    assert!(line(&output, "cut by fault 0").contains(&format!("udp:7000 {value}")), "{output:?}");
+    let value = line(&output, "→ lacks").split_whitespace().nth_back(1).unwrap().to_owned();
+    assert!(line(&output, "╳").contains(&format!("udp:7000 {value}")), "{output:?}");
     let replayed = workspace.shell_verbose(output.row("replay"));
     assert_eq!(line(&replayed, "digest"), line(&output, "digest"));
 }

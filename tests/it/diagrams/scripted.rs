@@ -172,6 +172,13 @@ fn heartbeats_give_way_to_what_is_new() {
 }
 
 #[test]
+fn the_first_heartbeat_of_a_new_leader_keeps_all_its_fields() {
+    let (script, focus) = change_of_leader();
+    let text = script.draw(&focus, 80, 16);
+    assert!(text.contains("append commit 0, round 32, term 2") && !text.contains("round 1,"), "{text}");
+}
+
+#[test]
 fn a_short_form_has_the_evidence_and_the_fault() {
     let (script, focus) = change_of_leader();
     expect![[r#"

@@ -23,8 +23,8 @@ pub(super) struct Series {
     pub(super) position: usize,
     /// The number of events, with the first.
     pub(super) count: usize,
-    /// The time of the last one.
-    pub(super) until: Time,
+    /// The position of the last one.
+    pub(super) last: usize,
     /// The number of events in the whole stream.
     pub(super) stream_length: usize,
     /// How often the stream has news of this sort: 1 for its first event, and otherwise the number of changes of the rarest number
@@ -99,7 +99,7 @@ fn split_stream(
         Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
     let begin = |index: usize, frequency| {
         let (position, is_on_schedule) = (positions[index], pace.is_on_schedule(index));
-        Series { position, count: 1, until: entries[position].at, stream_length, frequency, is_on_schedule }
+        Series { position, count: 1, last: position, stream_length, frequency, is_on_schedule }
     };
     let mut series = begin(0, 1);
     for (pair, index) in positions.windows(2).zip(1..) {
@@ -113,7 +113,7 @@ fn split_stream(
             (_, Some(_)) => !is_equal || old_request != request,
         };
         if news.is_none() && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
-            (series.count, series.until) = (series.count + 1, entries[pair[1]].at);
+            (series.count, series.last) = (series.count + 1, pair[1]);
         } else {
             // A stream that only resumes is as surprising as one whose numbers change now and then.
             let frequency = news.unwrap_or(stream_length.isqrt() + 1);

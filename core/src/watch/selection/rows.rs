@@ -414,7 +414,7 @@ impl<'a> RowWriter<'a> {
     }
 
     fn describe_repeats(&self, series: &Series) -> Option<String> {
-        let (count, until) = (format_thousands(series.count as u64), self.format.format(series.until));
+        let (count, until) = (format_thousands(series.count as u64), self.time(series.last));
         match series.count {
             1 => None,
             _ if until == self.time(series.position) => Some(format!("x{count}")),

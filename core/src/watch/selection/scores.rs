@@ -425,7 +425,10 @@ impl<'a> Scorer<'a> {
             analysis.entries[position].at.since(analysis.entries[*first].at) <= analysis.usual_latency
         });
         let is_newcomer = is_first && sent.since(self.usages[&text.template].since) >= MIN_SENIORITY;
-        score += points_if(is_newcomer && role == Role::Other && series.stream_length > 2, 16);
+        if is_newcomer && role == Role::Other && series.stream_length > 2 {
+            let is_reply = analysis.origins[series.last].input.is_some();
+            score += if is_reply || fate != Fate::Delivered { 6 } else { 36 };
+        }
         // Rare types of messages, such as votes, change more than the usual ones.
         let delivered = self.deliveries.get(&text.kind).copied().unwrap_or(0);
         score += points_if(
