@@ -50,7 +50,7 @@ fn a_command_with_a_wrong_path_is_noticed() {
 
 #[test]
 fn commands_in_the_readme_print_the_output_shown() {
-    check_commands("README.md", 4);
+    check_commands("README.md", 3);
 }
 
 #[test]
@@ -59,11 +59,11 @@ fn commands_in_the_tutorial_print_the_output_shown() {
 }
 
 #[test]
-fn the_fix_in_the_tutorial_is_that_of_the_example() {
+fn the_code_in_the_tutorial_is_that_of_the_example() {
     let page = std::fs::read_to_string(root().join("docs/tutorial.md")).unwrap();
     let (_, rest) = page.split_once("```python\n").unwrap();
     let (listing, _) = rest.split_once("```").unwrap();
-    assert!(std::fs::read_to_string(root().join("examples/forwards_again.py")).unwrap().contains(listing));
+    assert!(std::fs::read_to_string(root().join("examples/raft.py")).unwrap().contains(listing));
 }
 
 #[test]
@@ -74,6 +74,11 @@ fn commands_in_the_page_of_commands_print_the_output_shown() {
 #[test]
 fn commands_in_the_page_of_failures_print_the_output_shown() {
     check_commands("docs/guides/failures.md", 2);
+}
+
+#[test]
+fn commands_in_the_page_of_explore_print_the_output_shown() {
+    check_commands("docs/guides/explore.md", 1);
 }
 
 #[test]
@@ -214,7 +219,7 @@ fn a_cut_command_is_noticed() {
 #[test]
 fn the_readme_is_short_and_names_existing_files() {
     let readme = std::fs::read_to_string(root().join("README.md")).unwrap();
-    assert!(readme.lines().count() < 220, "{} lines", readme.lines().count());
+    assert!(readme.lines().count() < 115, "{} lines", readme.lines().count());
     for part in readme
         .split('`')
         .skip(1)
