@@ -63,7 +63,7 @@ fn portable_command_without(omitted_options: &[&str]) -> String {
 }
 
 /// Returns the words of this process's command line, quoted for a shell, without these options and their values.
-pub(super) fn command_without(options: &[&str]) -> Vec<String> {
+fn command_without(options: &[&str]) -> Vec<String> {
     let mut args = std::env::args_os().map(|word| from_os(&word));
     let mut words = Vec::new();
     while let Some(word) = args.next() {
@@ -81,10 +81,13 @@ pub(super) fn command_without(options: &[&str]) -> Vec<String> {
 }
 
 /// Returns this process's command line for a single seed. `seed_options` are the options that it then must not have.
+/// It lacks `--verbose`, so that JSON reports and pages do not depend on that option.
 pub(super) fn command_for_seed(seed_options: &[&str], seed: u64) -> String {
     let mut words = command_without(seed_options);
     // Arguments after -- belong to the program of --bin.
     let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
     words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
-    words.join(" ")
+    let is_verbose = |index: usize, word: &str| index < dashes_index && matches!(word, "--verbose" | "-v");
+    let kept = words.iter().enumerate().filter(|(index, word)| !is_verbose(*index, word));
+    kept.map(|(_, word)| word.as_str()).collect::<Vec<_>>().join(" ")
 }

@@ -97,7 +97,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         let remarks = Vec::from_iter(is_deterministic.then(|| Row::text("determinism", DETERMINISTIC)));
         let elapsed = now() - started_at;
         let text = if report.is_plain_pass() {
-            let hint = format!("add --verbose, or see it: {}", loaded.command("view", &["--open"]));
+            let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));
             report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
         } else {
             let commands =

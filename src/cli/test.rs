@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use super::experiment::command_without;
+use super::experiment::command_for_seed;
 use super::interrupt::Interrupt;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
@@ -276,13 +276,6 @@ pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
-/// It lacks `--verbose`, so that JSON reports and pages do not depend on that option.
 fn replay_command(seed: u64) -> String {
-    let mut words = command_without(&["--seeds", "--seed", "--test-count", "--save", "--jobs"]);
-    // Arguments after -- belong to the program of --bin.
-    let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
-    let is_verbose = |index: usize, word: &str| index < dashes_index && matches!(word, "--verbose" | "-v");
-    let kept = words.iter().enumerate().filter(|(index, word)| !is_verbose(*index, word));
-    kept.map(|(_, word)| word.as_str()).collect::<Vec<_>>().join(" ")
+    command_for_seed(&["--seeds", "--seed", "--test-count", "--save", "--jobs"], seed)
 }

@@ -66,7 +66,7 @@ fn a_pass_shows_only_what_is_unusual() {
           time to all  median 606 ms · max 5.96 s
           messages     71.7 per value · 364 lost · 301 dropped at cut links
           faults       n0..n11 cut off from 5 s to 9 s
-          more         add --verbose, or see it: rumormill view quickstart --open
+          more         add --verbose, or see it: rumormill view quickstart
     "#]]
     .assert_eq(&text(&run(&Workspace::new(), "run quickstart")));
     let seeds = "test -w broadcast --time-limit 5 --nemesis partition --nemesis-interval 1 --seeds 0..10";

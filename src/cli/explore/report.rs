@@ -32,6 +32,8 @@ pub(super) struct BreakingRun {
     scenario: Scenario,
     /// The sentence of each problem, the worst first.
     pub(super) problems: Vec<String>,
+    /// The diagram for `--verbose` and the page: without colours, and of a fixed width.
+    plain_diagram: String,
     pub(super) diagram: String,
     /// The path of the saved scenario and the command that runs it, or the error.
     pub(super) saved: Result<(String, String), Failure>,
@@ -57,7 +59,11 @@ pub(super) fn print_report(
 ) -> CliResult {
     let breaking_run = results.minimal_failure(Class::Broken).map(|(deviations, group)| {
         let name = format!("{}-{deviations}-deviations", scope.base.name);
-        save_breaking_run(scope, Scenario { name, deviations: group.first.clone(), ..scope.base.clone() })
+        save_breaking_run(
+            scope,
+            Scenario { name, deviations: group.first.clone(), ..scope.base.clone() },
+            terminal,
+        )
     });
     let protocol = scope.loaded.protocol();
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
@@ -119,24 +125,26 @@ fn missing_program_error(scope: &ExploreScope<'_>) -> String {
 const DIAGRAM_LINES: usize = 19;
 
 /// Repeats a run to record its digest and its messages, and saves the scenario.
-fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario) -> BreakingRun {
+fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal: Terminal) -> BreakingRun {
     let protocol = scope.loaded.protocol();
     if tested_program::unavailable_program(protocol, &scenario).is_some() {
         let saved = Err(Failure::usage(missing_program_error(scope)));
-        return BreakingRun { scenario, problems: Vec::new(), diagram: String::new(), saved };
+        let (plain_diagram, diagram) = Default::default();
+        return BreakingRun { scenario, problems: Vec::new(), plain_diagram, diagram, saved };
     }
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
     scenario.expect.pin(summary.digest.to_string());
     let timeline = record_timeline(protocol, &scenario, &summary).unwrap_or_default();
-    let diagram = Terminal::PIPE.draw_diagram(&timeline, &summary, DIAGRAM_LINES);
+    let [plain_diagram, diagram] =
+        [Terminal::PIPE, terminal].map(|terminal| terminal.draw_diagram(&timeline, &summary, DIAGRAM_LINES));
     let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)
     });
     let problems = summary.problems.into_iter().map(|problem| problem.text).collect();
-    BreakingRun { scenario, problems, diagram, saved }
+    BreakingRun { scenario, problems, plain_diagram, diagram, saved }
 }
 
 /// Returns the report of `--verbose`.
@@ -170,9 +178,9 @@ fn format_text(
         None => {}
     }
     match breaking_run {
-        Some(BreakingRun { problems, diagram, .. }) => {
+        Some(BreakingRun { problems, plain_diagram, .. }) => {
             let problems: String = problems.iter().map(|text| format!("  - {}\n", printable(text))).collect();
-            text += &format!("\n{problems}\n{diagram}");
+            text += &format!("\n{problems}\n{plain_diagram}");
         }
         None => text += &left_out::to_rows(&left_out::list(results, &scope.bounds, *shard, &scope.engines)),
     }
