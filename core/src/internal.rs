@@ -3,6 +3,7 @@
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
+pub use crate::node::kernel::{Kernel, KernelEvent};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;

@@ -3,6 +3,8 @@
 //! In virtual time, the process is the node's state: each input is written to the process as a line, and the lines that it prints in
 //! response are the node's effects. In real time, the runner manages the processes and uses only the types of this module.
 
+use rumormill_core::internal::Kernel;
+
 use super::startup::StartupStage;
 use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
 use crate::base::hash::IndexMap;
@@ -114,6 +116,10 @@ impl Node for ExternalNode {
 
     fn is_tick(timer: &Timer) -> bool {
         *timer == Timer::Tick
+    }
+
+    fn kernel(state: &SharedRunState) -> Option<Kernel<Self>> {
+        state.has_sockets.then_some(ExternalNode::run_kernel)
     }
 }
 

@@ -75,3 +75,20 @@ fn list_differences(native: &str, simulated: &str) -> String {
 fn python_starts_signals_and_awaits_children() {
     assert_like_linux("children.py", WITH_AND_WITHOUT_SOCKETS);
 }
+
+#[test]
+fn tcp_connects_closes_and_resets() {
+    for on_purpose in assert_like_linux("tcp.py", &["--sockets"]) {
+        assert_eq!(on_purpose, ["unconnected ['OUT'] 1", "data after SHUT_RD b''"]);
+    }
+}
+
+#[test]
+fn udp_keeps_datagrams_and_reports_closed_ports() {
+    assert_like_linux("udp.py", &["--sockets"]);
+}
+
+#[test]
+fn socket_options_have_their_defaults_limits_and_effects() {
+    assert_like_linux("socket_options.py", &["--sockets"]);
+}

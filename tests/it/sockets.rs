@@ -64,8 +64,129 @@ fn ten_mebibytes_arrive_each_way_despite_loss_duplicates_and_reordering() {
 
 #[test]
 fn a_restarted_node_resets_its_old_connections() {
-    let kill = r#"--set 'faults=[{"at": "500ms", "for": "200ms", "fault": {"kill": ["n1"]}}]'"#;
-    assert_case_prints("restart", kill, &["n0: ECONNRESET"]);
+    let crash = r#"--set 'faults=[{"at": "500ms", "for": "200ms", "fault": {"crash": ["n1"]}}]'"#;
+    assert_case_prints("restart", crash, &["n0: ECONNRESET"]);
+}
+
+/// Runs a case of tests/fixtures/dead_peers.py under these faults. Returns the sorted lines of all logs of n0, and the output.
+fn watch_peer(case: &str, seconds: u32, faults: &str) -> Option<(Vec<String>, CommandOutput)> {
+    if skip_without(&["python3", TRACING]) {
+        return None;
+    }
+    let workspace = Workspace::new();
+    let output = workspace.shell(&format!(
+        "{TEST} -w echo --node-count 2 --rate 0.01 --time-limit {seconds} --latency 10 --logs logs --log-net-send \
+         --set 'faults=[{faults}]' --bin python3 -- \"{ROOT}/tests/fixtures/dead_peers.py\" {case}"
+    ));
+    let mut lines: Vec<_> = workspace.shell("cat logs/n0*.log").stdout.lines().map(str::to_owned).collect();
+    lines.sort();
+    Some((lines, output))
+}
+
+#[test]
+fn connections_to_a_silent_peer_time_out_as_their_options_say() {
+    let partition = r#"{"at": "1s", "fault": {"partition": [["n0"], ["n1"]]}}"#;
+    let Some((lines, _)) = watch_peer("timeouts", 1_000, partition) else { return };
+    let expected = [
+        "connect: ETIMEDOUT at 129 s",
+        "keepalive: ETIMEDOUT at 10 s",
+        "retransmission: ETIMEDOUT at 927 s",
+        "send timeout: EINPROGRESS at 4 s",
+        "two SYN retries: ETIMEDOUT at 9 s",
+        "user timeout: ETIMEDOUT at 5 s",
+    ];
+    assert_eq!(lines, expected);
+}
+
+#[test]
+fn the_kernel_closes_and_refuses_connections_after_a_kill_or_an_exit() {
+    let expected = [
+        "connect: ECONNREFUSED at 2 s",
+        "datagram: ECONNREFUSED at 2 s",
+        "idle: b'' at 1 s",
+        "unread: ECONNRESET at 1 s",
+    ];
+    for (case, faults) in
+        [("readers", r#"{"at": "1s", "for": "5s", "fault": {"kill": ["n1"]}}"#), ("exits both", "")]
+    {
+        let Some((lines, _)) = watch_peer(case, 10, faults) else { return };
+        assert_eq!(lines, expected);
+    }
+}
+
+#[test]
+fn the_close_of_a_killed_node_outlasts_a_partition_and_a_restart() {
+    for downtime in ["9s", "200ms"] {
+        let faults = format!(
+            r#"{{"at": "900ms", "for": "1s", "fault": {{"partition": [["n0"], ["n1"]]}}}},
+               {{"at": "1s", "for": "{downtime}", "fault": {{"kill": ["n1"]}}}}"#
+        );
+        let Some((lines, _)) = watch_peer("readers", 10, &faults) else { return };
+        assert!(lines.contains(&"idle: b'' at 2 s".to_owned()), "{lines:?}");
+    }
+}
+
+#[test]
+fn a_crash_is_silent_until_a_probe_reaches_the_restarted_node() {
+    let crash = r#"{"at": "1s", "for": "4s", "fault": {"crash": ["n1"]}}"#;
+    let Some((lines, _)) = watch_peer("readers", 10, crash) else { return };
+    assert_eq!(lines, ["connect: True at 8 s", "idle: ECONNRESET at 6 s"]);
+}
+
+#[test]
+fn keepalive_keeps_a_connection_to_a_live_peer_with_one_probe_for_each_period() {
+    let Some((lines, output)) = watch_peer("readers", 100, "") else { return };
+    assert_eq!(lines, ["connect: True at 2 s", "datagram: ECONNREFUSED at 2 s"]);
+    assert!((24..=28).contains(&output.stderr.matches("tcp_keepalive").count()), "{output:?}");
+}
+
+#[test]
+fn nodes_that_dial_each_other_from_their_listening_ports_get_one_connection() {
+    let Some((lines, _)) = watch_peer("fixed_port both", 3, "") else { return };
+    assert_eq!(lines, ["fixed port: 1 at 1 s"]);
+}
+
+#[test]
+fn a_restarted_node_can_dial_from_the_port_of_its_half_open_connection() {
+    for kind in ["crash", "kill"] {
+        let fault = format!(r#"{{"at": "2s", "for": "1s", "fault": {{"{kind}": ["n0"]}}}}"#);
+        let Some((lines, _)) = watch_peer("fixed_port", 6, &fault) else { return };
+        assert_eq!(lines, ["fixed port: 1 at 1 s", "fixed port: 1 at 4 s"]);
+    }
+}
+
+#[test]
+fn a_connection_that_both_sides_write_to_and_close_ends() {
+    let Some((_, output)) = watch_peer("both_close both", 30, "") else { return };
+    assert_eq!(output.stderr.matches(r#""text":"last words""#).count(), 2, "{output:?}");
+    assert!(
+        output.stderr.contains("tcp_reset") && output.stderr.matches("packet_header").count() < 15,
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_node_has_the_loopback_interface_and_one_with_its_address() {
+    assert_case_prints("interfaces", "", &["n1: (['lo 127.0.0.1', 'eth0 10.0.1.1'], ['lo', 'eth0'])"]);
+}
+
+#[test]
+fn only_a_failing_run_names_the_options_that_are_not_simulated() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let [passing, failing] = ["", "exit"].map(|argument| {
+        Workspace::new().shell(&format!(
+            "COLUMNS=200 \"$RUMORMILL\" test --virtual --sockets -w echo --node-count 1 --time-limit 2 \
+             --bin python3 -- \"{ROOT}/tests/fixtures/socket_cases.py\" gaps {argument}"
+        ))
+    });
+    assert!(passing.code == 0 && !passing.contains("simulate"), "{passing:?}");
+    assert_eq!(
+        failing.stdout.matches("does not simulate: TCP_CORK, TCP option 16, SO_RCVLOWAT").count(),
+        1,
+        "{failing:?}"
+    );
 }
 
 #[test]

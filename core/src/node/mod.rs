@@ -21,6 +21,7 @@ mod error;
 mod host;
 mod input;
 mod invariants;
+pub(crate) mod kernel;
 pub mod library;
 pub(crate) mod log;
 #[doc(hidden)]
@@ -174,6 +175,12 @@ pub trait Node: Sized + 'static {
     #[doc(hidden)]
     fn is_tick(_: &Self::Timer) -> bool {
         false
+    }
+
+    /// Returns what acts for the node while it is killed. Only external programs with sockets have a kernel.
+    #[doc(hidden)]
+    fn kernel(_config: &Self::Config) -> Option<kernel::Kernel<Self>> {
+        None
     }
 }
 

@@ -13,6 +13,7 @@ use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
@@ -114,8 +115,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             FaultKind::Crash(_) => {
                 let deviation = sim.faults.from_deviations.iter().find(|(fault, _)| *fault == index);
                 sim.take_down(id, deviation.map_or(DataLoss::SomeUnsynced, |(_, loss)| *loss));
+                sim.notify_kernel(id, KernelEvent::Crash);
             }
-            FaultKind::Wipe(_) => sim.take_down(id, DataLoss::WholeDisk),
+            FaultKind::Wipe(_) => {
+                sim.take_down(id, DataLoss::WholeDisk);
+                sim.notify_kernel(id, KernelEvent::Crash);
+            }
             FaultKind::Pause(_) | FaultKind::Busy(_) => sim.pause_host(id),
             FaultKind::Join(_) => sim.hosts[id.index()].down_faults += 1,
             FaultKind::Kill(_) => sim.kill(id),
@@ -202,9 +207,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Kills the process of a node. Unlike after a crash, a limited number of inputs are queued for it until it restarts.
     fn kill(&mut self, id: NodeId) {
         let earlier_crashes = self.faults.crashes.len();
+        if self.hosts[id.index()].down_faults == 0 {
+            self.notify_kernel(id, KernelEvent::Kill(None));
+        }
         self.take_down(id, DataLoss::Nothing);
         self.faults.kills.extend(&self.faults.crashes[earlier_crashes..]);
         self.backlogs.open_queue(id);
+        self.notify_kernel(id, KernelEvent::Wake);
     }
 
     fn pause_host(&mut self, id: NodeId) {

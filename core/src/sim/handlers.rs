@@ -9,6 +9,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
+use crate::node::kernel::KernelEvent;
 use crate::node::{
     self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
     QueuedEffect, RngScope, Source,
@@ -101,6 +102,25 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.active_handler = None;
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects_rare(id, outbox);
+    }
+
+    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one. Returns whether the kernel has consumed the event.
+    ///
+    /// [`KernelEvent::Kill`] gets the running node added.
+    #[inline(always)]
+    pub(super) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
+        let Some(kernel) = N::kernel(&self.config) else { return false };
+        self.begin_input(id, Source::Start);
+        let host = &mut self.hosts[id.index()];
+        let env = self.env.for_handler(id, host.incarnation, Source::Start, self.now);
+        let event = match (event, &mut host.state) {
+            (KernelEvent::Kill(_), NodeState::Up(node)) => KernelEvent::Kill(Some(node)),
+            (event, _) => event,
+        };
+        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let is_consumed = kernel(event, &mut Context::new(&self.config, env, &mut outbox));
+        self.apply_effects_rare(id, outbox);
+        is_consumed
     }
 
     /// Continues a handler whose blocking sync has finished.

@@ -16,6 +16,7 @@ use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
+use crate::node::kernel::KernelEvent;
 use crate::node::wire::{SendFailure, Unsent};
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
@@ -265,15 +266,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return self.queue_input(dst, QueuedInput::Message { src, sent, message });
         }
-        match host.state {
-            NodeState::Up(_) => self.deliver(envelope, message),
-            NodeState::Down(_) => match self.backlogs.queue(dst, CAPACITY) {
-                Some(queue) => queue.push(QueuedInput::Message { src, sent, message }),
-                None => {
-                    let cause = if self.env.members.contains(dst) { Cause::Down } else { Cause::Absent };
-                    self.drop_message(envelope, cause, &message);
-                }
-            },
+        if matches!(host.state, NodeState::Up(_)) {
+            return self.deliver(envelope, message);
+        }
+        let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message));
+        match self.backlogs.queue(dst, CAPACITY).filter(|_| !is_consumed) {
+            Some(queue) => queue.push(QueuedInput::Message { src, sent, message }),
+            None => {
+                let cause = if self.env.members.contains(dst) { Cause::Down } else { Cause::Absent };
+                self.drop_message(envelope, cause, &message);
+            }
         }
     }
 

@@ -1,13 +1,14 @@
 //! Timers of nodes. Timers run on the node's own clock, and are ignored if the node has set them again, cancelled them, or crashed since.
 
 use super::deviations::InputSource;
-use super::host::QueuedInput;
+use super::host::{NodeState, QueuedInput};
 use super::pending::{Alarm, ScheduledEvent};
 use super::timer_storm::SHORT_DELAY;
 use super::{Sim, TraceEvent};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::Span;
+use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
@@ -38,6 +39,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 self.queue_input(id, QueuedInput::Timer { timer, generation });
             }
         } else if host.cold_state_mut().timers.fire(timer, generation) {
+            // Only its kernel sets timers for a node that is down.
+            if N::kernel(&self.config).is_some() && matches!(host.state, NodeState::Down(_)) {
+                self.notify_kernel(id, KernelEvent::Wake);
+                return;
+            }
             if !N::is_tick(&timer) {
                 self.counters.timers += 1;
                 self.record(TraceEvent::Timer(id, &timer), &hash_of(&timer));

@@ -47,7 +47,7 @@ pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
     fields.get("packet_header")?;
     // The part of the type before its colon names the kind of packet.
     Some(match fields.get("type")?.get().trim_matches('"').split_once(':')?.0 {
-        "tcp_ack" | "tcp_accept" | "tcp_close" => PacketKind::TcpControl,
+        "tcp_ack" | "tcp_keepalive" | "tcp_accept" | "tcp_close" => PacketKind::TcpControl,
         _ if fields.contains_key("content") => PacketKind::Decoded,
         _ => PacketKind::Opaque,
     })

@@ -13,7 +13,7 @@ use super::caveat::Caveat;
 use super::gap::{Gap, describe_gaps};
 use super::processor::PinnedCpu;
 use super::stepped_process::ProcessFailure;
-use super::traced::TracedProcess;
+use super::traced::{OrphanedSockets, TracedProcess};
 use super::{Incarnation, ProgramPool, SpawnMode, StartError, StepMode, SteppedProcess};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
@@ -22,6 +22,7 @@ use crate::node::{Call, Context};
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode};
 use crate::process::failures::to_process_end;
+use crate::process::guard::Launch;
 use crate::process::line::{format_line, with_msg_id};
 use crate::process::lock;
 use crate::process::open_requests::{OpenRequests, RequestKind};
@@ -33,6 +34,7 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::{Evidence, Problem};
 
 mod answers;
+mod kernel;
 mod node_io;
 
 /// Sender of timer messages in the lockstep protocol.
@@ -46,6 +48,9 @@ const FIRST_STARTUP_CLIENT: u32 = 1_000_000_000;
 pub struct SharedRunState {
     #[serde(skip)]
     shared: Option<Arc<Mutex<ProgramRunState>>>,
+    /// Whether the sockets of the programs are simulated.
+    #[serde(skip)]
+    pub(in crate::process) has_sockets: bool,
 }
 
 struct ProgramRunState {
@@ -56,6 +61,8 @@ struct ProgramRunState {
     /// The startup state of each node, by index.
     nodes: Vec<NodeStartup>,
     kills: Vec<Fault>,
+    /// The sockets of the nodes whose process has been killed or has exited.
+    orphans: IndexMap<NodeId, OrphanedSockets>,
     /// Whether processes may be forked from templates.
     may_fork: bool,
     /// Caveats of this run, each with the first node that it affected.
@@ -136,6 +143,7 @@ impl SharedRunState {
             nodes: vec![NodeStartup::default(); setup.members.id_count() as usize],
             caveats: Vec::new(),
             gaps: Vec::new(),
+            orphans: IndexMap::default(),
             kills: setup.faults.iter().filter(is_kill).cloned().collect(),
             may_fork: spawn_mode == SpawnMode::Fork,
             log_sink,
@@ -155,7 +163,9 @@ impl SharedRunState {
         if spawn_mode != SpawnMode::None && is_lockstep() {
             pool.fill_idle_pool(setup.members.iter().count());
         }
-        SharedRunState { shared: Some(Arc::new(Mutex::new(shared))) }
+        let has_sockets =
+            matches!(pool.mode.get(), Some(StepMode::Traced { launch: Launch::WithSockets, .. }));
+        SharedRunState { shared: Some(Arc::new(Mutex::new(shared))), has_sockets }
     }
 
     /// Locks the shared state. The lock is never contended, because one thread drives the run.
@@ -238,6 +248,9 @@ impl ProgramRunState {
             fork.map_or_else(|| TracedProcess::spawn(&self.pool.program, *launch, incarnation), Ok)?;
         traced_process.process.stderr_log.assign_to(log);
         traced_process.run_until_reading()?;
+        if let Some(orphans) = self.orphans.swap_remove(&node) {
+            traced_process.adopt(orphans);
+        }
         if self.pool.has_rdrand && self.caveats.is_empty() {
             self.caveats.push((node, Caveat::ProcessorRandom));
         }

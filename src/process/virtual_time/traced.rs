@@ -39,6 +39,7 @@ pub(in crate::process) use filter::trap_environment_calls;
 pub(crate) use filter::trap_socket_calls;
 pub(super) use fork_server::ForkServer;
 pub(super) use memory::{Mapping, read_mappings};
+pub(super) use sockets::OrphanedSockets;
 
 use fork_server::KeepAlive;
 use sockets::SocketTable;
@@ -85,6 +86,20 @@ impl TracedProcess {
 
     pub(super) fn has_started_children(&self) -> bool {
         self.tracer.child_count > 0
+    }
+
+    /// Kills the node's processes, and returns their closed sockets if these are simulated.
+    pub(super) fn into_orphans(mut self) -> Option<OrphanedSockets> {
+        let sockets = self.tracer.sockets.take();
+        drop(self);
+        sockets.map(SocketTable::into_orphans)
+    }
+
+    /// Continues the connections that the node's previous process has left.
+    pub(super) fn adopt(&mut self, orphans: OrphanedSockets) {
+        if let Some(sockets) = &mut self.tracer.sockets {
+            sockets.adopt(orphans);
+        }
     }
 
     /// Returns the gaps that the program has met since the last call.

@@ -5,8 +5,10 @@ use std::convert::Infallible;
 use super::gap::Gap;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput};
 use super::{Incarnation, StartError};
-use crate::base::time::Time;
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
 use crate::process::Program;
+use crate::process::external_node::Body;
 use crate::process::guard::Launch;
 
 /// Stub of a traced process. The type has no values.
@@ -19,6 +21,20 @@ pub(in crate::process) struct TracedProcess {
 /// Stub of the fork server. The type has no values, because no process is forked on such systems.
 #[derive(Debug)]
 pub(super) struct ForkServer(Infallible);
+
+/// Stub of the sockets that a process has left. There are never any.
+#[derive(Debug)]
+pub(super) struct OrphanedSockets;
+
+impl OrphanedSockets {
+    pub(super) fn none(_: NodeId) -> OrphanedSockets {
+        OrphanedSockets
+    }
+
+    pub(super) fn step(&mut self, _: Time, _: Option<&str>) -> (Vec<(NodeId, Body)>, Option<Span>) {
+        (Vec::new(), None)
+    }
+}
 
 impl ForkServer {
     pub(super) fn start(_: &Program, _: Launch) -> Option<ForkServer> {
@@ -60,6 +76,14 @@ impl TracedProcess {
     }
 
     pub(super) fn step(&mut self, _: Time, _: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+        match self.never {}
+    }
+
+    pub(super) fn into_orphans(self) -> Option<OrphanedSockets> {
+        match self.never {}
+    }
+
+    pub(super) fn adopt(&mut self, _: OrphanedSockets) {
         match self.never {}
     }
 

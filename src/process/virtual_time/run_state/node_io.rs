@@ -3,7 +3,7 @@
 use rumormill_core::internal::{LineKind, ProgramError};
 
 use super::{ProgramRunState, SharedRunState, TIMER_SENDER, startup_client};
-use crate::base::id::ClientId;
+use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Span;
 use crate::node::service::parse_request;
 use crate::node::{Call, Context};
@@ -96,7 +96,9 @@ impl ExternalNode {
 
     /// Sends an input to the program, waits until the input is handled, and turns the program's output into effects.
     pub(in crate::process) fn step(&mut self, src: &str, body: &str, ctx: &mut Context<'_, ExternalNode>) {
-        let Some((process, _)) = &mut self.process else { return };
+        let Some((process, _)) = &mut self.process else {
+            return ctx.config().lock().step_kernel((src == PACKET_SENDER).then_some(body), ctx);
+        };
         // The seed is below 2^53, so that no JSON parser rounds it.
         let (me, now, seed) = (ctx.me(), ctx.now(), ctx.rng().next_word() >> 11);
         let host_time = ctx.host_time();
@@ -127,8 +129,10 @@ impl ExternalNode {
             Ok(output) => output,
             Err(failure) => {
                 shared.report_failure(me, host_time, process, failure);
-                self.process = None;
-                return;
+                if let Some((process, _)) = self.process.take() {
+                    shared.close_sockets(me, process);
+                }
+                return shared.step_kernel(None, ctx);
             }
         };
         process.process().stderr_log.end_step();
@@ -143,14 +147,7 @@ impl ExternalNode {
             shared.report_violation(me, host_time, ViolationKind::PrintsBetweenSteps, text);
         }
         lines.iter().for_each(|line| self.handle_line(line, &mut shared, ctx));
-        for (receiver, packet) in packets {
-            shared.sent_bytes += message_bytes(&packet);
-            log_message(shared.log_sink.as_deref(), host_time, LineKind::Sent, me, packet.text.as_bytes());
-            // Drop packets to addresses outside the cluster.
-            if receiver.0 < shared.members.id_count() {
-                ctx.send(receiver, packet);
-            }
-        }
+        shared.send_packets(packets, ctx);
         for caveat in caveats {
             if shared.caveats.iter().all(|(_, known_caveat)| *known_caveat != caveat) {
                 shared.caveats.push((me, caveat));
@@ -225,5 +222,19 @@ impl ExternalNode {
     fn allocate_id(&mut self) -> u64 {
         self.next_id += 1;
         self.next_id
+    }
+}
+
+impl ProgramRunState {
+    pub(super) fn send_packets(&mut self, packets: Vec<(NodeId, Body)>, ctx: &mut Context<'_, ExternalNode>) {
+        for (receiver, packet) in packets {
+            self.sent_bytes += message_bytes(&packet);
+            let text = packet.text.as_bytes();
+            log_message(self.log_sink.as_deref(), ctx.host_time(), LineKind::Sent, ctx.me(), text);
+            // Drop packets to addresses outside the cluster.
+            if receiver.0 < self.members.id_count() {
+                ctx.send(receiver, packet);
+            }
+        }
     }
 }

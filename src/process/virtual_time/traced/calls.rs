@@ -339,6 +339,7 @@ impl Syscall {
     pub(super) fn complete_as_timed_out(&self, memory: &Memory) -> i64 {
         match self.number {
             libc::SYS_futex => (-libc::ETIMEDOUT).into(),
+            libc::SYS_connect => (-libc::EINPROGRESS).into(),
             libc::SYS_select | libc::SYS_pselect6 => {
                 let empty_set = vec![0; (self.arguments[0] as u32).div_ceil(8) as usize];
                 let sets = self.arguments[1..4].iter().filter(|set| **set != 0);

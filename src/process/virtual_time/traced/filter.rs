@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use nix::libc::{SYS_close, SYS_mmap, SYS_write};
+use nix::libc::{SYS_close, SYS_ioctl, SYS_mmap, SYS_write};
 use nix::sys::personality::{self, Persona};
 use rustix::process::{TimeStampCounterReadability, set_time_stamp_counter_readability};
 use seccompiler::SeccompCmpArgLen::{Dword, Qword};
@@ -17,7 +17,7 @@ use super::calls::{
     ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, FILE_SIGNAL_REQUESTS, MAX_WATCHED_FD, PID_CALLS,
 };
 use super::environment::FIRST_VIRTUAL_PID;
-use super::sockets::SOCKET_CALLS;
+use super::sockets::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS};
 use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::caveat::Caveat;
 
@@ -58,15 +58,42 @@ fn install_environment_filter() -> Result<(), seccompiler::Error> {
 /// # Errors
 /// If the system refuses the filter. The program must not run then, because its sockets would be real.
 pub(crate) fn trap_socket_calls() -> io::Result<()> {
-    let rules = SOCKET_CALLS.iter().map(|number| (*number, Vec::new())).collect();
-    install_trap_filter(rules).map_err(io::Error::other)
+    install_socket_filter().map_err(io::Error::other)
+}
+
+fn install_socket_filter() -> Result<(), seccompiler::Error> {
+    let mut rules: BTreeMap<_, _> = SOCKET_CALLS.iter().map(|number| (*number, Vec::new())).collect();
+    for requests in [INTERFACE_IOCTLS].into_iter().chain(QUEUE_IOCTLS.map(|request| request..=request)) {
+        let from = SeccompCondition::new(1, Dword, SeccompCmpOp::Ge, *requests.start())?;
+        let to = SeccompCondition::new(1, Dword, SeccompCmpOp::Le, *requests.end())?;
+        rules.entry(SYS_ioctl).or_default().push(SeccompRule::new(vec![from, to])?);
+    }
+    install_trap_filter(rules)
+}
+
+/// Returns the instructions of a filter that traps write(2) to any file but stdout and stderr, each as one word.
+pub(super) fn encode_write_filter() -> Result<Vec<u64>, seccompiler::Error> {
+    let rule = SeccompRule::new(vec![SeccompCondition::new(0, Dword, SeccompCmpOp::Gt, 2)?])?;
+    let instructions = compile_trap_filter(BTreeMap::from([(SYS_write, vec![rule])]))?.into_iter();
+    Ok(instructions
+        .map(|each| {
+            u64::from(each.code)
+                | u64::from(each.jt) << 16
+                | u64::from(each.jf) << 24
+                | u64::from(each.k) << 32
+        })
+        .collect())
 }
 
 /// Installs a filter that traps the system calls in `rules`: always if a call has no rules, otherwise if its arguments match one.
 fn install_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<(), seccompiler::Error> {
+    apply_filter(&compile_trap_filter(rules)?)
+}
+
+fn compile_trap_filter(rules: BTreeMap<i64, Vec<SeccompRule>>) -> Result<BpfProgram, seccompiler::Error> {
     let filter =
         SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64)?;
-    apply_filter(&BpfProgram::try_from(filter)?)
+    Ok(BpfProgram::try_from(filter)?)
 }
 
 /// Returns a caveat if the process runs without the seccomp filter, or with address space randomization (ASLR).

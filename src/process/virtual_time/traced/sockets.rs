@@ -1,15 +1,13 @@
 //! The UDP and TCP sockets of one node. Their packets are messages of the simulated network.
 //!
 //! Each socket of the program is really one end of a Unix socket pair, and the simulator holds the other end. So `epoll`, `close`, `dup`,
-//! `fork` and stream I/O need no emulation; only calls that contain an address do (`calls`). Datagrams and new connections wait in queues
-//! here. For each of them, one marker byte is written to the pair, which makes the socket readable.
+//! `fork` and stream I/O need no emulation; only calls that concern addresses, options or errors do (`calls`). Datagrams and new
+//! connections wait in queues here. For each of them, one marker byte is written to the pair, which makes the socket readable.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io::{Read as _, Write as _};
+use std::collections::{BTreeSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::os::unix::net::UnixStream;
 
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use nix::libc;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -24,24 +22,34 @@ mod calls;
 mod connections;
 mod content;
 mod datagrams;
+mod interfaces;
 mod names;
+mod netlink;
+mod options;
+mod orphans;
 mod packet;
+mod ports;
+mod socket;
+mod streams;
 mod tcp;
 
 pub(super) use caller::{Caller, duplicate_file};
-pub(super) use calls::{SOCKET_CALLS, SocketOutcome};
+pub(super) use calls::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS, SocketOutcome, may_concern_sockets};
 pub(super) use names::node_address;
+pub(in super::super) use orphans::OrphanedSockets;
 
-use activity::SocketActivity;
-use connections::Connections;
+use activity::{SocketActivity, Written};
+use connections::{Connections, Transition};
 use packet::{Packet, PacketType};
-use tcp::Connection;
+use socket::{Socket, SocketState};
+use tcp::{Connection, Phase};
 
-/// Linux's default range of ephemeral ports.
-const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
-
-/// Distance between a node's first ephemeral ports before and after a restart. It keeps peers from mistaking new connections for old ones.
+/// Distance between a node's first ephemeral ports before and after a restart.
 const PORTS_PER_INCARNATION: u32 = 2_003;
+
+/// Distance between the initial sequence numbers of two connections. It keeps their packets apart if they have the same endpoints.
+const SEQS_PER_CONNECTION: u64 = 1_000_000;
+const SEQS_PER_INCARNATION: u64 = 1_000_000 * SEQS_PER_CONNECTION;
 
 /// Maximum number of datagrams or connections that wait at one socket. Further ones are dropped.
 const MAX_QUEUED_PACKETS: usize = 4_096;
@@ -68,16 +76,17 @@ pub(super) struct SocketTable {
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
     ids_by_name: IndexMap<String, SocketId>,
-    /// The simulator's end of each open socket pair. Excludes TCP connections: each `Connection` owns its end.
-    simulator_ends: BTreeMap<SocketId, UnixStream>,
+    /// The bound sockets that are open and have no TCP connection, each after its port.
+    ports: BTreeSet<(u16, SocketId)>,
     connections: Connections,
     activity: SocketActivity,
-    /// The keys of `simulator_ends` that may have datagrams to send, or may be closed.
-    active_ends: BTreeSet<SocketId>,
+    /// The processes, by their index, whose short writes are trapped.
+    trapped_writers: BTreeSet<u64>,
     /// Number of bytes in the queues of all sockets.
     queued_bytes: usize,
     /// Counter from which ephemeral ports are taken.
     next_port: u32,
+    next_initial_seq: u64,
     /// Packets that `route` has yet to handle, both outgoing and incoming.
     routing_queue: VecDeque<Packet>,
     /// Number of bytes that the program has added to `routing_queue` as datagrams.
@@ -91,43 +100,19 @@ pub(super) struct SocketTable {
     pub(super) gaps: Vec<Gap>,
 }
 
-#[derive(Debug)]
-struct Socket {
-    state: SocketState,
-    local: SocketAddrV4,
-    remote: Option<SocketAddrV4>,
-    /// For a UDP socket, the received datagrams. For a listener, one packet for each connection that awaits accept(2).
-    queue: VecDeque<Packet>,
-    /// The pending errno (SO_ERROR), which the next call reports.
-    error: Option<i32>,
-    /// Values set with setsockopt(2), by `(level, name)`.
-    options: IndexMap<(i32, i32), Vec<u8>>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SocketState {
-    Udp,
-    /// A TCP socket that neither listens nor has a connection.
-    Unconnected,
-    Listening,
-    Connecting,
-    /// The connection is established, but connect(2) has not yet reported that to the program.
-    JustConnected,
-    Connected,
-}
-
 impl SocketTable {
     pub(super) fn new(incarnation: Incarnation) -> SocketTable {
         SocketTable {
             node: incarnation.node,
             sockets: Vec::new(),
             ids_by_name: IndexMap::default(),
-            simulator_ends: BTreeMap::new(),
+            ports: BTreeSet::new(),
             connections: Connections::default(),
             activity: SocketActivity::default(),
-            active_ends: BTreeSet::new(),
+            trapped_writers: BTreeSet::new(),
             queued_bytes: 0,
             next_port: incarnation.restart_count.wrapping_mul(PORTS_PER_INCARNATION),
+            next_initial_seq: u64::from(incarnation.restart_count % 1_000_000) * SEQS_PER_INCARNATION,
             routing_queue: VecDeque::new(),
             unrouted_bytes: 0,
             outgoing: Vec::new(),
@@ -142,27 +127,35 @@ impl SocketTable {
         self.routing_queue.extend(Packet::parse(body));
     }
 
-    /// Moves data between the program's sockets and the network, and retransmits what is due. Returns whether the program may see a change.
+    /// Moves data between the program's sockets and the network, and sends what is due. Returns whether the program may see a change.
     pub(super) fn exchange(&mut self, now: u64) -> bool {
-        let mut has_changed = self.drain_simulator_ends();
+        let mut has_changed = self.follow_program();
         self.unrouted_bytes = 0;
+        self.connections.expire_time_waits(now);
         loop {
             while let Some(packet) = self.routing_queue.pop_front() {
                 has_changed |= self.route(packet, now);
             }
-            has_changed |= self.connections.exchange(now, &mut self.sockets, &mut self.routing_queue);
+            let mut transitions = Vec::new();
+            has_changed |= self.connections.exchange(now, &mut self.routing_queue, &mut transitions);
+            for transition in transitions {
+                match transition {
+                    Transition::Established(id) => self.sockets[id].state = SocketState::Connected,
+                    Transition::Ended(id, connection) => self.sockets[id].end_connection(*connection),
+                }
+            }
             if self.routing_queue.is_empty() {
                 return has_changed;
             }
         }
     }
 
-    /// Returns the time of the next retransmission.
+    /// Returns the time of the next retransmission or keepalive probe.
     pub(super) fn first_deadline(&self) -> Option<u64> {
         self.connections.first_deadline()
     }
 
-    /// Restarts all retransmission timers, after virtual time has been reset to 0.
+    /// Restarts all timers, after virtual time has been reset to 0.
     pub(super) fn reset_time(&mut self) {
         self.connections.reset_time();
     }
@@ -186,50 +179,66 @@ impl SocketTable {
         }
     }
 
-    /// Sends the datagrams that the program has written with write(2), and releases closed sockets. Returns whether any packet was sent.
-    fn drain_simulator_ends(&mut self) -> bool {
-        let count_before = self.routing_queue.len();
-        for id in self.activity.take() {
-            if self.simulator_ends.contains_key(&id) {
-                self.active_ends.insert(id);
-            } else if let Some(remote) = self.sockets[id].remote {
-                self.connections.activate((self.sockets[id].local, remote));
-            }
-        }
-        for id in std::mem::take(&mut self.active_ends) {
-            let Some(mut simulator_end) = self.simulator_ends.remove(&id) else { continue };
-            let events = poll_now(&simulator_end);
-            if let Some(remote) = self.sockets[id].remote.filter(|_| events.contains(PollFlags::IN)) {
-                let mut buffer = vec![0; MAX_PAYLOAD_BYTES];
-                // Clear the ECONNRESET left by a close with unread datagrams; it would fail the first read.
-                _ = simulator_end.take_error();
-                while let Ok(length @ 1..) = simulator_end.read(&mut buffer) {
-                    self.send_datagram(Packet::datagram(
-                        self.sockets[id].local,
-                        remote,
-                        buffer[..length].to_vec(),
-                    ));
+    /// Catches up with what the program has done without a trapped call: writes, reads and closes. Returns whether it may see a change.
+    fn follow_program(&mut self) -> bool {
+        let mut has_changed = false;
+        for (id, events) in self.activity.take() {
+            let Some(simulator_end) = &mut self.sockets[id].simulator_end else {
+                if let Some(simulator_end) =
+                    self.connection_of(id).and_then(|each| each.simulator_end.as_mut())
+                {
+                    simulator_end.record(events);
                 }
-            }
-            if !events.contains(PollFlags::HUP) {
-                self.simulator_ends.insert(id, simulator_end);
                 continue;
-            }
-            // Reset the connections that a closed listener has not accepted.
-            for packet in std::mem::take(&mut self.sockets[id].queue) {
-                self.queued_bytes -= packet.data.len();
-                if packet.kind != PacketType::Udp {
-                    self.connections.remove((packet.to, packet.from));
-                    self.routing_queue.push_back(packet.reply(PacketType::Reset));
+            };
+            simulator_end.record(events);
+            let has_hung_up = simulator_end.has_hung_up();
+            while self.sockets[id].has_datagrams()
+                && let Some(Written::Bytes(data)) =
+                    self.sockets[id].simulator_end.as_mut().map(|end| end.read())
+            {
+                if self.submit_datagram(id, None, data).is_err() {
+                    self.gaps.push(Gap::Named("the error of a write to an unconnected socket"));
                 }
+                has_changed = true;
+            }
+            if has_hung_up {
+                self.close_socket(id);
             }
         }
-        self.routing_queue.len() > count_before
+        has_changed
     }
 
-    /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether it was for this node.
+    /// Releases a socket that has no connection. Resets the connections that a listener has not accepted.
+    fn close_socket(&mut self, id: SocketId) {
+        self.release_port(id);
+        self.sockets[id].simulator_end = None;
+        for packet in std::mem::take(&mut self.sockets[id].queue) {
+            self.queued_bytes -= packet.data.len();
+            if self.is_in_backlog(&packet)
+                && let Some(connection) = self.connections.activate((packet.to, packet.from))
+            {
+                connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+            }
+        }
+    }
+
+    /// Returns the TCP connection of a socket, and includes it in the next exchange.
+    fn connection_of(&mut self, id: SocketId) -> Option<&mut Connection> {
+        let Socket { local, remote, .. } = self.sockets[id];
+        self.connections.activate((local, remote?)).filter(|connection| connection.socket == Some(id))
+    }
+
+    /// Returns whether an entry in the queue of a listener still has its connection.
+    fn is_in_backlog(&self, entry: &Packet) -> bool {
+        let connection =
+            self.connections.get((entry.to, entry.from)).filter(|_| entry.kind == PacketType::Ack);
+        connection.is_some_and(|connection| connection.initial_seq == entry.seq)
+    }
+
+    /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
-        if packet.kind == PacketType::Udp && packet.to.port() == names::DNS_PORT {
+        if packet.is_datagram() && packet.to.port() == names::DNS_PORT {
             let answer = names::answer_query(&packet.data);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
@@ -243,81 +252,90 @@ impl SocketTable {
             }
             return false;
         }
-        let endpoints = (packet.to, packet.from);
-        let state = if packet.kind == PacketType::Udp { SocketState::Udp } else { SocketState::Listening };
-        let receiver = self.simulator_ends.keys().copied().find(|id| {
-            let socket = &self.sockets[*id];
-            socket.state == state
-                && addresses_overlap(socket.local, packet.to)
-                && socket.remote.is_none_or(|remote| remote == packet.from)
-                && socket.queue.len() < MAX_QUEUED_PACKETS
-                && (state != SocketState::Udp || self.queued_bytes + packet.data.len() <= MAX_QUEUED_BYTES)
-        });
-        match (packet.kind, self.connections.activate(endpoints), receiver) {
-            (PacketType::Udp, _, Some(id)) => self.enqueue(id, packet),
-            (PacketType::Udp, _, None) | (PacketType::Ack | PacketType::Reset, None, _) => {}
-            (_, Some(connection), _) => {
-                let was_established = connection.is_established;
-                let accept_queue_entry = Packet { data: Vec::new(), ..packet };
-                connection.receive(packet, now, &mut self.routing_queue);
-                // An incoming connection has no socket yet. When its handshake completes, it waits at the listener for accept(2).
-                if connection.socket.is_none() && connection.is_established && !was_established {
-                    match receiver {
-                        Some(id) => self.enqueue(id, accept_queue_entry),
-                        None => connection.reset(&mut self.routing_queue),
-                    }
-                }
-            }
-            (PacketType::Open, None, Some(_)) => {
-                let connection = Connection::new(endpoints, PacketType::Accept, now, &mut self.routing_queue);
-                self.connections.insert(endpoints, connection);
-            }
-            // The local program has closed the connection first, and has nothing left to send.
-            (PacketType::Close, None, _) => self.routing_queue.push_back(packet.reply(PacketType::Ack)),
-            (PacketType::Open | PacketType::Accept | PacketType::Data, None, _) => {
-                self.routing_queue.push_back(packet.reply(PacketType::Reset))
-            }
+        if packet.is_datagram() || packet.kind == PacketType::Unreachable {
+            self.receive_datagram(packet)
+        } else {
+            self.receive_segment(packet, now)
         }
+    }
+
+    fn receive_datagram(&mut self, packet: Packet) -> bool {
+        match (packet.kind, self.find_receiver(SocketState::Udp, (packet.to, packet.from))) {
+            (PacketType::Unreachable, Some(id)) if self.sockets[id].remote.is_some() => {
+                self.sockets[id].error = Some(libc::ECONNREFUSED);
+                self.sockets[id].make_readable();
+                true
+            }
+            (PacketType::Udp | PacketType::ConnectedUdp, Some(id)) => self.enqueue(id, packet),
+            (PacketType::ConnectedUdp, None) => {
+                let error = Packet::datagram(packet.to, packet.from, Vec::new());
+                self.routing_queue.push_back(Packet { kind: PacketType::Unreachable, ..error });
+                false
+            }
+            _ => false,
+        }
+    }
+
+    fn receive_segment(&mut self, packet: Packet, now: u64) -> bool {
+        let endpoints = (packet.to, packet.from);
+        if let Some(connection) = self.connections.activate(endpoints) {
+            let is_passive = connection.phase == Phase::Accepting && connection.socket.is_none();
+            connection.receive(packet, now, &mut self.routing_queue);
+            let has_completed_handshake = is_passive && connection.phase == Phase::Established;
+            let initial_seq = connection.initial_seq;
+            return has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
+        }
+        if self.connections.receive_in_time_wait(&packet, &mut self.routing_queue) {
+            return false;
+        }
+        match (packet.kind, self.find_receiver(SocketState::Listening, endpoints)) {
+            (PacketType::Reset, _) => {}
+            // The peer will try again.
+            (PacketType::Open, Some(id)) if self.sockets[id].queue.len() > self.sockets[id].backlog => {}
+            (PacketType::Open, Some(id)) => {
+                let connection = self.open_connection(id, endpoints, Some(&packet));
+                self.connections.insert(connection);
+            }
+            _ => self.routing_queue.push_back(packet.to_reset()),
+        }
+        false
+    }
+
+    /// Begins a handshake with the options of a socket, or answers `peer_open`.
+    fn open_connection(
+        &mut self,
+        id: SocketId,
+        endpoints: Endpoints,
+        peer_open: Option<&Packet>,
+    ) -> Connection {
+        let (settings, initial_seq) = (self.sockets[id].options.to_tcp_settings(), self.next_initial_seq);
+        self.next_initial_seq += SEQS_PER_CONNECTION;
+        Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
+    }
+
+    /// Lets a new connection wait for accept(2), or resets it if its listener is gone. Returns whether it waits.
+    fn add_to_backlog(&mut self, endpoints: Endpoints, initial_seq: u64) -> bool {
+        let (to, from) = endpoints;
+        let entry = Packet { kind: PacketType::Ack, from, to, seq: initial_seq, ack: 0, data: Vec::new() };
+        let is_queued =
+            self.find_receiver(SocketState::Listening, endpoints).is_some_and(|id| self.enqueue(id, entry));
+        if !is_queued && let Some(connection) = self.connections.activate(endpoints) {
+            connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+        }
+        is_queued
+    }
+
+    /// Queues a packet at a socket, and makes the socket readable. Returns false if there is no room.
+    fn enqueue(&mut self, id: SocketId, packet: Packet) -> bool {
+        let socket = &mut self.sockets[id];
+        if socket.queue.len() >= MAX_QUEUED_PACKETS
+            || self.queued_bytes + packet.data.len() > MAX_QUEUED_BYTES
+        {
+            return false;
+        }
+        self.queued_bytes += packet.data.len();
+        socket.queue.push_back(packet);
+        socket.make_readable();
         true
     }
-
-    /// Queues a packet at a socket, and makes the socket readable.
-    fn enqueue(&mut self, id: SocketId, packet: Packet) {
-        self.queued_bytes += packet.data.len();
-        self.sockets[id].queue.push_back(packet);
-        // One marker byte makes the socket readable. If the write fails on a full buffer, the socket is readable anyway.
-        _ = (&self.simulator_ends[&id]).write(&[0]);
-    }
-
-    fn is_local(&self, ip: Ipv4Addr) -> bool {
-        ip.is_loopback() || ip == node_address(self.node)
-    }
-}
-
-impl Socket {
-    /// Updates the socket's error and state from the state of its TCP connection.
-    fn update(&mut self, connection: &Connection) {
-        self.error = connection.error;
-        if self.state == SocketState::Connecting && connection.is_established {
-            self.state = SocketState::JustConnected;
-        } else if self.state == SocketState::Connecting && connection.has_ended {
-            (self.state, self.remote) = (SocketState::Unconnected, None);
-        }
-    }
-
-    fn option(&self, level: i32, name: i32) -> Option<&[u8]> {
-        self.options.get(&(level, name)).map(Vec::as_slice)
-    }
-}
-
-/// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
-fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
-    a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
-}
-
-/// Polls a socket without blocking, and returns its events (`IN`, `OUT`, `HUP`).
-fn poll_now(simulator_end: &UnixStream) -> PollFlags {
-    let mut files = [PollFd::new(simulator_end, PollFlags::IN | PollFlags::OUT)];
-    _ = poll(&mut files, Some(&Timespec::default()));
-    files[0].revents()
 }

@@ -26,6 +26,7 @@ mod blocking;
 mod deadlines;
 mod events;
 mod readiness;
+mod socket_calls;
 mod syscalls;
 
 /// The tracer of a node's process and its descendants.

@@ -1,19 +1,23 @@
-//! Finds the sockets that the program has written to or closed, without polling each of them.
+//! The simulator's ends of the socket pairs, and what the program has done at the other ends.
+//!
+//! The plain version polls each end whenever the program is idle. One epoll instance reports all changes in a single system call.
 
-use std::io;
+use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::mem::MaybeUninit;
+use std::net::Shutdown;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
 use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
+use rustix::io::ioctl_fionread;
 
-use super::SocketId;
+use super::{MAX_PAYLOAD_BYTES, SocketId};
 
 /// Number of events that one system call returns at most.
 const EVENTS_PER_CALL: usize = 64;
 
-/// An edge-triggered epoll instance over the simulator's ends of the socket pairs. Closing an end removes it.
+/// An edge-triggered epoll instance over the simulator's ends. Closing an end removes it.
 #[derive(Debug, Default)]
 pub(super) struct SocketActivity {
     /// `None` until the program opens a socket.
@@ -21,25 +25,136 @@ pub(super) struct SocketActivity {
 }
 
 impl SocketActivity {
-    pub(super) fn watch(&mut self, id: SocketId, simulator_end: &UnixStream) -> io::Result<()> {
+    pub(super) fn watch(&mut self, id: SocketId, stream: UnixStream) -> io::Result<SimulatorEnd> {
         let epoll = match &self.epoll {
             Some(epoll) => epoll,
             None => self.epoll.insert(epoll::create(CreateFlags::CLOEXEC)?),
         };
-        Ok(epoll::add(epoll, simulator_end, EventData::new_u64(id as u64), EventFlags::IN | EventFlags::ET)?)
+        let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
+        epoll::add(epoll, &stream, EventData::new_u64(id as u64), interest)?;
+        Ok(SimulatorEnd { stream, events: EventFlags::OUT, padding_bytes: 0 })
     }
 
-    /// Returns the sockets with activity since the last call, in no fixed order.
-    pub(super) fn take(&self) -> Vec<SocketId> {
-        let (mut ids, mut buffer) = (Vec::new(), [MaybeUninit::uninit(); EVENTS_PER_CALL]);
-        let Some(epoll) = &self.epoll else { return ids };
+    /// Returns the sockets with activity since the last call, ordered by id.
+    pub(super) fn take(&self) -> Vec<(SocketId, EventFlags)> {
+        let (mut changes, mut buffer) = (Vec::new(), [MaybeUninit::uninit(); EVENTS_PER_CALL]);
+        let Some(epoll) = &self.epoll else { return changes };
         // With a timeout of zero, no signal can interrupt the call.
         while let Ok((events, _)) = epoll::wait(epoll, &mut buffer, Some(&Timespec::default())) {
-            ids.extend(events.iter().map(|event| { event.data }.u64() as SocketId));
+            changes.extend(events.iter().map(|event| ({ event.data }.u64() as SocketId, event.flags)));
             if events.len() < EVENTS_PER_CALL {
                 break;
             }
         }
-        ids
+        changes.sort_by_key(|(id, _)| *id);
+        changes
+    }
+}
+
+/// The simulator's end of a socket pair. It never blocks, and makes no call that the last events show to be futile.
+#[derive(Debug)]
+pub(super) struct SimulatorEnd {
+    stream: UnixStream,
+    /// The events that epoll has reported, without those that reads and writes have used up since.
+    events: EventFlags,
+    /// Number of bytes that [`pad`](SimulatorEnd::pad) has left to discard.
+    padding_bytes: usize,
+}
+
+/// The result of [`SimulatorEnd::read`].
+#[derive(Debug)]
+pub(super) enum Written {
+    Bytes(Vec<u8>),
+    Nothing,
+    /// The program will write no more.
+    End,
+}
+
+impl SimulatorEnd {
+    pub(super) fn record(&mut self, events: EventFlags) {
+        self.events |= events;
+    }
+
+    /// Returns whether the program has closed its end, or both directions are shut down.
+    pub(super) fn has_hung_up(&self) -> bool {
+        self.events.contains(EventFlags::HUP)
+    }
+
+    /// Returns whether the program has closed its end without reading all that was written to it.
+    pub(super) fn has_left_data_unread(&self) -> bool {
+        self.events.contains(EventFlags::ERR)
+    }
+
+    /// Returns the number of bytes that the program has written, and that have not been read.
+    pub(super) fn unread_bytes(&self) -> usize {
+        (ioctl_fionread(&self.stream).unwrap_or(0) as usize).saturating_sub(self.padding_bytes)
+    }
+
+    /// Reads the next datagram, or at most [`MAX_PAYLOAD_BYTES`] of a stream.
+    pub(super) fn read(&mut self) -> Written {
+        while self.events.contains(EventFlags::IN) {
+            let mut buffer = vec![0; MAX_PAYLOAD_BYTES];
+            match self.stream.read(&mut buffer) {
+                Ok(0) => return Written::End,
+                Ok(count) => return Written::Bytes(buffer[..count].to_vec()),
+                // A close with unread data fails one read.
+                Err(error) if error.kind() == ErrorKind::ConnectionReset => {}
+                Err(_) if self.has_hung_up() => return Written::End,
+                Err(_) => self.events.remove(EventFlags::IN),
+            }
+        }
+        Written::Nothing
+    }
+
+    /// Writes as much as fits, and returns the number of bytes. Data for a program that has shut down reading counts as written.
+    pub(super) fn write(&mut self, data: &[u8]) -> usize {
+        if !self.events.contains(EventFlags::OUT) {
+            return 0;
+        }
+        let count = match self.stream.write(data) {
+            Ok(count) => count,
+            Err(error) if error.kind() == ErrorKind::WouldBlock => 0,
+            Err(_) => data.len(),
+        };
+        self.events.set(EventFlags::OUT, count == data.len());
+        count
+    }
+
+    /// Makes the program's end readable with one marker byte. If the buffer is full, the end is readable anyway.
+    pub(super) fn write_marker(&self) {
+        _ = (&self.stream).write(&[0]);
+    }
+
+    /// Lets the program read the end of the stream, after the data that has been written.
+    pub(super) fn finish_writing(&self) {
+        _ = self.stream.shutdown(Shutdown::Write);
+    }
+
+    /// Fills the send buffer of `program_end`, which must not block, so that the program cannot write. Earlier writes become padding, too.
+    pub(super) fn pad(&mut self, mut program_end: &UnixStream) {
+        static PADDING: [u8; 1 << 18] = [0; 1 << 18];
+        while program_end.write(&PADDING).is_ok() {}
+        self.padding_bytes += self.unread_bytes();
+    }
+
+    /// Lets the program write again after [`pad`](SimulatorEnd::pad). Returns whether there was padding.
+    pub(super) fn discard_padding(&mut self) -> bool {
+        let count = std::mem::take(&mut self.padding_bytes);
+        count > 0 && self.stream.read_exact(&mut vec![0; count]).is_ok()
+    }
+
+    /// Closes the end with unread data, which makes the kernel report POLLERR at the program's end.
+    pub(super) fn close_with_error(self, program_end: Option<UnixStream>) {
+        // The write cannot block, because the buffer is empty.
+        if let Some(mut program_end) = program_end.filter(|_| self.padding_bytes + self.unread_bytes() == 0) {
+            _ = program_end.write(&[0]);
+        }
+    }
+}
+
+impl Drop for SimulatorEnd {
+    fn drop(&mut self) {
+        // Closing alone may take effect late: a process that another run is just starting has a copy of the descriptor until its exec.
+        _ = self.stream.shutdown(Shutdown::Both);
     }
 }

@@ -1,90 +1,217 @@
-//! The calls that send and receive datagrams. The simulator copies the data from and to the program's memory.
+//! The calls on UDP and netlink sockets. The simulator copies the datagrams from and to the program's memory.
 
 use std::io;
 use std::mem::offset_of;
+use std::net::{Shutdown, SocketAddrV4};
 
 use nix::libc::{self, mmsghdr, msghdr};
 
-use super::caller::{Caller, fail};
-use super::packet::Packet;
-use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable};
+use super::caller::{Caller, MessageLayout, encode_address, fail};
+use super::calls::{encode_netlink_address, netlink_port};
+use super::interfaces::interface_for;
+use super::names::DNS_PORT;
+use super::netlink::answer_requests;
+use super::packet::{Packet, PacketType};
+use super::socket::SocketState;
+use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};
+use crate::process::virtual_time::gap::Gap;
 
 /// Maximum number of datagrams in one call, as on Linux.
 const MAX_BATCH_DATAGRAMS: u32 = 1_024;
 
-/// The pointers that a send or receive call passes for one datagram. 0 means absent.
-struct DatagramLayout {
-    /// The address and the length of each buffer.
-    buffers: Vec<[u64; 2]>,
-    /// The address of the peer's `struct sockaddr`.
-    peer: u64,
-    /// For a receive call, the address at which it stores the length of that `sockaddr`.
-    peer_length: u64,
-    /// The address of the `struct msghdr`.
-    header: u64,
-}
-
 impl SocketTable {
-    /// Emulates sendto(2), sendmsg(2) and sendmmsg(2) on a UDP socket.
+    /// Emulates connect(2) on a UDP socket, which only stores the peer.
+    pub(super) fn connect_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let [_, address, length, ..] = caller.call.arguments;
+        let remote = caller.read_address(address, length)?;
+        // What the program has written so far goes to the previous peer.
+        self.follow_program();
+        let Some(remote) = remote else {
+            self.set_local_address(id, self.sockets[id].bound);
+            self.sockets[id].remote = None;
+            return Ok(());
+        };
+        self.set_local_address(
+            id,
+            SocketAddrV4::new(*self.sockets[id].bound.ip(), self.sockets[id].local.port()),
+        );
+        let (local, remote) = self.find_route(id, remote)?;
+        (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
+        // The pair would lose empty datagrams, limit bursts and hide errors. None of that matters to the name server.
+        if remote.port() != DNS_PORT {
+            self.trap_short_writes(caller);
+        }
+        Ok(())
+    }
+
+    /// Emulates shutdown(2) on a UDP socket. It takes effect even if it fails because the socket is not connected.
+    pub(super) fn shut_down_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let (how, socket) = (caller.shutdown_direction()?, &mut self.sockets[id]);
+        socket.has_shut_down_writing |= how != Shutdown::Read;
+        if how != Shutdown::Write {
+            socket.has_shut_down_reading = true;
+            caller.program_end()?.shutdown(Shutdown::Read)?;
+        }
+        if socket.remote.is_some() { Ok(()) } else { fail(libc::ENOTCONN) }
+    }
+
+    /// Emulates the calls that write to a UDP or netlink socket.
     pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        if caller.call.number == libc::SYS_sendfile {
+            return Ok(SocketOutcome::PassThrough(None));
+        }
+        if caller.message_flags() & libc::MSG_OOB != 0 {
+            return fail(libc::EOPNOTSUPP);
+        }
+        if caller.message_flags() & libc::MSG_MORE != 0 {
+            self.gaps.push(Gap::Named("MSG_MORE on UDP"));
+        }
         let mut result = 0;
         for index in 0..caller.batch_size() {
-            let layout = caller.decode_layout(index)?;
-            let explicit_peer = if layout.peer == 0 { None } else { caller.read_address(layout.peer)? };
-            let Some(remote) = explicit_peer.or(self.sockets[id].remote) else {
-                return fail(libc::EDESTADDRREQ);
-            };
-            let mut data = Vec::new();
-            for [address, length] in &layout.buffers {
-                if *length as usize > MAX_PAYLOAD_BYTES - data.len() {
-                    return fail(libc::EMSGSIZE);
-                }
-                data.extend(caller.read(*address, *length as usize)?);
+            match self.send_message(id, caller, index) {
+                Ok(count) => result = count,
+                Err(error) if index == 0 => return Err(error),
+                Err(_) => break,
             }
-            let (from, to) = self.find_route(id, remote)?;
-            result = caller.record_length(index, &layout, data.len())?;
-            self.send_datagram(Packet::datagram(from, to, data));
         }
         Ok(SocketOutcome::Returns(result))
     }
 
-    /// Emulates read(2), recvfrom(2), recvmsg(2) and recvmmsg(2) on a UDP socket.
+    /// Sends the datagram at position `index` of a call. Returns the call's result so far.
+    fn send_message(&mut self, id: SocketId, caller: &Caller<'_>, index: u64) -> io::Result<i64> {
+        let layout = caller.decode_message(index)?;
+        let has_peer = layout.peer != 0 && self.sockets[id].state == SocketState::Udp;
+        let peer = if has_peer { caller.read_address(layout.peer, layout.peer_bytes)? } else { None };
+        if layout.capacity() > MAX_PAYLOAD_BYTES as u64 {
+            return fail(libc::EMSGSIZE);
+        }
+        if layout.control_bytes > 0 {
+            self.gaps.push(Gap::Named("control messages in sendmsg"));
+        }
+        self.sockets[id].check_error(caller)?;
+        let mut data = Vec::new();
+        for [address, length] in &layout.buffers {
+            data.extend(caller.read(*address, *length as usize)?);
+        }
+        let length = data.len();
+        self.submit_datagram(id, peer, data)?;
+        caller.record_length(index, &layout, length)
+    }
+
+    /// Sends a datagram to `peer`, or else to the peer that the socket is connected to.
+    pub(super) fn submit_datagram(
+        &mut self,
+        id: SocketId,
+        peer: Option<SocketAddrV4>,
+        data: Vec<u8>,
+    ) -> io::Result<()> {
+        let socket = &self.sockets[id];
+        if socket.state == SocketState::Netlink {
+            for answer in answer_requests(self.node, netlink_port(id), &data) {
+                self.enqueue(id, Packet::datagram(UNBOUND, UNBOUND, answer));
+            }
+            return Ok(());
+        }
+        let Some(remote) = peer.or(socket.remote) else { return fail(libc::EDESTADDRREQ) };
+        if peer.is_some_and(|peer| peer.port() == 0) {
+            return fail(libc::EINVAL);
+        }
+        if socket.has_shut_down_writing {
+            return fail(libc::EPIPE);
+        }
+        if remote.port() != DNS_PORT && socket.options.is_set(libc::IPPROTO_IP, libc::IP_RECVERR) {
+            self.gaps.push(Gap::Named("IP_RECVERR"));
+        }
+        let kind = if socket.remote == Some(remote) { PacketType::ConnectedUdp } else { PacketType::Udp };
+        let (from, to) = self.find_route(id, remote)?;
+        self.send_datagram(Packet { kind, ..Packet::datagram(from, to, data) });
+        Ok(())
+    }
+
+    /// Emulates the calls that read from a UDP or netlink socket.
     pub(super) fn receive_datagrams(
         &mut self,
         id: SocketId,
         caller: &Caller<'_>,
     ) -> io::Result<SocketOutcome> {
-        let (socket, flags) = (&mut self.sockets[id], caller.receive_flags());
-        if flags & libc::MSG_ERRQUEUE != 0 || (flags & libc::MSG_DONTWAIT != 0 && socket.queue.is_empty()) {
+        let flags = caller.message_flags();
+        if flags & libc::MSG_ERRQUEUE != 0 {
             return fail(libc::EAGAIN);
         }
-        let mut result = None;
+        if self.sockets[id].state == SocketState::Netlink {
+            // The kernel answers during the request, which may have been a short write.
+            self.follow_program();
+        }
+        let socket = &mut self.sockets[id];
+        socket.check_error(caller)?;
+        if socket.queue.is_empty() {
+            let is_at_end = socket.has_shut_down_reading && caller.may_wait();
+            return if is_at_end {
+                Ok(SocketOutcome::Returns(0))
+            } else {
+                socket.wait(libc::SO_RCVTIMEO, caller)
+            };
+        }
+        if (socket.queue.len() as u64) < caller.batch_size()
+            && flags & libc::MSG_WAITFORONE == 0
+            && caller.may_wait()
+        {
+            self.gaps.push(Gap::Named("the wait of recvmmsg for a full batch"));
+        }
+        let mut result = 0;
         for index in 0..caller.batch_size() {
+            let (layout, socket) = (caller.decode_message(index)?, &mut self.sockets[id]);
             let is_consuming = flags & libc::MSG_PEEK == 0;
             let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
-            let Some(Packet { from, data, .. }) = packet else { break };
+            let Some(packet) = packet else { break };
             if is_consuming {
-                self.queued_bytes -= data.len();
+                self.queued_bytes -= packet.data.len();
             }
-            let (layout, mut unread_data) = (caller.decode_layout(index)?, &data[..]);
-            for [address, capacity] in &layout.buffers {
-                let chunk;
-                (chunk, unread_data) = unread_data.split_at(unread_data.len().min(*capacity as usize));
-                caller.write(*address, chunk)?;
-            }
-            caller.write_address(layout.peer, layout.peer_length, from)?;
-            if layout.header != 0 {
-                let result_flags = if unread_data.is_empty() { 0 } else { libc::MSG_TRUNC };
-                // Report that there are no control messages, and whether the datagram was truncated.
-                caller.write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &[0; 8])?;
-                let flags_address = layout.header + offset_of!(msghdr, msg_flags) as u64;
-                caller.write(flags_address, &result_flags.to_le_bytes())?;
-            }
-            let copied_length = data.len() - unread_data.len();
-            let length = if flags & libc::MSG_TRUNC == 0 { copied_length } else { data.len() };
-            result = Some(caller.record_length(index, &layout, length)?);
+            let copied_length = self.copy_datagram(id, &packet, &layout, caller)?;
+            let length = if flags & libc::MSG_TRUNC == 0 { copied_length } else { packet.data.len() };
+            result = caller.record_length(index, &layout, length)?;
         }
-        result.map_or_else(|| socket.wait_for_queue(caller), |result| Ok(SocketOutcome::Returns(result)))
+        Ok(SocketOutcome::Returns(result))
+    }
+
+    /// Writes a datagram to the program's memory, with its sender, its control messages and its flags. Returns the bytes that fit.
+    fn copy_datagram(
+        &self,
+        id: SocketId,
+        packet: &Packet,
+        layout: &MessageLayout,
+        caller: &Caller<'_>,
+    ) -> io::Result<usize> {
+        let socket = &self.sockets[id];
+        let copied_length = caller.scatter(&layout.buffers, &packet.data)?;
+        let sender = if socket.state == SocketState::Udp {
+            encode_address(packet.from)
+        } else {
+            encode_netlink_address(0)
+        };
+        caller.write_sized(layout.peer, layout.peer_length, &sender)?;
+        if layout.header == 0 {
+            return Ok(copied_length);
+        }
+        let mut flags = if copied_length < packet.data.len() { libc::MSG_TRUNC } else { 0 };
+        let mut control = Vec::new();
+        if socket.options.is_set(libc::IPPROTO_IP, libc::IP_PKTINFO) {
+            // A `struct cmsghdr`, then a `struct in_pktinfo`.
+            let length = size_of::<libc::cmsghdr>() + size_of::<libc::in_pktinfo>();
+            let (index, ip) = (interface_for(self.node, *packet.to.ip()).index, packet.to.ip().octets());
+            let kind = [libc::IPPROTO_IP, libc::IP_PKTINFO].map(i32::to_le_bytes).concat();
+            if layout.control_bytes >= length as u64 {
+                control = [&length.to_le_bytes()[..], &kind, &index.to_le_bytes(), &ip, &ip].concat();
+                control.resize(length.next_multiple_of(8).min(layout.control_bytes as usize), 0);
+            } else {
+                flags |= libc::MSG_CTRUNC;
+            }
+        }
+        caller.write(layout.control, &control)?;
+        caller
+            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control.len().to_le_bytes())?;
+        caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
+        Ok(copied_length)
     }
 }
 
@@ -97,39 +224,8 @@ impl Caller<'_> {
         if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH_DATAGRAMS).into() } else { 1 }
     }
 
-    fn receive_flags(&self) -> i32 {
-        match self.call.number {
-            libc::SYS_recvmsg => self.call.arguments[2] as i32,
-            libc::SYS_recvfrom | libc::SYS_recvmmsg => self.call.arguments[3] as i32,
-            _ => 0,
-        }
-    }
-
-    /// Decodes the call's pointers for one datagram. `index` is its position in a sendmmsg(2) or recvmmsg(2) batch, and otherwise 0.
-    fn decode_layout(&self, index: u64) -> io::Result<DatagramLayout> {
-        let memory = &self.environment.memory;
-        let [_, address, length, _, peer, peer_length] = self.call.arguments;
-        let plain = DatagramLayout { buffers: vec![[address, length]], peer: 0, peer_length: 0, header: 0 };
-        match self.call.number {
-            libc::SYS_read => Ok(plain),
-            libc::SYS_readv => Ok(DatagramLayout { buffers: memory.read_buffers(address, length)?, ..plain }),
-            libc::SYS_sendto | libc::SYS_recvfrom => Ok(DatagramLayout { peer, peer_length, ..plain }),
-            // The remaining reads take a file offset, which a socket does not have.
-            _ if self.call.is_read() => fail(libc::ESPIPE),
-            _ => {
-                let header = address + index * size_of::<mmsghdr>() as u64;
-                let [peer, _, buffers, count] = memory.read_words(header, 4)?[..] else {
-                    return fail(libc::EFAULT);
-                };
-                let peer_length = header + offset_of!(msghdr, msg_namelen) as u64;
-                let buffers = memory.read_buffers(buffers, count)?;
-                Ok(DatagramLayout { buffers, peer, peer_length, header })
-            }
-        }
-    }
-
     /// Returns the call's result so far: `length`, or for a batch call the number of datagrams. A batch stores `length` in `msg_len`.
-    fn record_length(&self, index: u64, layout: &DatagramLayout, length: usize) -> io::Result<i64> {
+    fn record_length(&self, index: u64, layout: &MessageLayout, length: usize) -> io::Result<i64> {
         if !self.is_batch() {
             return Ok(length as i64);
         }

@@ -24,24 +24,35 @@ pub(super) struct Packet {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PacketType {
     Udp,
+    /// A datagram from a connected socket. Only such a socket notices `Unreachable`, so only this type is answered with it.
+    ConnectedUdp,
+    /// ICMP's "port unreachable".
+    Unreachable,
     Open,
     Accept,
     Data,
     Ack,
+    Keepalive,
     Close,
     Reset,
 }
 
 /// The name of each type, in the order of the variants.
-const TYPE_NAMES: [(PacketType, &str); 7] = [
+const TYPE_NAMES: [(PacketType, &str); 10] = [
     (PacketType::Udp, "udp"),
+    (PacketType::ConnectedUdp, "udp"),
+    (PacketType::Unreachable, "udp_refused"),
     (PacketType::Open, "tcp_open"),
     (PacketType::Accept, "tcp_accept"),
     (PacketType::Data, "tcp"),
     (PacketType::Ack, "tcp_ack"),
+    (PacketType::Keepalive, "tcp_keepalive"),
     (PacketType::Close, "tcp_close"),
     (PacketType::Reset, "tcp_reset"),
 ];
+
+/// Ends the header of a [`PacketType::ConnectedUdp`].
+const CONNECTED_SUFFIX: &str = " connected";
 
 /// Combined length of the IPv4 and UDP headers.
 const UDP_HEADER_BYTES: u32 = 28;
@@ -70,16 +81,22 @@ impl Packet {
         Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
     }
 
-    /// Builds an empty reply that acknowledges this packet, for use when no connection exists.
-    pub(super) fn reply(&self, kind: PacketType) -> Packet {
-        Packet { kind, from: self.to, to: self.from, seq: 0, ack: self.seq + 1, data: Vec::new() }
+    pub(super) fn is_datagram(&self) -> bool {
+        matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp)
+    }
+
+    /// Returns the reset that answers a segment which belongs to no connection.
+    pub(super) fn to_reset(&self) -> Packet {
+        let (from, to) = (self.to, self.from);
+        Packet { kind: PacketType::Reset, from, to, seq: self.ack, ack: self.seq + 1, data: Vec::new() }
     }
 
     pub(super) fn to_body(&self) -> Body {
         let Packet { kind, from, to, seq, ack, data } = self;
-        let (packet_header, header_bytes) = match *kind == PacketType::Udp {
-            true => (format!("{from} > {to}"), UDP_HEADER_BYTES),
-            false => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
+        let (packet_header, header_bytes) = match kind {
+            PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
+            PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
+            _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
         };
         let text = content::as_text(data);
         let body = PacketBody {
@@ -99,6 +116,7 @@ impl Packet {
         let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
         let (name, _) = name.split_once(':')?;
         let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
+        let kind = if packet_header.ends_with(CONNECTED_SUFFIX) { PacketType::ConnectedUdp } else { kind };
         // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
         let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
@@ -116,9 +134,9 @@ mod tests {
     #[test]
     fn every_packet_round_trips_through_its_message_body() {
         let (from, to) = ("10.0.0.1:40000".parse().unwrap(), "10.0.1.1:80".parse().unwrap());
-        for (kind, _) in TYPE_NAMES {
+        for (kind, name) in TYPE_NAMES {
             for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
-                let (seq, ack) = if kind == PacketType::Udp { (0, 0) } else { (3, 5) };
+                let (seq, ack) = if name.starts_with("udp") { (0, 0) } else { (3, 5) };
                 let packet = Packet { kind, from, to, seq, ack, data: data.to_vec() };
                 assert_eq!(Packet::parse(&packet.to_body().text), Some(packet));
             }

@@ -54,7 +54,7 @@ impl Ptracer {
         match (self.first_timer(), self.scheduler.first_deadline()) {
             (Some((deadline, _, pid, timer)), _) if deadline == due => self.fire_timer(pid, timer),
             (_, Some((deadline, id))) if deadline == due => self.scheduler.wake(id, Action::TimeOut),
-            // A TCP retransmission is due. `SocketTable::exchange` sends it once the node is idle.
+            // A TCP retransmission or probe is due. `SocketTable::exchange` sends it once the node is idle.
             _ => {}
         }
         true

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use nix::libc::{SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait};
+use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait};
 
 use super::super::calls::Syscall;
 use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
@@ -41,6 +41,7 @@ impl Ptracer {
             TraceStop::Interrupted => Action::Continue,
             TraceStop::Signal(SIGSTOP) => self.handle_watchdog(id),
             TraceStop::Signal(SIGSEGV) if self.environment(id).emulate_rdtsc(tracee) => Action::Continue,
+            TraceStop::Signal(SIGPIPE) if self.report_write_error(id) => Action::Continue,
             // Signals above SIGSYS are real-time signals, which are not delivered.
             TraceStop::Signal(signal) if signal > SIGSYS => {
                 self.add_caveat(Caveat::RealTimeSignal);

@@ -8,7 +8,6 @@ use super::super::futex::{Futex, FutexOp, MATCH_ANY};
 use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::signals::Signals;
-use super::super::sockets::{Caller, SOCKET_CALLS, SocketOutcome};
 use super::Ptracer;
 use crate::process::virtual_time::caveat::Caveat;
 
@@ -95,36 +94,6 @@ impl Ptracer {
             }
             _ => self.emulate_environment_call(id, &call),
         }
-    }
-
-    /// Handles a call that concerns simulated sockets. Returns `None` if it is to be treated like any other call.
-    fn handle_socket_call(&mut self, id: ThreadId, call: Syscall) -> Option<Action> {
-        let sockets =
-            self.sockets.as_mut().filter(|_| call.is_read() || SOCKET_CALLS.contains(&call.number))?;
-        let (thread, now) = (&self.scheduler.threads[&id], self.scheduler.now);
-        let (tracee, environment) = (thread.tracee, &self.processes[&thread.pid]);
-        let outcome = sockets.handle_call(&Caller { tracee, environment, call, now });
-        for gap in std::mem::take(&mut sockets.gaps) {
-            self.add_gap(gap);
-        }
-        Some(match outcome {
-            Ok(SocketOutcome::Returns(result)) => Action::Return(result),
-            Ok(SocketOutcome::PassThrough(None)) => return None,
-            Ok(SocketOutcome::PassThrough(timeout)) => {
-                self.begin_socket_call(id, call, timeout);
-                Action::Attempt
-            }
-            Ok(SocketOutcome::Blocks(timeout)) => {
-                self.begin_socket_call(id, call, timeout);
-                self.wait_for_socket(id, &call)
-            }
-            Err(error) => {
-                let errno = error.raw_os_error().unwrap_or(EFAULT);
-                tracee.set_result((-errno).into());
-                self.end_call(id, 0);
-                if errno == EAGAIN { self.count_poll(id) } else { Action::Continue }
-            }
-        })
     }
 
     /// Answers a call that concerns the time, timers or random numbers.

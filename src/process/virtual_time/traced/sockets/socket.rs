@@ -1,0 +1,154 @@
+//! The state of one simulated socket, and how the program's end of its pair shows that state to poll(2).
+
+use std::collections::VecDeque;
+use std::io::{self, Read as _};
+use std::net::SocketAddrV4;
+use std::os::unix::net::UnixStream;
+
+use nix::libc;
+use rustix::io::ioctl_fionread;
+
+use super::activity::SimulatorEnd;
+use super::caller::{Caller, duplicate_file, fail};
+use super::options::Options;
+use super::packet::Packet;
+use super::tcp::{Connection, Phase};
+use super::{SocketOutcome, UNBOUND};
+
+#[derive(Debug)]
+pub(super) struct Socket {
+    pub(super) state: SocketState,
+    /// `None` while a [`Connection`] owns the end, and after it is closed.
+    pub(super) simulator_end: Option<SimulatorEnd>,
+    pub(super) last_use: Descriptor,
+    /// The address that bind(2) has assigned. `local` returns to it when the socket is disconnected.
+    pub(super) bound: SocketAddrV4,
+    pub(super) local: SocketAddrV4,
+    pub(super) remote: Option<SocketAddrV4>,
+    /// The received datagrams. For a listener, one packet for each connection that awaits accept(2).
+    pub(super) queue: VecDeque<Packet>,
+    /// The argument of listen(2). One more connection than this may wait.
+    pub(super) backlog: usize,
+    /// The pending errno (SO_ERROR), which the next call reports.
+    pub(super) error: Option<i32>,
+    /// Whether connect(2) has begun a handshake, and has not yet reported its result.
+    pub(super) is_connect_pending: bool,
+    pub(super) has_shut_down_reading: bool,
+    pub(super) has_shut_down_writing: bool,
+    pub(super) options: Options,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SocketState {
+    Udp,
+    Netlink,
+    /// A TCP socket that neither listens nor has a connection.
+    Unconnected,
+    Listening,
+    Connecting,
+    Connected,
+    /// The connection or its handshake is over. `has_end_of_stream` says whether the peer had closed it in order.
+    Ended {
+        has_end_of_stream: bool,
+    },
+}
+
+/// A descriptor under which a process has used a socket. It may have been closed since.
+#[derive(Debug)]
+pub(super) struct Descriptor {
+    pub(super) pid: i32,
+    pub(super) fd: u64,
+    /// The name of the socket's file, such as `socket:[7]`.
+    pub(super) file_name: String,
+}
+
+impl Descriptor {
+    /// Returns a copy of the descriptor, if it still belongs to the socket.
+    fn duplicate(&self) -> Option<UnixStream> {
+        let name = std::fs::read_link(format!("/proc/{}/fd/{}", self.pid, self.fd as i32)).ok()?;
+        (name.as_os_str() == self.file_name.as_str()).then(|| duplicate_file(self.pid, self.fd).ok())?
+    }
+}
+
+impl Socket {
+    pub(super) fn new(state: SocketState, simulator_end: SimulatorEnd, last_use: Descriptor) -> Socket {
+        Socket {
+            state,
+            simulator_end: Some(simulator_end),
+            last_use,
+            bound: UNBOUND,
+            local: UNBOUND,
+            remote: None,
+            queue: VecDeque::new(),
+            backlog: 0,
+            error: None,
+            is_connect_pending: false,
+            has_shut_down_reading: false,
+            has_shut_down_writing: false,
+            options: Options::default(),
+        }
+    }
+
+    pub(super) fn has_datagrams(&self) -> bool {
+        matches!(self.state, SocketState::Udp | SocketState::Netlink)
+    }
+
+    pub(super) fn make_readable(&self) {
+        if let Some(simulator_end) = &self.simulator_end {
+            simulator_end.write_marker();
+        }
+    }
+
+    /// Removes the marker bytes from the program's end, unless a packet or an error waits.
+    fn update_markers(&self, caller: &Caller<'_>) -> io::Result<()> {
+        if self.queue.is_empty() && self.error.is_none() {
+            let mut program_end = caller.program_end()?;
+            while ioctl_fionread(&program_end)? > 0 && program_end.read(&mut [0; 64])? > 0 {}
+        }
+        Ok(())
+    }
+
+    /// Pops the oldest queued packet.
+    pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
+        let Some(packet) = self.queue.pop_front() else { return Ok(None) };
+        self.update_markers(caller).map(|()| Some(packet))
+    }
+
+    /// Returns the pending error, and clears it also at the program's end.
+    pub(super) fn take_error(&mut self, caller: &Caller<'_>) -> io::Result<Option<i32>> {
+        let Some(errno) = self.error.take_if(|_| !caller.has_partial_result) else { return Ok(self.error) };
+        if self.has_datagrams() {
+            self.update_markers(caller)?;
+        } else {
+            caller.program_end()?.take_error()?;
+        }
+        Ok(Some(errno))
+    }
+
+    /// Fails with the pending error, if there is one.
+    pub(super) fn check_error(&mut self, caller: &Caller<'_>) -> io::Result<()> {
+        self.take_error(caller)?.map_or(Ok(()), fail)
+    }
+
+    /// Lets a call wait up to the time of the option `timeout_name`, or fails with EAGAIN if it must not wait.
+    pub(super) fn wait(&self, timeout_name: i32, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        if caller.may_wait() {
+            Ok(SocketOutcome::Blocks(self.options.timeout(timeout_name)))
+        } else {
+            fail(libc::EAGAIN)
+        }
+    }
+
+    /// Takes over the result of the socket's connection, which has ended.
+    pub(super) fn end_connection(&mut self, connection: Connection) {
+        let has_end_of_stream = connection.has_received_close;
+        if let Phase::Failed(errno) = connection.phase {
+            (self.state, self.error) = (SocketState::Ended { has_end_of_stream }, Some(errno));
+            if let Some(simulator_end) = connection.simulator_end {
+                simulator_end.close_with_error(self.last_use.duplicate());
+            }
+        } else if has_end_of_stream {
+            self.state = SocketState::Ended { has_end_of_stream };
+        }
+    }
+}
