@@ -49,6 +49,8 @@ pub(super) struct CpuUsage {
     pub(super) max_cpu_wait: Duration,
     /// Time for which the runner's current thread waited for a CPU.
     pub(super) runner_cpu_wait: Duration,
+    /// CPU time of the runner's current thread.
+    runner_cpu_time: Duration,
     /// Whether a thread is running, runnable or waiting for a disk.
     is_busy: bool,
 }
@@ -56,8 +58,8 @@ pub(super) struct CpuUsage {
 impl CpuUsage {
     /// Reads the CPU usage of a process and its descendants from /proc.
     pub(super) fn sample(process: &ProcessHandle) -> CpuUsage {
-        let (_, runner_cpu_wait) = read_cpu_time_and_wait("thread-self");
-        let mut usage = CpuUsage { runner_cpu_wait, ..CpuUsage::default() };
+        let (runner_cpu_time, runner_cpu_wait) = read_cpu_time_and_wait("thread-self");
+        let mut usage = CpuUsage { runner_cpu_wait, runner_cpu_time, ..CpuUsage::default() };
         for pid in process.pid().map(list_process_tree).unwrap_or_default() {
             for thread in list_threads(pid) {
                 let (cpu_time, cpu_wait) = read_cpu_time_and_wait(&format!("{pid}/task/{thread}"));
@@ -77,6 +79,7 @@ impl CpuUsage {
             cpu_wait: self.cpu_wait.saturating_sub(baseline.cpu_wait),
             max_cpu_wait: self.max_cpu_wait.saturating_sub(baseline.max_cpu_wait),
             runner_cpu_wait: self.runner_cpu_wait.saturating_sub(baseline.runner_cpu_wait),
+            runner_cpu_time: self.runner_cpu_time.saturating_sub(baseline.runner_cpu_time),
             is_busy: self.is_busy,
         }
     }
@@ -111,6 +114,10 @@ pub(super) struct ProcessTimeout {
 /// Time until the first sample of the CPU use, and between two checks of a busy process.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The factor by which waits for a disk may extend the time limit of a traced process.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+const MAX_SLOWDOWN: u32 = 12;
+
 impl ProcessTimeout {
     pub(super) fn start(limit: Duration) -> ProcessTimeout {
         ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
@@ -132,6 +139,20 @@ impl ProcessTimeout {
             };
         }
         elapsed >= self.next_check
+    }
+
+    /// Like [`is_expired`](ProcessTimeout::is_expired), for a process that this thread traces. Such a process is never idle, so only the
+    /// CPU time of both counts, and a slow disk does not. The limit also passes after [`MAX_SLOWDOWN`] times as much real time.
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    pub(super) fn is_expired_for_tracee(&mut self, process: &ProcessHandle) -> bool {
+        if !self.is_expired(process) {
+            return false;
+        }
+        let usage = CpuUsage::sample(process).since(&self.initial_usage.unwrap_or_default());
+        let elapsed = self.started_at.elapsed();
+        self.next_check = elapsed + CHECK_INTERVAL;
+        usage.cpu_time + usage.runner_cpu_time >= self.limit
+            || elapsed >= self.limit * MAX_SLOWDOWN + usage.cpu_wait + usage.runner_cpu_wait
     }
 
     /// Returns the real time since the call of `start`, including time spent waiting for a CPU.

@@ -92,3 +92,15 @@ fn udp_keeps_datagrams_and_reports_closed_ports() {
 fn socket_options_have_their_defaults_limits_and_effects() {
     assert_like_linux("socket_options.py", &["--sockets"]);
 }
+
+#[test]
+fn large_transfers_are_not_cut_short() {
+    assert_like_linux("transfers.c", WITH_AND_WITHOUT_SOCKETS);
+}
+
+#[test]
+fn blocking_calls_end_for_the_same_reasons() {
+    for lines in assert_like_linux("waits.c", WITH_AND_WITHOUT_SOCKETS) {
+        assert_eq!(lines, ["futex_waitv: ETIMEDOUT", "futex_waitv: 1"]);
+    }
+}

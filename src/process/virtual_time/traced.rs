@@ -194,7 +194,9 @@ impl TracedProcess {
             }
             self.process.check_memory()?;
             self.check_packet_bytes()?;
-            if timeout.is_expired(&self.process.handle) || self.pending_input.len() > MAX_STEP_BYTES {
+            if timeout.is_expired_for_tracee(&self.process.handle)
+                || self.pending_input.len() > MAX_STEP_BYTES
+            {
                 return self.process.read_output().and(Err(ProcessFailure::Hangs));
             }
         }

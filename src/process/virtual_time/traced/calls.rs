@@ -10,8 +10,10 @@ use super::signals::Recipient;
 use super::time::ClockKind;
 
 mod timers;
+mod transfers;
 mod waits;
 
+pub(super) use transfers::Splice;
 pub(super) use waits::{Awaited, Interest};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +77,15 @@ const WAIT_CALLS: &[i64] = &[
     libc::SYS_futex, libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg, libc::SYS_accept,
     libc::SYS_accept4, libc::SYS_wait4, libc::SYS_waitid, libc::SYS_pause, libc::SYS_rt_sigsuspend,
     libc::SYS_rt_sigtimedwait, libc::SYS_writev, libc::SYS_sendmsg, libc::SYS_sendto,
+    libc::SYS_semtimedop, libc::SYS_mq_timedsend, libc::SYS_mq_timedreceive, libc::SYS_io_getevents,
+    SYS_IO_PGETEVENTS, libc::SYS_futex_waitv, SYS_FUTEX_WAKE, SYS_FUTEX_WAIT, SYS_FUTEX_REQUEUE,
 ];
+
+// Calls that the C library has no name for.
+const SYS_IO_PGETEVENTS: i64 = 333;
+pub(super) const SYS_FUTEX_WAKE: i64 = 454;
+pub(super) const SYS_FUTEX_WAIT: i64 = 455;
+pub(super) const SYS_FUTEX_REQUEUE: i64 = 456;
 
 /// Calls that send a signal.
 #[rustfmt::skip]
@@ -277,23 +287,15 @@ impl Syscall {
             || (POLL_CALLS.contains(&self.number) && !self.is_pure_sleep())
     }
 
-    /// If a write or a MSG_WAITALL read has transferred only the first `result` bytes of its buffer, returns a call for the rest.
-    pub(super) fn remaining_transfer(&self, result: i64) -> Option<Syscall> {
-        let [_, buffer, length, flags, ..] = self.arguments;
-        let transfers_all = matches!(self.number, libc::SYS_write | libc::SYS_sendto)
-            || (self.number == libc::SYS_recvfrom && flags == libc::MSG_WAITALL as u64);
-        let count =
-            u64::try_from(result).ok().filter(|count| transfers_all && (1..length).contains(count))?;
-        Some(self.with_argument(1, buffer + count).with_argument(2, length - count))
-    }
-
     /// Returns the call's timeout pointer, and the nanoseconds per sub-second unit: 1 for a `timespec`, 1,000 for a `timeval`.
     fn timeout_address(&self) -> Option<(u64, u64)> {
         let (index, unit_nanos) = match self.number {
             libc::SYS_nanosleep => (0, 1),
             libc::SYS_clock_nanosleep | libc::SYS_ppoll | libc::SYS_rt_sigtimedwait => (2, 1),
             libc::SYS_futex | libc::SYS_epoll_pwait2 | libc::SYS_semtimedop => (3, 1),
-            libc::SYS_pselect6 => (4, 1),
+            libc::SYS_futex_waitv => (3, 1),
+            libc::SYS_pselect6 | libc::SYS_mq_timedsend | libc::SYS_mq_timedreceive => (4, 1),
+            libc::SYS_io_getevents | SYS_IO_PGETEVENTS | SYS_FUTEX_WAIT => (4, 1),
             libc::SYS_select => (4, 1_000),
             _ => return None,
         };
@@ -331,6 +333,11 @@ impl Syscall {
                     flags & libc::FUTEX_CLOCK_REALTIME != 0 || operation == libc::FUTEX_LOCK_PI;
                 SyscallTimeout::At(if is_wall_clock { ClockKind::Wall } else { ClockKind::Monotonic }, nanos)
             }
+            (libc::SYS_futex_waitv, _) => SyscallTimeout::At(ClockKind::from_id(self.arguments[4]), nanos),
+            (SYS_FUTEX_WAIT, _) => SyscallTimeout::At(ClockKind::from_id(self.arguments[5]), nanos),
+            (libc::SYS_mq_timedsend | libc::SYS_mq_timedreceive, _) => {
+                SyscallTimeout::At(ClockKind::Wall, nanos)
+            }
             _ => SyscallTimeout::After(nanos),
         }
     }
@@ -338,8 +345,10 @@ impl Syscall {
     /// Returns the call's result after a timeout. For select(2), also clears the descriptor sets, as the kernel would.
     pub(super) fn complete_as_timed_out(&self, memory: &Memory) -> i64 {
         match self.number {
-            libc::SYS_futex => (-libc::ETIMEDOUT).into(),
             libc::SYS_connect => (-libc::EINPROGRESS).into(),
+            libc::SYS_futex | libc::SYS_futex_waitv | SYS_FUTEX_WAIT => (-libc::ETIMEDOUT).into(),
+            libc::SYS_mq_timedsend | libc::SYS_mq_timedreceive => (-libc::ETIMEDOUT).into(),
+            libc::SYS_io_getevents | SYS_IO_PGETEVENTS => 0,
             libc::SYS_select | libc::SYS_pselect6 => {
                 let empty_set = vec![0; (self.arguments[0] as u32).div_ceil(8) as usize];
                 let sets = self.arguments[1..4].iter().filter(|set| **set != 0);

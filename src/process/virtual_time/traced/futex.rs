@@ -5,7 +5,8 @@
 
 use nix::libc;
 
-use super::calls::Syscall;
+use super::calls::{SYS_FUTEX_REQUEUE, SYS_FUTEX_WAIT, SYS_FUTEX_WAKE, Syscall};
+use super::memory::Memory;
 use super::scheduler::ThreadId;
 use crate::base::hash::IndexMap;
 
@@ -72,6 +73,66 @@ impl FutexOp {
     }
 }
 
+/// A call of the second interface to futexes, whose flags are not part of an operation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Futex2Op {
+    Single(Futex, FutexOp),
+    /// futex_waitv(2): waits at each futex, if all of them still have these values.
+    WaitAtAll(Vec<(Futex, u32)>),
+}
+
+impl Futex2Op {
+    /// Decodes futex_waitv(2), futex_wait(2), futex_wake(2) or futex_requeue(2). Returns `None` for other calls and invalid arguments.
+    pub(super) fn decode(pid: i32, call: &Syscall, memory: &Memory) -> Option<Futex2Op> {
+        const MAX_FUTEXES: u64 = 128;
+        const SIZE_U32: u64 = 2;
+        const PRIVATE: u64 = libc::FUTEX_PRIVATE_FLAG as u64;
+        let futex = |address: u64, flags: u64| {
+            let is_valid = flags & !PRIVATE == SIZE_U32 && address.is_multiple_of(4);
+            is_valid.then_some(Futex { pid, address, is_shared: flags & PRIVATE == 0 })
+        };
+        // Each `struct futex_waitv` has a value, an address and flags.
+        let read_vector = |address, count: u64| -> Option<Vec<(Futex, u32)>> {
+            let words = memory.read_words(address, 3 * count as usize).ok()?;
+            let decode = |[value, address, flags]: &[u64; 3]| {
+                Some((futex(*address, *flags)?, u32::try_from(*value).ok()?))
+            };
+            words.as_chunks().0.iter().map(decode).collect()
+        };
+        let has_valid_timeout = |clock: u64| {
+            let is_known_clock = matches!(clock as i32, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC);
+            !call.has_timeout() || (is_known_clock && call.has_valid_timeout(memory))
+        };
+        let count = |argument: u64| u32::try_from(argument as i32).ok();
+        Some(match (call.number, call.arguments) {
+            (libc::SYS_futex_waitv, [vector, length @ 1..=MAX_FUTEXES, 0, _, clock, _])
+                if has_valid_timeout(clock) =>
+            {
+                Futex2Op::WaitAtAll(read_vector(vector, length)?)
+            }
+            (SYS_FUTEX_WAIT, [address, value, mask @ 1..=u64::MAX, flags, _, clock])
+                if has_valid_timeout(clock) =>
+            {
+                let (value, mask) = (u32::try_from(value).ok()?, u32::try_from(mask).ok()?);
+                Futex2Op::Single(futex(address, flags)?, FutexOp::Wait { value, mask })
+            }
+            (SYS_FUTEX_WAKE, [address, mask @ 1..=u64::MAX, limit, flags, ..]) => {
+                let operation = FutexOp::Wake { count: count(limit)?, mask: u32::try_from(mask).ok()? };
+                Futex2Op::Single(futex(address, flags)?, operation)
+            }
+            (SYS_FUTEX_REQUEUE, [vector, 0, wake_count, requeue_count, ..]) => {
+                let [(source, value), (target, _)] = read_vector(vector, 2)?[..] else { return None };
+                let (wake_count, requeue_count) = (count(wake_count)?, count(requeue_count)?);
+                Futex2Op::Single(
+                    source,
+                    FutexOp::Requeue { wake_count, requeue_count, target, expected: Some(value) },
+                )
+            }
+            _ => return None,
+        })
+    }
+}
+
 impl WakeOp {
     /// Applies the encoded operation (`FUTEX_OP` in futex(2)). Returns the new word, and whether the old word passes the comparison.
     pub(super) fn apply(self, word: u32) -> (u32, bool) {
@@ -104,41 +165,52 @@ impl WakeOp {
 #[derive(Debug, Default)]
 pub(super) struct Futexes {
     queues: IndexMap<Futex, Vec<Waiter>>,
-    /// The futex of each waiting thread.
-    futex_by_thread: IndexMap<ThreadId, Futex>,
+    /// The futexes of each waiting thread. Only futex_waitv(2) waits at more than one.
+    futexes_by_thread: IndexMap<ThreadId, Vec<Futex>>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Waiter {
     thread: ThreadId,
+    /// The position of this futex among those of the thread.
+    index: usize,
     value: u32,
     mask: u32,
 }
 
+/// A thread whose wait has ended, and the result of its call: the position of the futex among those that it has waited at.
+pub(super) type Woken = (ThreadId, i64);
+
 impl Futexes {
+    /// Lets a thread wait at a futex, in addition to those that it already waits at.
     pub(super) fn add(&mut self, thread: ThreadId, futex: Futex, value: u32, mask: u32) {
-        self.futex_by_thread.insert(thread, futex);
-        self.queues.entry(futex).or_default().push(Waiter { thread, value, mask });
+        let futexes = self.futexes_by_thread.entry(thread).or_default();
+        self.queues.entry(futex).or_default().push(Waiter { thread, index: futexes.len(), value, mask });
+        futexes.push(futex);
     }
 
     pub(super) fn remove(&mut self, thread: ThreadId) {
-        if let Some(futex) = self.futex_by_thread.swap_remove(&thread) {
+        for futex in self.futexes_by_thread.swap_remove(&thread).unwrap_or_default() {
             self.retain_waiters(futex, |waiter| waiter.thread != thread);
         }
     }
 
     /// Removes up to `count` waiting threads whose mask matches, and returns them.
-    pub(super) fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> Vec<ThreadId> {
-        let mut woken_threads = Vec::new();
-        self.retain_waiters(futex, |waiter| {
-            let is_woken = woken_threads.len() < count as usize && waiter.mask & mask != 0;
-            if is_woken {
-                woken_threads.push(waiter.thread);
+    pub(super) fn wake(&mut self, futex: Futex, count: u32, mask: u32) -> Vec<Woken> {
+        let waiters = self.queues.get(&futex).into_iter().flatten().filter(|waiter| waiter.mask & mask != 0);
+        self.remove_waiters(waiters.take(count as usize).copied().collect())
+    }
+
+    /// Ends the waits of the threads of these waiters. A thread that occurs more than once is returned once.
+    fn remove_waiters(&mut self, waiters: Vec<Waiter>) -> Vec<Woken> {
+        let mut woken = Vec::new();
+        for waiter in waiters {
+            if self.futexes_by_thread.contains_key(&waiter.thread) {
+                self.remove(waiter.thread);
+                woken.push((waiter.thread, waiter.index as i64));
             }
-            !is_woken
-        });
-        woken_threads.iter().for_each(|thread| _ = self.futex_by_thread.swap_remove(thread));
-        woken_threads
+        }
+        woken
     }
 
     /// Moves up to `count` waiting threads to another futex. Returns the number of moved threads.
@@ -148,7 +220,9 @@ impl Futexes {
         if !remaining_waiters.is_empty() {
             self.queues.insert(from, remaining_waiters);
         }
-        moved_waiters.iter().for_each(|waiter| _ = self.futex_by_thread.insert(waiter.thread, target));
+        for waiter in &moved_waiters {
+            self.futexes_by_thread[&waiter.thread][waiter.index] = target;
+        }
         let count = moved_waiters.len();
         if count > 0 {
             self.queues.entry(target).or_default().append(&mut moved_waiters);
@@ -159,17 +233,15 @@ impl Futexes {
     /// Removes and returns the threads that wait at a shared futex whose word has changed, ordered by futex and then by arrival.
     ///
     /// When a thread ends, the kernel changes such words without a system call, to wake joining threads and to release robust mutexes.
-    pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<ThreadId> {
+    pub(super) fn wake_changed(&mut self, read_word: impl Fn(&Futex) -> Option<u32>) -> Vec<Woken> {
         let mut waiters = Vec::new();
         for (futex, queue) in self.queues.iter().filter(|(futex, _)| futex.is_shared) {
             for waiter in queue.iter().filter(|waiter| read_word(futex) != Some(waiter.value)) {
-                waiters.push((futex, waiter.thread));
+                waiters.push((*futex, *waiter));
             }
         }
         waiters.sort_by_key(|(futex, _)| *futex);
-        let woken_threads: Vec<ThreadId> = waiters.iter().map(|(_, thread)| *thread).collect();
-        woken_threads.iter().for_each(|thread| self.remove(*thread));
-        woken_threads
+        self.remove_waiters(waiters.into_iter().map(|(_, waiter)| waiter).collect())
     }
 
     fn retain_waiters(&mut self, futex: Futex, keep: impl FnMut(&Waiter) -> bool) {
@@ -198,10 +270,10 @@ mod tests {
     #[test]
     fn threads_are_woken_in_the_order_in_which_they_began_to_wait() {
         let mut futexes = futexes(&[3, 1, 2]);
-        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), [3, 1]);
-        assert_eq!(futexes.wake(SECOND, 2, MATCH_ANY), [0; 0]);
+        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), [(3, 0), (1, 0)]);
+        assert_eq!(futexes.wake(SECOND, 2, MATCH_ANY), []);
         futexes.remove(2);
-        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), [0; 0]);
+        assert_eq!(futexes.wake(FIRST, 2, MATCH_ANY), []);
     }
 
     #[test]
@@ -210,16 +282,16 @@ mod tests {
         for (thread, mask) in [(1, 1), (2, 2), (3, 3)] {
             futexes.add(thread, FIRST, 0, mask);
         }
-        assert_eq!(futexes.wake(FIRST, 9, 2), [2, 3]);
+        assert_eq!(futexes.wake(FIRST, 9, 2), [(2, 0), (3, 0)]);
     }
 
     #[test]
     fn a_requeued_thread_is_woken_only_at_its_new_futex() {
         let mut futexes = futexes(&[1, 2, 3]);
         futexes.add(4, SECOND, 0, MATCH_ANY);
-        assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![1], 1));
+        assert_eq!((futexes.wake(FIRST, 1, MATCH_ANY), futexes.requeue(FIRST, 1, SECOND)), (vec![(1, 0)], 1));
         let woken_threads = (futexes.wake(FIRST, 9, MATCH_ANY), futexes.wake(SECOND, 9, MATCH_ANY));
-        assert_eq!(woken_threads, (vec![3], vec![4, 2]));
+        assert_eq!(woken_threads, (vec![(3, 0)], vec![(4, 0), (2, 0)]));
     }
 
     #[test]
@@ -227,8 +299,8 @@ mod tests {
         let mut futexes = futexes(&[1]);
         let shared = Futex { is_shared: true, ..FIRST };
         futexes.add(2, shared, 7, MATCH_ANY);
-        assert_eq!(futexes.wake_changed(|_| Some(7)), [0; 0]);
-        assert_eq!(futexes.wake_changed(|_| Some(0)), [2]);
+        assert_eq!(futexes.wake_changed(|_| Some(7)), []);
+        assert_eq!(futexes.wake_changed(|_| Some(0)), [(2, 0)]);
     }
 
     #[test]

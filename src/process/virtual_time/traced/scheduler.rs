@@ -4,6 +4,7 @@
 //! their last attempt. A [watched](super::watches) thread is left out while its retry would block, which does not change the order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fs::File;
 
 use super::calls::Syscall;
 use super::futex::Futexes;
@@ -51,6 +52,8 @@ pub(super) struct Thread {
     pub(super) stops_at_next_call: bool,
     /// Whether the watchdog has found the thread blocked in its current call, so that no forecast for that call can be trusted.
     pub(super) has_blocked_in_kernel: bool,
+    /// While the thread waits to open a named pipe, the end of the pipe that stands in for it.
+    pub(super) fifo_end: Option<File>,
     pub(super) polls: PollHistory,
     /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(super) wait: Option<(WaitKind, Option<u64>)>,
@@ -65,9 +68,20 @@ pub(super) struct PendingCall {
     pub(super) bytes_done: u64,
     /// Whether the thread has already waited for this call.
     pub(super) has_waited: bool,
+    /// The descriptor that the call uses instead of its first argument, because another thread has closed that one.
+    pub(super) moved_fd: Option<u32>,
 }
 
 impl PendingCall {
+    pub(super) fn new(call: Syscall, deadline: Option<u64>) -> PendingCall {
+        PendingCall { call, deadline, bytes_done: 0, has_waited: false, moved_fd: None }
+    }
+
+    /// Returns the call with the descriptor that its file has now.
+    pub(super) fn moved_call(&self) -> Syscall {
+        self.moved_fd.map_or(self.call, |fd| self.call.with_argument(0, fd.into()))
+    }
+
     /// Returns whether the call has a timeout of zero.
     pub(super) fn is_poll(&self) -> bool {
         self.deadline == Some(0) && !self.has_waited
@@ -116,6 +130,7 @@ impl Scheduler {
             pending: None,
             stops_at_next_call: false,
             has_blocked_in_kernel: false,
+            fifo_end: None,
             polls,
             wait: None,
         };

@@ -167,11 +167,23 @@ impl Tracee {
         self.set_registers(user_regs_struct { orig_rax: call.number.cast_unsigned(), ..registers });
     }
 
+    /// Changes the arguments of the thread's system call.
+    pub(super) fn replace_arguments(self, call: &Syscall) {
+        let Some(mut registers) = self.registers() else { return };
+        call.write_arguments(&mut registers);
+        self.set_registers(registers);
+    }
+
     /// Makes sure that the kernel repeats an interrupted call from its beginning, unless a signal handler runs.
     pub(super) fn prepare_restart(self, registers: &user_regs_struct) {
         if matches!(registers.rax.cast_signed(), INTERRUPTED | RESTART_WITH_REAL_DEADLINE) {
-            self.set_register(offset_of!(user_regs_struct, rax), RESTART_WITHOUT_HANDLER);
+            self.set_restart_code(RESTART_WITHOUT_HANDLER);
         }
+    }
+
+    /// Marks a call that has begun as interrupted, with a code that tells the kernel when to restart it.
+    pub(super) fn set_restart_code(self, code: i64) {
+        self.set_register(offset_of!(user_regs_struct, rax), code);
     }
 
     /// Skips the thread's system call for now, and marks it as interrupted with `code`, so that the kernel restarts it when the thread

@@ -23,8 +23,11 @@ use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::processor::pin_thread;
 
 mod blocking;
+mod closed_files;
 mod deadlines;
 mod events;
+mod fifos;
+mod long_calls;
 mod readiness;
 mod socket_calls;
 mod syscalls;
@@ -47,6 +50,8 @@ pub(super) struct Ptracer {
     compute_started_at: Option<Duration>,
     /// Whether a signal may be pending for a waiting thread.
     may_have_signals: bool,
+    /// The processes and descriptors to which files were moved for calls that have ended since.
+    unused_moved_fds: Vec<(i32, u32)>,
     /// What the node has done that limits the use of watches.
     watch_limits: readiness::WatchLimits,
     /// The watchdog's count of stops when the current turn began, or when its call last made progress.
@@ -108,6 +113,7 @@ impl Ptracer {
             may_have_signals: false,
             watch_limits: readiness::WatchLimits::default(),
             stops_at_progress: 0,
+            unused_moved_fds: Vec::new(),
             has_filter: true,
             watchdog,
             sockets: None,
@@ -173,10 +179,8 @@ impl Ptracer {
             Action::Deliver(signal) => self.resume(id, signal),
             // Complete the pending system call with an emulated result.
             Action::Return(result) => {
-                let thread = self.scheduler.thread(id);
-                (thread.pending, thread.stops_at_next_call, thread.has_blocked_in_kernel) =
-                    (None, false, false);
-                thread.tracee.set_result(result);
+                self.end_call(id, 0);
+                self.scheduler.thread(id).tracee.set_result(result);
                 self.resume(id, 0)
             }
             Action::Attempt => self.attempt_call(id),

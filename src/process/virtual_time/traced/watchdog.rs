@@ -1,7 +1,7 @@
 //! Ends the tracer's wait for a thread that does not stop by itself, because the thread computes or blocks in an untrapped system call.
 //!
 //! waitpid(2) has no timeout. So a background thread periodically checks all tracers, and sends SIGSTOP to a process that a tracer has been
-//! waiting for too long. The tracer discards this signal, so the program notices nothing.
+//! waiting for too long. The tracer discards this signal and completes any call that it has cut short, so the program notices nothing.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,22 +19,37 @@ use crate::process::process_tree::{list_threads, read_thread_state};
 /// Real time between two checks by the watchdog thread.
 const CHECK_INTERVAL: Duration = Duration::from_millis(3);
 
+/// Limits how long a running call is left alone: 2 to this power checks, about 3 s.
+const MAX_PATIENCE_DOUBLINGS: u32 = 10;
+
 /// One entry per tracer. The watchdog thread exits when the list is empty.
 static WATCHED_WAITS: Mutex<Vec<WatchedWait>> = Mutex::new(Vec::new());
 
 /// A tracer's handle to the watchdog.
 #[derive(Debug)]
 pub(super) struct Watchdog {
-    /// The waitpid(2) call in progress, packed as `wait_count << 32 | thread id`, or 0 if there is none.
-    current_wait: Arc<AtomicU64>,
+    shared: Arc<SharedWait>,
     /// Number of calls of `wait` so far.
     pub(super) wait_count: u64,
+    /// Number of times in a row that the watchdog has aborted a running call.
+    restart_count: u32,
+}
+
+#[derive(Debug, Default)]
+struct SharedWait {
+    /// The waitpid(2) call in progress, packed as `wait_count << 32 | thread id`, or 0 if there is none.
+    current: AtomicU64,
+    /// The last such call during which the thread was found asleep.
+    last_asleep: AtomicU64,
+    /// Number of further checks for which a running thread is left alone in the next wait.
+    patience: AtomicU64,
 }
 
 struct WatchedWait {
-    current_wait: Weak<AtomicU64>,
+    shared: Weak<SharedWait>,
     wait_at_last_check: u64,
-    was_signalled: bool,
+    /// Number of checks in a row that have found this wait again.
+    stalled_checks: u64,
 }
 
 impl Watchdog {
@@ -47,19 +62,37 @@ impl Watchdog {
         if waits.is_empty() {
             spawn_io_thread(run_watchdog)?;
         }
-        let current_wait = Arc::default();
-        let weak = Arc::downgrade(&current_wait);
-        waits.push(WatchedWait { current_wait: weak, wait_at_last_check: 0, was_signalled: false });
-        Ok(Watchdog { current_wait, wait_count: 0 })
+        let shared = Arc::default();
+        waits.push(WatchedWait { shared: Arc::downgrade(&shared), wait_at_last_check: 0, stalled_checks: 0 });
+        Ok(Watchdog { shared, wait_count: 0, restart_count: 0 })
     }
 
     /// Waits for the next stop of a thread. The watchdog forces a stop after a few milliseconds.
     pub(super) fn wait(&mut self, tracee: Tracee) -> TraceStop {
         self.wait_count += 1;
-        self.current_wait.store(self.wait_count << 32 | tracee.0 as u64, Ordering::Relaxed);
+        self.shared.current.store(self.wait_count << 32 | tracee.0 as u64, Ordering::SeqCst);
         let stop = tracee.wait();
-        self.current_wait.store(0, Ordering::Relaxed);
+        self.shared.current.store(0, Ordering::SeqCst);
+        if self.shared.patience.swap(0, Ordering::Relaxed) == 0 {
+            self.restart_count = 0;
+        }
         stop
+    }
+
+    /// Returns whether the thread was asleep in a system call during the last wait. No other thread of the node runs, so it was blocked.
+    pub(super) fn found_asleep(&self) -> bool {
+        self.shared.last_asleep.load(Ordering::SeqCst) >> 32 == self.wait_count & u64::from(u32::MAX)
+    }
+
+    /// Gives a call that the watchdog has aborted twice as much time for its next try. Some calls undo their work if they are interrupted.
+    pub(super) fn extend_next_wait(&mut self) {
+        self.restart_count = (self.restart_count + 1).min(MAX_PATIENCE_DOUBLINGS);
+        self.shared.patience.store(1 << self.restart_count, Ordering::Relaxed);
+    }
+
+    /// Returns once the signals for all earlier waits have been sent.
+    pub(super) fn flush(&self) {
+        drop(lock(&WATCHED_WAITS));
     }
 }
 
@@ -77,19 +110,27 @@ fn run_watchdog() {
 impl WatchedWait {
     /// Interrupts the tracee if the tracer has been in the same waitpid(2) call since the last check. Returns false if the tracer is gone.
     fn interrupt_if_stalled(&mut self) -> bool {
-        let Some(current_wait) = self.current_wait.upgrade() else { return false };
-        let wait = current_wait.load(Ordering::Relaxed);
-        let is_stalled = wait != 0 && wait == self.wait_at_last_check;
+        let Some(shared) = self.shared.upgrade() else { return false };
+        let wait = shared.current.load(Ordering::SeqCst);
+        let is_stalled = wait != 0 && wait == std::mem::replace(&mut self.wait_at_last_check, wait);
+        self.stalled_checks = if is_stalled { self.stalled_checks + 1 } else { 0 };
+        if !is_stalled {
+            return true;
+        }
         let thread = wait as i32; // The low half holds the thread id.
-        if is_stalled && self.was_signalled && read_thread_state(thread) != 'R' {
-            // SIGSTOP did not help, so the thread may be in an exit or exec. The kernel reports those only once its siblings are reaped.
+        let state = read_thread_state(thread);
+        if state == 'S' {
+            shared.last_asleep.store(wait, Ordering::SeqCst);
+        }
+        if state == 'S' || (state == 'R' && self.stalled_checks > shared.patience.load(Ordering::Relaxed)) {
+            _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
+        }
+        if state != 'R' && self.stalled_checks > 1 {
+            // The thread may be in an exit or exec. The kernel reports those only once its siblings are reaped.
             let siblings = list_threads(thread).into_iter().skip(1);
             let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
             zombies.for_each(|zombie| Tracee(zombie).reap());
-        } else if is_stalled {
-            _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
-        (self.wait_at_last_check, self.was_signalled) = (wait, is_stalled);
         true
     }
 }

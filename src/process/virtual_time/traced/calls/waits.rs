@@ -52,23 +52,6 @@ pub(in super::super) struct Interest {
     pub(in super::super) events: PollFlags,
 }
 
-/// The arguments of a call that reads or writes one file.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in super::super) struct Transfer {
-    /// The address and the length of each buffer.
-    pub(in super::super) buffers: Vec<[u64; 2]>,
-    /// The `MSG_*` flags, or `None` if the call is not only for sockets.
-    pub(in super::super) socket_flags: Option<i32>,
-    pub(in super::super) has_destination: bool,
-    pub(in super::super) has_control_data: bool,
-}
-
-impl Transfer {
-    pub(in super::super) fn byte_count(&self) -> u64 {
-        self.buffers.iter().fold(0, |sum, [_, length]| sum.saturating_add(*length))
-    }
-}
-
 impl Syscall {
     pub(in super::super) fn awaited(&self) -> Awaited {
         match self.number {
@@ -85,6 +68,23 @@ impl Syscall {
             | libc::SYS_rt_sigsuspend
             | libc::SYS_rt_sigtimedwait => Awaited::Signal,
             _ => Awaited::Unknown,
+        }
+    }
+
+    /// Returns the descriptor that the call waits for, if that is its first argument.
+    pub(in super::super) fn awaited_fd(&self) -> Option<u32> {
+        let has_fd =
+            matches!(self.awaited(), Awaited::Data | Awaited::Room | Awaited::Connection | Awaited::Epoll);
+        (has_fd || matches!(self.number, libc::SYS_sendfile | libc::SYS_flock))
+            .then_some(self.arguments[0] as u32)
+    }
+
+    /// Returns the socket option that limits the call's wait, if the call's file is a socket.
+    pub(in super::super) fn timeout_option(&self) -> Option<i32> {
+        match self.awaited() {
+            Awaited::Data | Awaited::Connection => Some(libc::SO_RCVTIMEO),
+            Awaited::Room => Some(libc::SO_SNDTIMEO),
+            _ => matches!(self.number, libc::SYS_connect | libc::SYS_sendfile).then_some(libc::SO_SNDTIMEO),
         }
     }
 
@@ -175,39 +175,6 @@ impl Syscall {
         let is_valid =
             |words: Vec<u64>| words[0].cast_signed() >= 0 && words[1] < NANOS_PER_SECOND / unit_nanos;
         memory.read_words(address, 2).is_ok_and(is_valid)
-    }
-
-    /// Decodes a call that reads or writes one file at its current position. Returns `None` for other calls and for invalid arguments.
-    pub(in super::super) fn transfer(&self, memory: &Memory) -> Option<Transfer> {
-        const IOV_MAX: u64 = 1_024;
-        let [_, address, length, flags, destination, _] = self.arguments;
-        let read_buffers =
-            |address, count| (count <= IOV_MAX).then(|| memory.read_buffers(address, count).ok())?;
-        let plain = Transfer { buffers: vec![[address, length]], ..Transfer::default() };
-        Some(match self.number {
-            libc::SYS_read | libc::SYS_write => plain,
-            libc::SYS_readv | libc::SYS_writev => {
-                Transfer { buffers: read_buffers(address, length)?, ..plain }
-            }
-            libc::SYS_recvfrom | libc::SYS_sendto => {
-                let has_destination = self.number == libc::SYS_sendto && destination != 0;
-                Transfer { socket_flags: Some(flags as i32), has_destination, ..plain }
-            }
-            libc::SYS_recvmsg | libc::SYS_sendmsg => {
-                // The fields of `struct msghdr`.
-                let [name, _, buffers, count, _, control_length] = memory.read_words(address, 6).ok()?[..]
-                else {
-                    return None;
-                };
-                Transfer {
-                    buffers: read_buffers(buffers, count)?,
-                    socket_flags: Some(self.arguments[2] as i32),
-                    has_destination: self.number == libc::SYS_sendmsg && name != 0,
-                    has_control_data: control_length != 0,
-                }
-            }
-            _ => return None,
-        })
     }
 
     /// Returns the descriptors that the call closes, or `None` if it is not a call that closes any.

@@ -6,9 +6,10 @@
 
 use nix::libc::{self, EAGAIN};
 
-use super::super::calls::Syscall;
+use super::super::calls::{Awaited, Syscall};
 use super::super::scheduler::{Action, PendingCall, ThreadId};
-use super::super::tracee::{RESTART_AFTER_HANDLER, RESTART_ALWAYS, TraceStop, would_block};
+use super::super::time::NANOS_PER_SECOND;
+use super::super::tracee::{RESTART_ALWAYS, TraceStop, would_block};
 use super::Ptracer;
 
 impl Ptracer {
@@ -18,14 +19,14 @@ impl Ptracer {
             return pending;
         }
         let deadline = self.environment(id).call_deadline(&call);
-        let pending = PendingCall { call, deadline, bytes_done: 0, has_waited: false };
+        let pending = PendingCall::new(call, deadline);
         *self.scheduler.thread(id).pending.insert(pending)
     }
 
     /// Records a socket call, whose timeout comes from a socket option and not from an argument.
     pub(super) fn begin_socket_call(&mut self, id: ThreadId, call: Syscall, timeout_nanos: Option<u64>) {
         let deadline = timeout_nanos.map(|nanos| self.scheduler.now.saturating_add(nanos));
-        let pending = PendingCall { call, deadline, bytes_done: 0, has_waited: false };
+        let pending = PendingCall::new(call, deadline);
         self.scheduler.thread(id).pending.get_or_insert(pending);
     }
 
@@ -38,7 +39,7 @@ impl Ptracer {
     /// Begins a call whose timeout is zero. If the call finds nothing, it counts towards the detection of polling loops.
     pub(super) fn poll_without_waiting(&mut self, id: ThreadId, call: Syscall) -> Action {
         // A deadline of 0 marks the call as a poll: `attempt_call` then treats an interrupted call as an empty result.
-        let pending = PendingCall { call, deadline: Some(0), bytes_done: 0, has_waited: false };
+        let pending = PendingCall::new(call, Some(0));
         self.scheduler.thread(id).pending = Some(pending);
         Action::Attempt
     }
@@ -51,16 +52,22 @@ impl Ptracer {
         }
         let thread = self.scheduler.thread(id);
         let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
+        if let Some(splice) = pending.moved_call().splice() {
+            return self.attempt_splice(id, splice);
+        }
+        let fifo_partner = self.stand_in_for_fifo_partner(id);
         // With an interrupt pending, the call completes or returns at once instead of blocking.
         tracee.interrupt();
         tracee.resume(0);
         let stop = self.watchdog.wait(tracee);
-        let (TraceStop::Interrupted, Some(mut registers)) = (stop, tracee.registers()) else {
+        drop(fifo_partner);
+        let (TraceStop::Interrupted, Some(registers)) = (stop, tracee.registers()) else {
             return self.handle_stop(id, stop);
         };
         let (call, result) = (Syscall::from_registers(&registers), registers.rax.cast_signed());
         let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
-        if pending.is_poll() && (is_blocked || result == 0) {
+        let is_file_poll = matches!(call.awaited(), Awaited::Epoll | Awaited::Poll | Awaited::Select);
+        if pending.is_poll() && (is_blocked || (is_file_poll && result == 0)) {
             return self.end_empty_poll(id, &call);
         }
         self.write_remaining_time(id, &pending);
@@ -68,27 +75,60 @@ impl Ptracer {
         if is_blocked {
             thread.stops_at_next_call = !call.is_trapped();
             tracee.prepare_restart(&registers);
+            if result == -i64::from(libc::EINTR) {
+                self.adopt_socket_timeout(id, &call);
+            }
+            self.hold_fifo_open(id, &call);
             return self.wait_after_attempt(id, &call);
         }
-        if let Some(remaining_call) = call.remaining_transfer(result) {
-            // The interrupt may have cut the transfer short, so continue with the rest of the buffer.
-            thread.pending = Some(PendingCall { bytes_done: pending.bytes_done + result as u64, ..pending });
-            thread.stops_at_next_call = !remaining_call.is_trapped();
-            remaining_call.write_arguments(&mut registers);
-            // This result code makes the kernel restart the call, now with the new arguments.
-            registers.rax = RESTART_AFTER_HANDLER.cast_unsigned();
-            tracee.set_registers(registers);
+        if self.continue_transfer(id, result) {
             self.scheduler.retry_blocked();
-            self.stops_at_progress = self.watchdog.wait_count;
             return Action::Continue;
         }
+        let is_ipc = matches!(
+            call.number,
+            libc::SYS_semop | libc::SYS_semtimedop | libc::SYS_msgrcv | libc::SYS_msgsnd
+        );
+        if is_ipc && pending.has_waited && result == -i64::from(libc::EINVAL) {
+            // The semaphores or the queue have been removed during the wait.
+            tracee.set_result((-libc::EIDRM).into());
+        }
         self.end_call(id, result);
+        self.close_moved_files(id);
         if call.number == libc::SYS_mmap {
             self.environment(id).on_code_mapped(&call, result);
             return Action::Continue;
         }
         let found_nothing = result == -i64::from(EAGAIN) || (result == 0 && call.number == libc::SYS_wait4);
         if found_nothing { self.count_poll(id) } else { Action::Continue }
+    }
+
+    /// Gives a blocked call the deadline of its socket's SO_RCVTIMEO or SO_SNDTIMEO. Such a call is interrupted with EINTR.
+    pub(super) fn adopt_socket_timeout(&mut self, id: ThreadId, call: &Syscall) {
+        let has_deadline =
+            self.scheduler.thread(id).pending.is_some_and(|pending| pending.deadline.is_some());
+        let Some(option) = call.timeout_option().filter(|_| !has_deadline) else { return };
+        let Some([seconds, micros]) = self.read_socket_option(id, call.arguments[0], option) else { return };
+        let nanos = seconds.saturating_mul(NANOS_PER_SECOND).saturating_add(micros * 1_000);
+        self.set_timeout(id, (nanos > 0).then_some(nanos));
+    }
+
+    /// Makes a thread's pending call time out after this many nanoseconds, unless it has a deadline already.
+    pub(super) fn set_timeout(&mut self, id: ThreadId, timeout_nanos: Option<u64>) {
+        let deadline = timeout_nanos.map(|nanos| self.environment(id).clock.now().saturating_add(nanos));
+        if let Some(pending) = &mut self.scheduler.thread(id).pending {
+            pending.deadline = pending.deadline.or(deadline);
+        }
+    }
+
+    /// Lets a thread read an option of one of its real sockets. Returns the first two words of the value.
+    pub(super) fn read_socket_option(&mut self, id: ThreadId, fd: u64, option: i32) -> Option<[u64; 2]> {
+        // Room for the value, followed by its size.
+        let data = [0, 0, 16].map(u64::to_le_bytes).concat();
+        let address = self.scheduler.thread(id).tracee.scratch_address(data.len());
+        let arguments = [fd, libc::SOL_SOCKET as u64, option as u64, address, address + 16];
+        self.inject(id, &data, &|_| Syscall::new(libc::SYS_getsockopt, &arguments)).ok()?;
+        self.environment(id).memory.read_words(address, 2).ok()?.try_into().ok()
     }
 
     /// Ends a call with a timeout of zero that has found nothing.
@@ -103,12 +143,15 @@ impl Ptracer {
     pub(super) fn end_call(&mut self, id: ThreadId, result: i64) {
         let thread = self.scheduler.thread(id);
         (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
-        if let Some(pending) = thread.pending.take()
-            && pending.bytes_done > 0
-        {
-            thread.tracee.replace_call(&pending.call);
+        thread.fifo_end = None;
+        let Some(pending) = thread.pending.take() else { return };
+        if pending.bytes_done > 0 || pending.moved_fd.is_some() {
+            thread.tracee.replace_arguments(&pending.call);
+        }
+        if pending.bytes_done > 0 {
             thread.tracee.set_result(pending.bytes_done as i64 + result.max(0));
         }
+        self.unused_moved_fds.extend(pending.moved_fd.map(|fd| (thread.pid, fd)));
     }
 
     /// Ends the pending call of a thread, if any, because a signal handler runs.

@@ -8,7 +8,7 @@ use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait
 use super::super::calls::Syscall;
 use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
 use super::super::signals::Signals;
-use super::super::tracee::{TraceStop, Tracee, is_at_entry, would_block};
+use super::super::tracee::{TraceStop, Tracee, is_at_entry};
 use super::Ptracer;
 use crate::process::process_tree::read_cpu_time_and_wait;
 use crate::process::virtual_time::caveat::Caveat;
@@ -130,13 +130,11 @@ impl Ptracer {
     fn handle_watchdog(&mut self, id: ThreadId) -> Action {
         let thread = self.scheduler.thread(id);
         let Some(registers) = thread.tracee.registers() else { return Action::Continue };
-        if would_block(&registers) {
-            thread.has_blocked_in_kernel = true;
-            thread.stops_at_next_call = !Syscall::from_registers(&registers).is_trapped();
-            thread.tracee.prepare_restart(&registers);
-            return Action::Continue;
+        let tid = thread.tracee.0;
+        if let Some(action) = self.resume_disturbed_call(id, &registers) {
+            return action;
         }
-        let (cpu_used, _) = read_cpu_time_and_wait(&thread.tracee.0.to_string());
+        let (cpu_used, _) = read_cpu_time_and_wait(&tid.to_string());
         let has_preempted = self.caveats.contains(&Caveat::Preempted);
         let time_slice = if has_preempted { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
         let cpu_at_start = *self.compute_started_at.get_or_insert(cpu_used);

@@ -14,7 +14,7 @@ use super::super::calls::{Awaited, Syscall};
 use super::super::forecast::{Forecast, blocks_until_ready, forecast};
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::signals::Signals;
-use super::super::tracee::{is_at_entry, restart_code};
+use super::super::tracee::{RESTART_WITHOUT_HANDLER, is_at_entry, restart_code};
 use super::super::watches::AwaitedFiles;
 use super::Ptracer;
 use crate::process::virtual_time::stop_counts::STOP_COUNTS;
@@ -34,8 +34,9 @@ impl Ptracer {
     pub(super) fn follow_forecast(&mut self, id: ThreadId) -> Option<Action> {
         let thread = self.scheduler.thread(id);
         let (tracee, pid) = (thread.tracee, thread.pid);
-        let pending =
-            thread.pending.filter(|pending| pending.bytes_done == 0 && !thread.has_blocked_in_kernel)?;
+        let pending = thread.pending.filter(|pending| {
+            pending.bytes_done == 0 && pending.moved_fd.is_none() && !thread.has_blocked_in_kernel
+        })?;
         let call = pending.call;
         if self.watch_limits.has_signalfd && !matches!(call.awaited(), Awaited::Data | Awaited::Room) {
             return None;
@@ -122,16 +123,19 @@ impl Ptracer {
             return self.keep_waiting(id);
         }
         self.scheduler.watches.remove(id);
-        let held_call =
-            tracee.registers().filter(is_at_entry).map(|registers| Syscall::from_registers(&registers));
-        match held_call {
-            Some(call) if !is_signalled => self.handle_call(id, call),
-            Some(call) => {
-                tracee.postpone_call(restart_code(&call));
-                Action::Continue
-            }
-            None => Action::Continue,
+        let Some(registers) = tracee.registers() else { return Action::Continue };
+        let call = Syscall::from_registers(&registers);
+        if !is_signalled {
+            return if is_at_entry(&registers) { self.handle_call(id, call) } else { Action::Continue };
         }
+        tracee.postpone_call(restart_code(&call));
+        // With a timeout, a call on a socket is not restarted after a signal handler.
+        let has_deadline =
+            self.scheduler.thread(id).pending.is_some_and(|pending| pending.deadline.is_some());
+        if has_deadline && call.timeout_option().is_some() {
+            tracee.set_restart_code(RESTART_WITHOUT_HANDLER);
+        }
+        Action::Continue
     }
 
     /// Tells the scheduler if a signal may be pending.
@@ -141,17 +145,18 @@ impl Ptracer {
         }
     }
 
-    /// Ends the watches that a call makes unreliable. Returns whether the call closes descriptors, and so needs no other handling.
-    pub(super) fn note_descriptor_call(&mut self, pid: i32, call: &Syscall) -> bool {
+    /// Ends the watches that a call makes unreliable. Returns `None` unless the call closes descriptors.
+    pub(super) fn handle_descriptor_call(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
         let opens_signalfd = matches!(call.number, libc::SYS_signalfd | libc::SYS_signalfd4);
         if opens_signalfd || call.requests_file_signals() {
             self.watch_limits.has_signalfd |= opens_signalfd;
             self.watch_limits.has_file_signals |= !opens_signalfd;
             self.scheduler.end_all_watches();
         }
-        let Some(fds) = call.closed_fds() else { return false };
+        let fds = call.closed_fds()?;
+        let pid = self.scheduler.thread(id).pid;
         let threads = self.scheduler.watches.take_closed(pid, &fds);
         self.scheduler.bring_back(&threads);
-        true
+        Some(self.close_files(id, call, &fds))
     }
 }

@@ -42,6 +42,14 @@ impl Ptracer {
         Some(if result == -i64::from(EAGAIN) { self.count_poll(id) } else { Action::Continue })
     }
 
+    /// Returns the timeout, in nanoseconds, of a call that has blocked on a simulated socket.
+    pub(super) fn find_simulated_timeout(&mut self, id: ThreadId, call: Syscall) -> Option<u64> {
+        match self.ask_sockets(id, call, SocketTable::handle_call)? {
+            Ok(SocketOutcome::PassThrough(timeout)) => timeout,
+            Ok(SocketOutcome::Returns(_) | SocketOutcome::Blocks(_)) | Err(_) => None,
+        }
+    }
+
     /// Replaces the EPIPE of a write with the pending error of its socket. Returns whether it did, and so SIGPIPE must be dropped.
     pub(super) fn report_write_error(&mut self, id: ThreadId) -> bool {
         let tracee = self.scheduler.thread(id).tracee;

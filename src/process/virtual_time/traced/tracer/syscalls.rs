@@ -4,7 +4,7 @@ use nix::libc::{self, EAGAIN, EFAULT};
 
 use super::super::alarms::TimerCallResult;
 use super::super::calls::{SIGNAL_CALLS, Syscall, SyscallTimeout};
-use super::super::futex::{Futex, FutexOp, MATCH_ANY};
+use super::super::futex::{Futex, Futex2Op, FutexOp, MATCH_ANY};
 use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::signals::Signals;
@@ -34,11 +34,19 @@ impl Ptracer {
     fn dispatch_call(&mut self, id: ThreadId, mut call: Syscall) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pid, is_retry) = (thread.tracee, thread.pid, thread.pending.is_some());
-        if self.note_descriptor_call(pid, &call) {
+        if self.close_moved_files(id) {
             return Action::Continue;
+        }
+        if let Some(action) = self.handle_descriptor_call(id, &call) {
+            return action;
         }
         if let Some((futex, operation)) = FutexOp::decode(pid, &call) {
             return self.handle_futex(id, call, futex, operation);
+        }
+        match Futex2Op::decode(pid, &call, &self.environment(id).memory) {
+            Some(Futex2Op::Single(futex, operation)) => return self.handle_futex(id, call, futex, operation),
+            Some(Futex2Op::WaitAtAll(futexes)) => return self.wait_at_futexes(id, call, &futexes),
+            None => {}
         }
         if call.is_sleep() {
             // A sleep has no deadline only if its duration cannot be read from the program's memory.
@@ -122,6 +130,8 @@ impl Ptracer {
         let environment = self.environment(id);
         match environment.file_name(call.arguments[0])?.as_str() {
             "/dev/urandom" | "/dev/random" => return Some(Action::Return(environment.read_random(call))),
+            // These reads end after one page if a signal or an interrupt is pending.
+            "/dev/zero" | "/dev/full" => return Some(Action::Return(self.run_undisturbed(id, call))),
             "/dev/hwrng" | "/proc/sys/kernel/random/uuid" => self.add_caveat(Caveat::KernelRandom),
             _ => {}
         }
@@ -172,16 +182,32 @@ impl Ptracer {
         Action::Return(woken_count as i64)
     }
 
+    /// Emulates futex_waitv(2).
+    fn wait_at_futexes(&mut self, id: ThreadId, call: Syscall, futexes: &[(Futex, u32)]) -> Action {
+        for (futex, value) in futexes {
+            match self.environment(id).memory.read_u32(futex.address) {
+                None => return return_errno(EFAULT),
+                Some(word) if word != *value => return return_errno(EAGAIN),
+                Some(_) => {}
+            }
+        }
+        self.begin_call(id, call);
+        for (futex, value) in futexes {
+            self.scheduler.futexes.add(id, *futex, *value, MATCH_ANY);
+        }
+        self.scheduler.wait_in_call(id, WaitKind::Parked)
+    }
+
     fn wake_futex(&mut self, futex: Futex, count: u32, mask: u32) -> usize {
         let woken_threads = self.scheduler.futexes.wake(futex, count, mask);
-        woken_threads.iter().for_each(|id| self.scheduler.wake(*id, Action::Return(0)));
+        woken_threads.iter().for_each(|(id, result)| self.scheduler.wake(*id, Action::Return(*result)));
         woken_threads.len()
     }
 
     pub(super) fn wake_changed_futexes(&mut self) {
         let read_word = |futex: &Futex| self.processes.get(&futex.pid)?.memory.read_u32(futex.address);
-        for id in self.scheduler.futexes.wake_changed(read_word) {
-            self.scheduler.wake(id, Action::Return(0));
+        for (id, result) in self.scheduler.futexes.wake_changed(read_word) {
+            self.scheduler.wake(id, Action::Return(result));
         }
     }
 
