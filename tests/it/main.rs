@@ -74,6 +74,8 @@ mod sockets;
 mod stdio;
 #[cfg(unix)]
 mod stepped;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod stops;
 mod support;
 mod sweep;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
