@@ -46,6 +46,8 @@ rumormill_core::identifiers! {
         /// The system has no more processes, files or memory. The node's program is not to blame.
         NotStarted = "not started",
         Starved = "starved",
+        /// A process that the node has started has ended, in a run with nothing to judge.
+        ChildEnded = "child ended",
     }
 }
 
@@ -119,7 +121,7 @@ impl ViolationKind {
             | Self::TakesMemory
             | Self::PrintsBetweenSteps
             | Self::NotStarted => MaelstromBehaviour::Undetected,
-            Self::Starved => MaelstromBehaviour::NotApplicable,
+            Self::Starved | Self::ChildEnded => MaelstromBehaviour::NotApplicable,
         }
     }
 

@@ -23,12 +23,14 @@ use super::guard::Launch;
 use super::open_file_limit;
 use super::semaphore::Semaphore;
 use super::{Logs, Program, lock};
+use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
 
 mod caveat;
+mod child_exit;
 mod gap;
 mod lockstep;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -162,6 +164,8 @@ pub struct ProgramPool {
     is_restricted: AtomicBool,
     /// What a lockstep program writes to stderr before its first input. A reused process repeats it, so that it logs like a new one.
     startup_stderr: OnceLock<Vec<u8>>,
+    /// Hashes of the scenarios that have run with an observer.
+    observed_scenarios: Mutex<IndexSet<u64>>,
 }
 
 /// How the program shows that it has handled an input.
@@ -245,13 +249,15 @@ impl ProgramPool {
             shortage: OnceLock::new(),
             is_restricted: AtomicBool::new(false),
             startup_stderr: OnceLock::new(),
+            observed_scenarios: Mutex::default(),
         };
         // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
         if may_speak_lockstep {
             *lock(&pool.probe) = Some(probe_process);
         } else if launch == Launch::WithSockets {
-            probe_process?;
-            _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server: None });
+            let fork_server =
+                probe_process?.can_fork().then(|| ForkServer::start(&pool.program, launch)).flatten();
+            _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server });
         } else {
             _ = pool.mode.set(pool.choose_traced_mode(probe_process?));
         }

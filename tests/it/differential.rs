@@ -104,3 +104,15 @@ fn blocking_calls_end_for_the_same_reasons() {
         assert_eq!(lines, ["futex_waitv: ETIMEDOUT", "futex_waitv: 1"]);
     }
 }
+
+#[test]
+fn ids_are_consistent_and_the_same_in_every_run() {
+    for ids in assert_like_linux("processes.c", WITH_AND_WITHOUT_SOCKETS) {
+        assert_eq!(ids, ["4999999 5000000 5000006 5000007"]);
+    }
+}
+
+#[test]
+fn signals_are_delivered_with_their_senders() {
+    assert_like_linux("signals.c", WITH_AND_WITHOUT_SOCKETS);
+}

@@ -12,7 +12,14 @@ import json, os, random, sys
 own = random.Random() if sys.argv[1] == "seeds two" else random
 if sys.argv[1] == "seeds again":
     random.seed()
-drawn = random.random() if sys.argv[1] == "draws" else None
+state = random.getstate() if sys.argv[1] == "draws and restores" else None
+drawn = random.random() if sys.argv[1].startswith("draws") else None
+if state:
+    random.setstate(state)
+if sys.argv[1] == "draws and seeds again":
+    random.seed()
+if sys.argv[1] == "asks like malloc":
+    drawn = os.getrandom(8, os.GRND_NONBLOCK).hex()
 values = []
 
 def say(me, to, **body):
@@ -67,7 +74,10 @@ fn assert_forks_are_like_new_processes(program: &[&'static str]) {
         return;
     }
     assert_eq!(output.code, 0, "{output:?}");
-    let alone = workspace.run_verbose(["run", "small.json", "--seed", "2"].into_iter().chain(program()));
+    // This compares forks with processes that are started anew.
+    let alone = ["run", "small.json", "--seed", "2", "--check-determinism"];
+    let alone = workspace.run_verbose(alone.into_iter().chain(program()));
+    assert_eq!(alone.code, 0, "{alone:?}");
     let runs = workspace.read("runs/runs.jsonl");
     let digests = runs.lines().map(|line| line.split_once(r#""digest":""#).expect("a run has a digest").1);
     let digests: Vec<&str> = digests.map(|rest| &rest[..16]).collect();
@@ -85,7 +95,15 @@ fn forked_python_is_reseeded_in_each_run() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    for case in ["only loads", "seeds again", "seeds two", "draws"] {
+    for case in [
+        "only loads",
+        "seeds again",
+        "seeds two",
+        "draws",
+        "draws and restores",
+        "draws and seeds again",
+        "asks like malloc",
+    ] {
         assert_forks_are_like_new_processes(&["python3", "--", "node.py", case]);
     }
 }
@@ -95,6 +113,38 @@ fn forked_ruby_is_reseeded_in_each_run() {
     // Not every machine has Ruby.
     if std::process::Command::new("ruby").arg("--version").output().is_ok() {
         assert_forks_are_like_new_processes(&["ruby", "--", "node.rb"]);
+    }
+}
+
+/// A node for `echo` that counts its starts in a file, before it reads its first line.
+const COUNTS_STARTS: &str = r#"
+import json, os, sys
+count = int(open("count").read())
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    if body["type"] == "init":
+        with open("count", "w") as file:
+            file.write(str(count + 1))
+    body = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], **({"echo": body["echo"]} if "echo" in body else {})}
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+"#;
+
+#[test]
+fn a_fork_reads_and_writes_files_like_a_started_process() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let appends = COUNTS_STARTS.replace("for line", "open('starts', 'a').write('x')\nfor line");
+    for program in [COUNTS_STARTS, &appends] {
+        let workspace = Workspace::with("node.py", program);
+        workspace.write("count", "0");
+        let output = workspace.shell(
+            "\"$RUMORMILL\" test -w echo --virtual --node-count 1 --time-limit 1 --seeds 0..4 --jobs 1 --bin python3 -- node.py",
+        );
+        assert_eq!((output.code, workspace.read("count").as_str()), (0, "4"), "{output:?}");
+        // One more process is started to probe the program.
+        assert!(program == COUNTS_STARTS || workspace.read("starts") == "xxxxx");
     }
 }
 

@@ -65,6 +65,8 @@ mod reports;
 mod saved;
 mod scenario;
 mod scenarios;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod servers;
 mod services;
 #[cfg(unix)]
 mod short_reports;

@@ -158,7 +158,10 @@ fn random_numbers_of_programs_depend_only_on_seed_and_node() {
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn nondeterministic_failures_are_reported_with_a_likely_cause() {
-    let Some(output) = run_replying_with("echo", r#""\"echo\": $PPID""#) else { return };
+    let Some(output) = run_replying_with("echo", r#""\"echo\": $(readlink /proc/self/fd/0 | tr -dc 0-9)""#)
+    else {
+        return;
+    };
     assert!(
         output.code == 1 && output.contains("repeatable      no: two more runs differ from event "),
         "{output:?}"
@@ -409,10 +412,9 @@ const DESCRIBES_ITSELF: &str = r#"
 import json, os, random, select, sys, threading, time
 # Until it is closed, the process cannot be copied.
 select.epoll().close()
-own, me, others, seen = {"parent": os.getppid(), "nothing": None}[sys.argv[1]], None, [], set()
+own, me, others, seen = {"pipe": os.readlink("/proc/self/fd/0"), "nothing": None}[sys.argv[1]], None, [], set()
 book, lock, began = open(__file__), threading.Lock(), time.monotonic()
 book.readline()
-# Who asks for chance and then for its number is told one that the system does not know. Signals to itself arrive all the same.
 os.urandom(8)
 os.kill(os.getpid(), 0)
 
@@ -470,7 +472,7 @@ fn a_forked_process_behaves_like_a_new_one() {
     assert!(alone.code == 0 && digest(&alone).is_some(), "{alone:?}");
     assert_eq!(digest(&output), digest(&alone), "{output:?} {alone:?}");
     // Output that all forked processes have in common is not mistaken for constant output.
-    let output = many("parent", &[]);
+    let output = many("pipe", &[]);
     assert!(output.contains("repeatable      no") && output.contains("a process ID"), "{output:?}");
 }
 

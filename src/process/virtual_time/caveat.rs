@@ -11,7 +11,6 @@ pub(super) enum Caveat {
     RandomAddresses,
     KernelRandom,
     ProcessorRandom,
-    RealTimeSignal,
     Preempted,
     Oversleeps,
 }
@@ -34,9 +33,6 @@ impl Caveat {
             Caveat::ProcessorRandom => {
                 "contains the instruction RDRAND or RDSEED; if the program uses it, its numbers differ from run to run, so use \
                  getrandom or /dev/urandom instead"
-            }
-            Caveat::RealTimeSignal => {
-                "was sent a real-time signal (SIGRTMIN or above), which is not delivered in virtual time"
             }
             Caveat::Preempted => {
                 "computed for 2 s without a system call while other threads were ready; since then threads take turns by real time, \

@@ -10,6 +10,7 @@ use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use super::caveat::Caveat;
+use super::child_exit::ChildExits;
 use super::gap::{Gap, describe_gaps};
 use super::processor::PinnedCpu;
 use super::stepped_process::ProcessFailure;
@@ -78,6 +79,7 @@ struct ProgramRunState {
     /// The clients' timeout, for reporting late responses. `None` if the scenario pauses nodes, because then a node is not to blame.
     client_timeout: Option<Span>,
     incidents: ProgramIncidents,
+    child_exits: ChildExits,
     /// The system's error if there were too few processes, files or memory.
     shortage: Option<io::Error>,
     /// The log that the options `--log*` ask for, until the end of the run.
@@ -108,6 +110,7 @@ pub(super) struct ProgramDiagnostics {
     pub(super) warnings: Vec<String>,
     pub(super) caveats: Vec<(NodeId, Caveat)>,
     pub(super) incidents: ProgramIncidents,
+    pub(super) child_exits: ChildExits,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
 }
@@ -153,6 +156,7 @@ impl SharedRunState {
             violations: ViolationLog::default(),
             client_timeout: (!setup.faults.iter().any(is_pause)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
+            child_exits: ChildExits::default(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),
             next_line_id: 0,
             sent_bytes: 0,
@@ -208,6 +212,7 @@ impl SharedRunState {
             warnings: shared.violations.warnings(),
             caveats: shared.caveats.clone(),
             incidents: std::mem::take(&mut shared.incidents),
+            child_exits: std::mem::take(&mut shared.child_exits),
             shortage: shared.shortage.take(),
         }
     }

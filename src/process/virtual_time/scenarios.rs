@@ -10,13 +10,14 @@ use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard, stop_eviden
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
 use super::{ProgramPool, SpawnMode, UnsupportedProgram};
+use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation::Cancellation;
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
-use crate::process::{Observed, open_file_limit};
+use crate::process::{Observed, lock, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
@@ -156,11 +157,12 @@ impl ExternalProtocol {
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count());
         let template_files = TEMPLATES_PER_NODE * run_files;
         let limit = open_file_limit::raise_to_hard_limit() - open_file_limit::spare_files();
-        // Runs with an observer do not fork, because they are compared event by event. Forks would hide nondeterminism: they inherit values
-        // such as the initial pid from their template.
-        let (spawn_mode, available_files) = match observer {
+        // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup of their template is not
+        // deterministic, so the second run starts its processes anew.
+        let is_compared = observer.is_some() && !lock(&pool.observed_scenarios).insert(stable_hash(scenario));
+        let (spawn_mode, available_files) = match is_compared {
             _ if run_files > limit => (SpawnMode::None, limit),
-            None if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),
+            false if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),
             _ if pool.has_fork_server() => (SpawnMode::New, limit.saturating_sub(template_files)),
             _ => (SpawnMode::New, limit),
         };
@@ -230,8 +232,14 @@ impl ExternalProtocol {
             crashes: sim.kills().to_vec(),
         };
         let digest = sim.final_digest();
-        let ProgramDiagnostics { mut problems, mut warnings, mut caveats, incidents, shortage } =
-            state.finish();
+        let ProgramDiagnostics {
+            mut problems,
+            mut warnings,
+            mut caveats,
+            mut incidents,
+            child_exits,
+            shortage,
+        } = state.finish();
         let mut evidence = EngineEvidence {
             operation_indices: sim.operation_indices(),
             problems: state.violation_evidence(),
@@ -259,6 +267,7 @@ impl ExternalProtocol {
         self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
+        child_exits.explain(&mut summary, &mut warnings, &mut incidents);
         summary.set_programs(incidents);
         let summary = Summary { storm_end, settled, warnings, digest, missed, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rustix::io::ioctl_fionbio;
 
 use super::caveat::Caveat;
+use super::child_exit::ChildExit;
 use super::gap::Gap;
 use super::lockstep::Lockstep;
 use super::processor::pin_thread;
@@ -75,6 +76,7 @@ pub(super) struct StepOutput {
     pub(super) timer_updates: TimerUpdates,
     /// Caveats that first arose in this step.
     pub(super) caveats: Vec<Caveat>,
+    pub(super) child_exits: Vec<ChildExit>,
 }
 
 /// The timers that a program sets and cancels at the end of a step.

@@ -22,8 +22,10 @@ mod filter;
 mod forecast;
 mod fork_server;
 mod futex;
+mod ids;
 mod memory;
 mod polling;
+mod proc_files;
 mod python_random;
 mod scheduler;
 mod signals;
@@ -163,7 +165,8 @@ impl TracedProcess {
         let packets = self.tracer.sockets.as_mut().map_or(Vec::new(), SocketTable::take_outgoing);
         let lines = self.take_lines()?;
         let caveats = self.tracer.take_caveats();
-        Ok(StepOutput { stray_output: None, packets, lines, timer_updates, caveats })
+        let child_exits = std::mem::take(&mut self.tracer.child_exits);
+        Ok(StepOutput { stray_output: None, packets, lines, timer_updates, caveats, child_exits })
     }
 
     /// Handles each timeout or timer that is due, and runs the program after each. Fails if the program wakes up too often.

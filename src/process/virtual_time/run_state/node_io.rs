@@ -125,7 +125,7 @@ impl ExternalNode {
         if self.startup != StartupStage::Ready {
             shared.nodes[me.index()].partial_line.clone_from(&process.process().output);
         }
-        let StepOutput { stray_output, lines, packets, timer_updates, caveats } = match result {
+        let StepOutput { stray_output, lines, packets, timer_updates, caveats, child_exits } = match result {
             Ok(output) => output,
             Err(failure) => {
                 shared.report_failure(me, host_time, process, failure);
@@ -138,6 +138,14 @@ impl ExternalNode {
         process.process().stderr_log.end_step();
         if let Some(stderr) = process.process().stderr_log.take_error() {
             shared.incidents.add_error(ProgramError { node: me, at: Some(host_time), stderr });
+        }
+        for exit in child_exits {
+            let stderr_log = &process.process().stderr_log;
+            shared.child_exits.add(exit, || ProgramError {
+                node: me,
+                at: Some(host_time),
+                stderr: stderr_log.last_lines(),
+            });
         }
         if let Some(stray_output) = stray_output {
             let text = format!(

@@ -6,7 +6,7 @@
 use nix::libc;
 
 use super::memory::Memory;
-use super::signals::Recipient;
+use super::signals::{Recipient, SignalInfo};
 use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
 use crate::base::hash::IndexMap;
 
@@ -147,16 +147,6 @@ impl KernelTimers {
         Ok(TimerCallResult::Returns(result))
     }
 
-    /// Returns a copy of the timers for a fork. Signals that were aimed at a thread go to the fork's only thread, whose id is `pid`.
-    pub(super) fn for_fork(&self, pid: i32) -> KernelTimers {
-        let mut timers = self.clone();
-        let recipients = timers.posix_timers.values_mut().filter_map(|timer| timer.recipient.as_mut());
-        for recipient in recipients.filter(|recipient| matches!(recipient, Recipient::Thread(_))) {
-            *recipient = Recipient::Thread(pid);
-        }
-        timers
-    }
-
     /// Returns the earliest deadline, in nanoseconds of virtual time, and its timer.
     pub(super) fn first_deadline(&self) -> Option<(u64, KernelTimer)> {
         self.armed.iter().map(|(timer, armed)| (armed.deadline, *timer)).min()
@@ -172,12 +162,12 @@ impl KernelTimers {
         match timer {
             KernelTimer::Itimer(itimer) => {
                 let signal = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF][itimer as usize];
-                let info = siginfo(signal, libc::SI_KERNEL, 0, 0);
+                let info = SignalInfo::of_timer(signal, libc::SI_KERNEL, 0, 0).to_bytes();
                 Expiry::Signal { signal, recipient: Recipient::Process, info }
             }
             KernelTimer::Posix(id) => match self.posix_timers.get(&id) {
                 Some(PosixTimer { signal, value, recipient: Some(recipient), .. }) => {
-                    let info = siginfo(*signal, libc::SI_TIMER, id, *value);
+                    let info = SignalInfo::of_timer(*signal, libc::SI_TIMER, id, *value).to_bytes();
                     Expiry::Signal { signal: *signal, recipient: *recipient, info }
                 }
                 _ => Expiry::Nothing,
@@ -268,14 +258,4 @@ impl PosixTimer {
         let value = u64::from(word(0)?) | u64::from(word(4)?) << 32;
         Ok(PosixTimer { clock, signal: word(8)?.cast_signed(), value, recipient })
     }
-}
-
-/// Returns the `siginfo_t` of a timer's signal.
-fn siginfo(signal: i32, code: i32, timer: i32, value: u64) -> Vec<u8> {
-    const SIGINFO_BYTES: usize = 128;
-    // `si_signo`, `si_errno`, `si_code`, padding, `si_timerid`, `si_overrun`; then `si_value`.
-    let mut info = [signal, 0, code, 0, timer, 0].map(i32::to_le_bytes).as_flattened().to_vec();
-    info.extend_from_slice(&value.to_le_bytes());
-    info.resize(SIGINFO_BYTES, 0);
-    info
 }

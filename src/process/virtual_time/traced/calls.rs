@@ -3,16 +3,17 @@
 
 use nix::libc::{self, user_regs_struct};
 
-use super::environment::FIRST_VIRTUAL_PID;
 use super::memory::Memory;
 use super::python_random::SEED_BYTES;
 use super::signals::Recipient;
 use super::time::ClockKind;
 
+mod ids;
 mod timers;
 mod transfers;
 mod waits;
 
+pub(super) use ids::{Condition, ID_TRAPS, IdInput, IdKind, IdOutput, PathArgument, find_credentials};
 pub(super) use transfers::Splice;
 pub(super) use waits::{Awaited, Interest};
 
@@ -34,14 +35,12 @@ pub(super) enum SyscallTimeout {
 /// A system call that the virtual environment emulates. `address` points to the result buffer, and may be null in time queries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EnvironmentRequest {
-    /// Random bytes. If `is_for_malloc`, only the allocator of the C library uses them.
-    Random { address: u64, length: u64, is_for_malloc: bool },
+    /// Random bytes.
+    Random { address: u64, length: u64 },
     /// The time of a clock: seconds, and a fraction in units of `unit_nanos` nanoseconds.
     Time { clock: ClockKind, address: u64, unit_nanos: u64 },
     /// The time of the wall clock in seconds, which time(2) also returns as its result.
     Seconds { address: u64 },
-    /// The id of the process.
-    Pid,
     /// The CPU time of the process, in the format of times(2).
     CpuTime { address: u64 },
     /// The resource usage, in the format of getrusage(2). If `is_for_children`, the call asks for the usage of child processes.
@@ -51,11 +50,12 @@ pub(super) enum EnvironmentRequest {
 /// Calls that the simulator emulates or must observe.
 #[rustfmt::skip]
 const EMULATED_CALLS: &[i64] = &[
-    libc::SYS_getpid, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_clock_gettime, libc::SYS_getrandom,
+    libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_clock_gettime, libc::SYS_getrandom,
     libc::SYS_getrusage, libc::SYS_times, libc::SYS_nanosleep, libc::SYS_clock_nanosleep,
     libc::SYS_sched_yield, libc::SYS_exit, libc::SYS_getitimer, libc::SYS_setitimer, libc::SYS_alarm,
     libc::SYS_timer_create, libc::SYS_timer_settime, libc::SYS_timer_gettime, libc::SYS_timer_getoverrun,
     libc::SYS_timer_delete, libc::SYS_timerfd_settime, libc::SYS_timerfd_gettime,
+    libc::SYS_timerfd_create, libc::SYS_signalfd, libc::SYS_signalfd4,
 ];
 
 /// Calls that read from a file.
@@ -94,41 +94,9 @@ pub(super) const SIGNAL_CALLS: &[i64] = &[
     libc::SYS_rt_tgsigqueueinfo, libc::SYS_pidfd_send_signal,
 ];
 
-/// Calls whose first argument is a process id.
-#[rustfmt::skip]
-pub(super) const PID_CALLS: &[i64] = &[
-    libc::SYS_kill, libc::SYS_setpgid, libc::SYS_getpgid, libc::SYS_getsid, libc::SYS_rt_sigqueueinfo,
-    libc::SYS_sched_setparam, libc::SYS_sched_getparam, libc::SYS_sched_setscheduler,
-    libc::SYS_sched_getscheduler, libc::SYS_sched_setaffinity, libc::SYS_sched_getaffinity, libc::SYS_tgkill,
-    libc::SYS_rt_tgsigqueueinfo, libc::SYS_prlimit64, libc::SYS_pidfd_open,
-];
-
-/// Calls that create a file descriptor whose state forks would share. eventfd(2) is not listed, because each fork gets a new eventfd.
-#[rustfmt::skip]
-const SHARED_FD_CALLS: &[i64] = &[
-    libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_socket, libc::SYS_socketpair, libc::SYS_epoll_create,
-    libc::SYS_epoll_create1, libc::SYS_inotify_init, libc::SYS_inotify_init1, libc::SYS_signalfd,
-    libc::SYS_signalfd4, libc::SYS_timerfd_create,
-];
-
-/// Calls after which a process can never be forked again.
-#[rustfmt::skip]
-const NO_FORK_CALLS: &[i64] = &[
-    libc::SYS_clone, libc::SYS_clone3, libc::SYS_fork, libc::SYS_vfork, libc::SYS_memfd_create,
-    libc::SYS_io_uring_setup,
-];
-
 /// Calls that are trapped whatever their arguments are.
-pub(super) const ALWAYS_TRAPPED: &[&[i64]] = &[
-    READ_CALLS,
-    POLL_CALLS,
-    WAIT_CALLS,
-    EMULATED_CALLS,
-    SIGNAL_CALLS,
-    SHARED_FD_CALLS,
-    NO_FORK_CALLS,
-    REPLACE_FD_CALLS,
-];
+pub(super) const ALWAYS_TRAPPED: &[&[i64]] =
+    &[READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, REPLACE_FD_CALLS];
 
 /// Calls other than close(2) that close descriptors.
 const REPLACE_FD_CALLS: &[i64] = &[libc::SYS_dup2, libc::SYS_dup3, libc::SYS_close_range];
@@ -149,9 +117,6 @@ pub(super) const ATOMIC_WRITE_BYTES: u64 = 4_096;
 
 /// The `prot` flags with which the code of shared libraries is mapped. mmap(2) is trapped only with these flags.
 pub(super) const CODE_PROTECTION: u64 = (libc::PROT_READ | libc::PROT_EXEC) as u64;
-
-/// Length and flags (8 bytes, GRND_NONBLOCK) of the getrandom(2) call with which glibc seeds its allocator.
-const MALLOC_RANDOM_ARGS: [u64; 2] = [8, 1];
 
 impl Syscall {
     /// Creates a call. Missing arguments are 0.
@@ -177,40 +142,18 @@ impl Syscall {
         call
     }
 
-    /// Returns whether the call creates a thread, a child, or a resource that forks would share. Forking must happen before such a call.
-    pub(super) fn prevents_fork(&self) -> bool {
-        self.opens_shared_fd() || NO_FORK_CALLS.contains(&self.number)
-    }
-
-    /// Returns whether the call creates a file descriptor that forks would share. This prevents forking only until the descriptor is closed.
-    pub(super) fn opens_shared_fd(&self) -> bool {
-        SHARED_FD_CALLS.contains(&self.number)
-    }
-
-    /// Returns whether the call returns random numbers that depend on the seed of the run.
-    pub(super) fn returns_random(&self) -> bool {
-        self.number == libc::SYS_getrandom && !self.is_for_malloc()
-    }
-
     /// Returns whether the call returns the random bytes with which Python seeds a generator.
     pub(super) fn seeds_python(&self) -> bool {
         self.number == libc::SYS_getrandom && self.arguments[1] == SEED_BYTES
     }
 
-    fn is_for_malloc(&self) -> bool {
-        self.arguments[1..3] == MALLOC_RANDOM_ARGS
-    }
-
-    /// Decodes a query for the time, the pid, random bytes or resource usage. Returns `None` for any other call.
+    /// Decodes a query for the time, random bytes or resource usage. Returns `None` for any other call.
     pub(super) fn environment_request(&self) -> Option<EnvironmentRequest> {
-        use EnvironmentRequest::{CpuTime, Pid, Random, Rusage, Seconds, Time};
+        use EnvironmentRequest::{CpuTime, Random, Rusage, Seconds, Time};
         const RUSAGE_CHILDREN: i32 = -1;
         let [arg0, arg1, ..] = self.arguments;
         Some(match self.number {
-            libc::SYS_getpid => Pid,
-            libc::SYS_getrandom => {
-                Random { address: arg0, length: arg1, is_for_malloc: self.is_for_malloc() }
-            }
+            libc::SYS_getrandom => Random { address: arg0, length: arg1 },
             libc::SYS_clock_gettime => Time { clock: ClockKind::from_id(arg0), address: arg1, unit_nanos: 1 },
             libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: arg0, unit_nanos: 1_000 },
             libc::SYS_time => Seconds { address: arg0 },
@@ -230,6 +173,16 @@ impl Syscall {
                 Syscall::new(libc::SYS_rt_tgsigqueueinfo, &[pid, thread, signal, info_address])
             }
         }
+    }
+
+    /// Builds a call that sets and gets the action of a signal. Either address may be null.
+    pub(super) fn signal_action(signal: i32, new_address: u64, old_address: u64) -> Syscall {
+        Syscall::new(libc::SYS_rt_sigaction, &[signal as u64, new_address, old_address, 8])
+    }
+
+    /// Returns which argument of one of the [`SIGNAL_CALLS`] is the signal.
+    pub(super) fn signal_index(&self) -> usize {
+        if matches!(self.number, libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo) { 2 } else { 1 }
     }
 
     /// Turns a call that signals the process `pid` into a call that signals only its main thread. Returns the signal and the new call.
@@ -252,11 +205,31 @@ impl Syscall {
             (libc::SYS_mmap, [_, _, protection, ..]) => protection == CODE_PROTECTION,
             (libc::SYS_close, [fd, ..]) => fd as u32 <= MAX_WATCHED_FD,
             _ if self.requests_file_signals() => true,
-            (number, [pid, ..]) => {
-                ALWAYS_TRAPPED.iter().any(|calls| calls.contains(&number))
-                    || (PID_CALLS.contains(&number) && u64::from(pid as u32) >= FIRST_VIRTUAL_PID)
+            (number, _) => {
+                ALWAYS_TRAPPED.iter().any(|calls| calls.contains(&number)) || self.is_trapped_for_ids()
             }
         }
+    }
+
+    pub(super) fn is_trapped_for_ids(&self) -> bool {
+        ID_TRAPS.iter().any(|(number, condition)| *number == self.number && condition.holds_for(self))
+    }
+
+    /// Returns the address and the length of each buffer into which a call reads.
+    pub(super) fn read_buffers(&self, memory: &Memory) -> Vec<[u64; 2]> {
+        let [_, address, count, ..] = self.arguments;
+        match self.number {
+            libc::SYS_readv | libc::SYS_preadv | libc::SYS_preadv2 => {
+                memory.read_buffers(address, count).unwrap_or_default()
+            }
+            _ => vec![[address, count]],
+        }
+    }
+
+    /// Returns the position at which a call reads, unless that is the position of the file.
+    pub(super) fn read_position(&self) -> Option<u64> {
+        let has_position = matches!(self.number, libc::SYS_pread64 | libc::SYS_preadv | libc::SYS_preadv2);
+        Some(self.arguments[3]).filter(|position| has_position && *position != u64::MAX)
     }
 
     pub(super) fn is_read(&self) -> bool {

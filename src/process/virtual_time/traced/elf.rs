@@ -17,7 +17,7 @@ impl ElfImage {
     fn read_uint(&self, offset: u64, length: usize) -> Option<u64> {
         let mut word = [0; 8];
         let offset = usize::try_from(offset).ok()?;
-        word[..length].copy_from_slice(self.0.get(offset..offset + length)?);
+        word[..length].copy_from_slice(self.0.get(offset..)?.get(..length)?);
         Some(u64::from_le_bytes(word))
     }
 
@@ -25,13 +25,25 @@ impl ElfImage {
         self.read_uint(offset, 8)
     }
 
+    /// Returns the offsets of the program headers of this type.
+    fn find_headers(&self, header_type: u64) -> impl Iterator<Item = u64> {
+        // `e_phoff` and `e_phnum` of the ELF header.
+        let (first_header, header_count) = self.read_u64(32).zip(self.read_uint(56, 2)).unwrap_or_default();
+        let headers =
+            (0..header_count).map(move |index| first_header.saturating_add(index * PROGRAM_HEADER_SIZE));
+        headers.filter(move |offset| self.read_uint(*offset, 4) == Some(header_type))
+    }
+
+    /// Returns the number of bytes that the loaded library spans, with its variables. The image need only contain the headers.
+    pub(super) fn loaded_size(&self) -> Option<u64> {
+        // `p_vaddr` and `p_memsz` of the last segment.
+        let header = self.find_headers(PT_LOAD).last()?;
+        self.read_u64(header + 16)?.checked_add(self.read_u64(header + 40)?)
+    }
+
     /// Returns the offset of an exported function.
     pub(super) fn find_function(&self, name: &str) -> Option<u64> {
-        // `e_phoff` and `e_phnum` of the ELF header.
-        let (first_header, header_count) = (self.read_u64(32)?, self.read_uint(56, 2)?);
-        let headers = (0..header_count).map(|index| first_header + index * PROGRAM_HEADER_SIZE);
-        let find_header =
-            |header_type: u64| headers.clone().find(|offset| self.read_uint(*offset, 4) == Some(header_type));
+        let find_header = |header_type| self.find_headers(header_type).next();
         // Addresses in the library are relative to its preferred load address.
         // In a program header, `p_offset` is at byte 8 and `p_vaddr` at byte 16.
         let load_header = find_header(PT_LOAD)?;

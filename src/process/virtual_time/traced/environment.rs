@@ -1,4 +1,4 @@
-//! The virtual environment of a traced process: the time, its process id, random numbers and timers. Their values are the same in every run
+//! The virtual environment of a traced process: the time, random numbers and timers. Their values are the same in every run
 //! with the same seed, and differ from node to node.
 
 use std::fs::File;
@@ -8,9 +8,9 @@ use std::os::unix::fs::FileExt as _;
 use nix::libc;
 
 use super::alarms::{KernelTimers, TimerCallResult};
-use super::calls::{EnvironmentRequest, PID_CALLS, Syscall, SyscallTimeout};
+use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
 use super::elf::ElfImage;
-use super::memory::Memory;
+use super::memory::{Memory, read_mappings};
 use super::python_random::{Generators, random_bytes};
 use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
 use super::tracee::Tracee;
@@ -24,8 +24,10 @@ pub(super) struct VirtualEnvironment {
     pub(super) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
     pub(super) process_index: u64,
+    /// The name of the program, as in ps(1).
+    pub(super) name: String,
     /// Number of exec calls so far.
-    exec_count: u64,
+    pub(super) exec_count: u64,
     /// Number of emulated RDTSC instructions so far.
     rdtsc_count: u64,
     pub(super) incarnation: Incarnation,
@@ -33,30 +35,22 @@ pub(super) struct VirtualEnvironment {
     pub(super) clock: VdsoClock,
     pub(super) timers: KernelTimers,
     rng: Stream,
-    /// A separate stream for the random bytes of malloc and AT_RANDOM, so that they do not shift the program's own draws.
+    /// The stream for AT_RANDOM, and for random bytes that the C library keeps in its own variables, such as the key of its allocator.
+    /// It does not depend on the seed, except in Go, which seeds its runtime from AT_RANDOM.
     libc_rng: Stream,
+    /// Start and end of the C library in memory, if it is a shared library.
+    libc_image: (u64, u64),
     /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
     pub(super) generators: Option<Generators>,
     pub(super) is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     awaits_ruby_salt: bool,
-    /// Number of bytes that were drawn from `rng` for hash salts. A fork for another seed skips as many bytes of its new stream, so that it
-    /// continues like a freshly started process.
-    salt_bytes: u64,
-    /// Whether the process may be computing a seed: since it last asked for random bytes, it has queried only its pid or its CPU use.
-    may_compute_seed: bool,
-    /// Whether getpid(2) always returns the virtual pid. Needed for servers that seed their random numbers with the pid.
-    pub(super) hides_pid: bool,
+    /// The signals that the process has sent to itself, and that the tracer has directed to its main thread. One bit for each.
+    pub(super) redirected_signals: u64,
 }
 
 /// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
 const CLOCK_OFFSET_RANGE_NANOS: u64 = 40_000;
-
-/// Smallest virtual pid. It exceeds every real pid (pid_max).
-pub(super) const FIRST_VIRTUAL_PID: u64 = 1 << 23;
-
-/// Number of virtual pids per node. Each restart of a node uses the next one.
-const PIDS_PER_NODE: u64 = 1 << 10;
 
 /// Maximum number of random bytes that one system call writes.
 const MAX_RANDOM_BYTES: u64 = 1 << 25;
@@ -85,6 +79,7 @@ impl VirtualEnvironment {
         let mut environment = VirtualEnvironment {
             pid,
             process_index: 0,
+            name: String::new(),
             exec_count: 0,
             rdtsc_count: 0,
             incarnation,
@@ -93,12 +88,11 @@ impl VirtualEnvironment {
             timers: KernelTimers::default(),
             rng,
             libc_rng,
+            libc_image: (0, 0),
             generators: None,
             awaits_ruby_salt: false,
-            salt_bytes: 0,
             is_go: false,
-            may_compute_seed: false,
-            hides_pid: false,
+            redirected_signals: 0,
         };
         environment.init_program()?;
         Ok(environment)
@@ -107,12 +101,11 @@ impl VirtualEnvironment {
     /// Creates the environment of a process that was forked from this one.
     pub(super) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
         let memory = Memory::open(pid)?;
-        // A fork for another seed repeats the template's draws on its own stream: first the hash salts, then Python's seeds.
+        // A fork for another seed repeats the template's draws, which are Python's seeds, on its own stream.
         let rng = if incarnation == self.incarnation {
             self.rng.clone()
         } else {
             let mut rng = incarnation.key().stream();
-            random_bytes(self.salt_bytes, &mut rng);
             self.generators.iter().try_for_each(|generators| generators.reseed(&memory, &mut rng))?;
             rng
         };
@@ -121,10 +114,11 @@ impl VirtualEnvironment {
             incarnation,
             memory,
             clock: self.clock.clone(),
-            timers: self.timers.for_fork(pid),
+            timers: self.timers.clone(),
             rng,
             libc_rng: self.libc_rng.clone(),
             generators: None,
+            name: self.name.clone(),
             ..*self
         })
     }
@@ -142,15 +136,19 @@ impl VirtualEnvironment {
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
         self.timers.on_exec();
         self.exec_count += 1;
-        self.libc_rng =
-            self.incarnation.key().with(LIBC_STREAM).with(self.process_index).with(self.exec_count).stream();
+        self.libc_image = (0, 0);
         self.generators.iter_mut().for_each(Generators::on_exec);
         self.init_program()
     }
 
     /// Prepares a newly loaded executable: detects Go and Ruby, sets the clock, and makes the AT_RANDOM bytes deterministic.
     fn init_program(&mut self) -> io::Result<()> {
+        self.name = read_proc(&format!("{}/comm", self.pid)).trim_end().to_owned();
         self.is_go = is_go_binary(self.pid)?;
+        let incarnation =
+            if self.is_go { self.incarnation } else { Incarnation { seed: 0, ..self.incarnation } };
+        self.libc_rng =
+            incarnation.key().with(LIBC_STREAM).with(self.process_index).with(self.exec_count).stream();
         let program = std::fs::read_link(format!("/proc/{}/exe", self.pid))?;
         self.awaits_ruby_salt =
             program.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"ruby"));
@@ -171,26 +169,20 @@ impl VirtualEnvironment {
         self.awaits_ruby_salt && call.number == libc::SYS_getrandom && call.arguments[1] == SALT_BYTES
     }
 
-    /// Returns whether a process can still be forked for any seed after this request for random bytes. That holds for Ruby's hash salt,
-    /// which is the same for all seeds, and for the seeding of Python's generators, which each fork redoes.
-    pub(super) fn is_safe_for_all_seeds(&self, call: &Syscall) -> bool {
-        self.is_hash_salt_request(call) || (call.seeds_python() && self.generators.is_some())
+    /// Returns whether a buffer is a variable of the C library. A program has no access to those.
+    fn is_in_libc(&self, address: u64) -> bool {
+        (self.libc_image.0..self.libc_image.1).contains(&address)
     }
 
-    /// Returns a pid that is the same in every run.
-    ///
-    /// getpid(2) reports this pid only while `may_compute_seed` or `hides_pid` is set. At other times it reports the real pid, because
-    /// programs such as Java name files after their pid.
-    fn virtual_pid(&self) -> u64 {
-        FIRST_VIRTUAL_PID * (1 + self.process_index % 128)
-            + u64::from(self.incarnation.node.0) * PIDS_PER_NODE
-            + u64::from(self.incarnation.restart_count) % PIDS_PER_NODE
-    }
-
-    /// If a system call targets this process's virtual pid, returns the call with the real pid instead.
-    pub(super) fn with_real_pid(&self, call: &Syscall) -> Option<Syscall> {
-        let has_virtual_pid = PID_CALLS.contains(&call.number) && call.arguments[0] == self.virtual_pid();
-        has_virtual_pid.then(|| call.with_argument(0, self.pid as u64))
+    /// Returns whether the result of a call depends on the seed. The seeds of Python's generators do not count if forks can redo them.
+    pub(super) fn depends_on_seed(&self, call: &Syscall) -> bool {
+        if call.number == libc::SYS_getrandom {
+            let is_redone = call.seeds_python() && self.generators.is_some();
+            return !(is_redone || self.is_in_libc(call.arguments[0]) || self.is_hash_salt_request(call));
+        }
+        let is_random =
+            |name: &str| name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/");
+        call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name))
     }
 
     /// Emulates a timer system call. Returns `None` for any other call.
@@ -246,24 +238,26 @@ impl VirtualEnvironment {
         path.into_os_string().into_string().ok()
     }
 
-    /// Returns whether a call may return random numbers that depend on the seed.
-    pub(super) fn draws_random(&self, call: &Syscall) -> bool {
-        let is_random =
-            |name: &str| name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/");
-        call.returns_random()
-            || (call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name)))
+    /// Returns the path of the folder with this descriptor, or of the working directory for AT_FDCWD.
+    pub(super) fn folder_name(&self, fd: i32) -> Option<String> {
+        if fd != libc::AT_FDCWD {
+            return self.file_name(fd as u64);
+        }
+        std::fs::read_link(format!("/proc/{}/cwd", self.pid)).ok()?.into_os_string().into_string().ok()
+    }
+
+    /// Returns the address of a `syscall` instruction, with which calls can be injected wherever a thread is stopped.
+    pub(super) fn find_syscall_instruction(&self) -> io::Result<u64> {
+        let mappings = read_mappings(self.pid)?;
+        let vdso = mappings.iter().find(|mapping| mapping.name == "[vdso]").ok_or(io::ErrorKind::NotFound)?;
+        let code = self.memory.read(vdso.start, (vdso.end - vdso.start) as usize)?;
+        Ok(vdso.start + memchr::memmem::find(&code, b"\x0f\x05").ok_or(io::ErrorKind::NotFound)? as u64)
     }
 
     /// Emulates a read of /dev/urandom or /dev/random. Returns the number of bytes, or a negated errno.
     pub(super) fn read_random(&mut self, call: &Syscall) -> i64 {
-        let [_, address, count, ..] = call.arguments;
-        let buffers = match call.number {
-            libc::SYS_read | libc::SYS_pread64 => vec![[address, count]],
-            _ => self.memory.read_buffers(address, count).unwrap_or_default(),
-        };
-        self.may_compute_seed = true;
         let mut total_bytes = 0;
-        for [address, length] in buffers {
+        for [address, length] in call.read_buffers(&self.memory) {
             let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), &mut self.rng);
             if self.memory.write(address, &bytes).is_err() {
                 return (-libc::EFAULT).into();
@@ -273,14 +267,23 @@ impl VirtualEnvironment {
         total_bytes
     }
 
-    /// If this mmap(2) call has mapped libstdc++ at `address`, patches `std::random_device` to call getrandom(2) instead of RDRAND.
-    pub(super) fn on_code_mapped(&self, call: &Syscall, address: i64) {
+    /// Handles an mmap(2) call that has mapped code at `address`. Notes where the C library is, and patches `std::random_device` of
+    /// libstdc++ to call getrandom(2) instead of RDRAND.
+    pub(super) fn on_code_mapped(&mut self, call: &Syscall, address: i64) {
+        const HEADER_BYTES: usize = 4_096;
         // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
         const GETRANDOM_STUB: &[u8] =
             b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
         let [_, length, _, _, fd, file_offset] = call.arguments;
-        if let Ok(address) = u64::try_from(address)
-            && let Some(path) = self.file_name(fd).filter(|path| path.contains("/libstdc++.so"))
+        let (Ok(address), Some(path)) = (u64::try_from(address), self.file_name(fd)) else { return };
+        let start = address.wrapping_sub(file_offset);
+        if (path.ends_with("/libc.so.6") || path.contains("/libc-2."))
+            && let Ok(headers) = self.memory.read(start, HEADER_BYTES)
+            && let Some(size) = ElfImage(headers).loaded_size()
+        {
+            self.libc_image = (start, start.saturating_add(size));
+        }
+        if path.contains("/libstdc++.so")
             && let Ok(library) = std::fs::read(path)
             && let Some(offset) = ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
             && (file_offset..file_offset + length).contains(&offset)
@@ -308,45 +311,34 @@ impl VirtualEnvironment {
         true
     }
 
-    /// Emulates a query for the time, the pid, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
+    /// Returns the bytes for a getrandom(2) call.
+    fn draw_random(&mut self, call: &Syscall, length: u64) -> Vec<u8> {
+        if self.is_in_libc(call.arguments[0]) {
+            return random_bytes(length, &mut self.libc_rng);
+        }
+        let is_hash_salt = self.is_hash_salt_request(call);
+        self.awaits_ruby_salt = false;
+        if is_hash_salt {
+            let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
+            return random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream());
+        }
+        let bytes = random_bytes(length, &mut self.rng);
+        if let Some(generators) = self.generators.as_mut().filter(|_| call.seeds_python()) {
+            generators.record_seeding(&bytes, self.pid, &self.memory);
+        }
+        bytes
+    }
+
+    /// Emulates a query for the time, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
     pub(super) fn emulate(&mut self, call: &Syscall) -> Option<i64> {
-        let Some(request) = call.environment_request() else {
-            self.may_compute_seed = false;
-            return None;
-        };
-        // Ruby, for example, computes its seed from random bytes and the process id.
-        self.may_compute_seed = match request {
-            EnvironmentRequest::Random { is_for_malloc, .. } => !is_for_malloc,
-            EnvironmentRequest::Time { .. } | EnvironmentRequest::Seconds { .. } => false,
-            EnvironmentRequest::Pid
-            | EnvironmentRequest::CpuTime { .. }
-            | EnvironmentRequest::Rusage { .. } => self.may_compute_seed,
-        };
-        let reads_clock = !matches!(request, EnvironmentRequest::Pid | EnvironmentRequest::Random { .. });
+        let request = call.environment_request()?;
+        let reads_clock = !matches!(request, EnvironmentRequest::Random { .. });
         if reads_clock {
             self.clock.charge_for_emulated_read(&self.memory);
         }
         let result = match request {
-            EnvironmentRequest::Pid if !self.may_compute_seed && !self.hides_pid => return None,
-            EnvironmentRequest::Pid => Ok(self.virtual_pid().cast_signed()),
-            EnvironmentRequest::Random { address, length, is_for_malloc } => {
-                let stream = if is_for_malloc { &mut self.libc_rng } else { &mut self.rng };
-                let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), stream);
-                if let Some(generators) = &mut self.generators
-                    && call.seeds_python()
-                {
-                    generators.record_seeding(&bytes, self.pid, &self.memory);
-                }
-                let bytes = if self.is_hash_salt_request(call) {
-                    self.awaits_ruby_salt = false;
-                    self.salt_bytes += length;
-                    let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
-                    random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream())
-                } else {
-                    // Only malloc asks for random bytes before Ruby asks for its salt.
-                    self.awaits_ruby_salt &= is_for_malloc;
-                    bytes
-                };
+            EnvironmentRequest::Random { address, length } => {
+                let bytes = self.draw_random(call, length.min(MAX_RANDOM_BYTES));
                 self.memory.write(address, &bytes).map(|()| bytes.len() as i64)
             }
             EnvironmentRequest::Time { address: 0, .. } => Ok(0),

@@ -14,9 +14,9 @@ use seccompiler::{
 };
 
 use super::calls::{
-    ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, FILE_SIGNAL_REQUESTS, MAX_WATCHED_FD, PID_CALLS,
+    ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, Condition, FILE_SIGNAL_REQUESTS, ID_TRAPS,
+    MAX_WATCHED_FD,
 };
-use super::environment::FIRST_VIRTUAL_PID;
 use super::sockets::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS};
 use crate::process::process_tree::{find_field, read_proc};
 use crate::process::virtual_time::caveat::Caveat;
@@ -38,10 +38,17 @@ fn install_environment_filter() -> Result<(), seccompiler::Error> {
         let condition = SeccompCondition::new(argument_index, width, comparison, value)?;
         SeccompRule::new(vec![condition]).map(|rule| vec![rule])
     };
-    let mut rules = BTreeMap::new();
-    for number in PID_CALLS {
-        // Virtual pids must be translated to real ones before the kernel sees them.
-        rules.insert(*number, trap_if(0, Dword, SeccompCmpOp::Ge, FIRST_VIRTUAL_PID)?);
+    let mut rules: BTreeMap<i64, Vec<SeccompRule>> = BTreeMap::new();
+    for (number, condition) in ID_TRAPS {
+        let word = |value: i32| u64::from(value.cast_unsigned());
+        rules.entry(*number).or_default().extend(match *condition {
+            Condition::Always => Vec::new(),
+            Condition::Equals(index, value) => trap_if(index, Dword, SeccompCmpOp::Eq, word(value))?,
+            Condition::Differs(index, value) => trap_if(index, Dword, SeccompCmpOp::Ne, word(value))?,
+            Condition::HasBits(index, mask, value) => {
+                trap_if(index, Dword, SeccompCmpOp::MaskedEq(word(mask)), word(value))?
+            }
+        });
     }
     rules.insert(SYS_write, trap_if(2, Qword, SeccompCmpOp::Gt, ATOMIC_WRITE_BYTES)?);
     rules.insert(SYS_mmap, trap_if(2, Qword, SeccompCmpOp::Eq, CODE_PROTECTION)?);

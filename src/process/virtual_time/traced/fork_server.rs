@@ -3,13 +3,14 @@
 //! Most programs start slowly: Python loads its modules for 50 ms, whereas fork(2) takes less than a millisecond. So the program is started
 //! once, as a template, and each node gets a fork of the template.
 //!
-//! The template is stopped at the last point at which it [can be forked](super::calls::Syscall::prevents_fork): before its first thread,
-//! pipe, socket, random number or input line. Random numbers that only seed [Python's generators](super::python_random) do not count.
+//! The template is stopped [before the first call](fork_point) after which a fork could differ from a process that was started: one that
+//! starts a thread, writes a file, reads input or draws a random number. Seeds of [Python's generators](super::python_random) do not count.
 //!
-//! Until the template is stopped, nothing in it depends on the run, so a fork behaves like a process that was started separately.
+//! Each start of each node has its own template, because ids and clocks differ between them and are read without a system call.
 
 use std::io;
 use std::os::fd::{AsRawFd as _, OwnedFd};
+use std::path::PathBuf;
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 use std::sync::Arc;
 
@@ -18,11 +19,11 @@ use rustix::process::Pid;
 
 use super::TracedProcess;
 use super::calls::Syscall;
-use super::environment::VirtualEnvironment;
+use super::environment::{VirtualEnvironment, read_fdinfo};
 use super::memory::read_mappings;
 use super::python_random::Generators;
+use super::signals::Signals;
 use super::tracee::{StoppedBeforeCall, Tracee};
-use super::tracer::ForkPoint;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::process::Program;
@@ -30,13 +31,20 @@ use crate::process::guard::Launch;
 use crate::process::process_handle::ProcessHandle;
 use crate::process::process_tree::{ProcessTimeout, list_ids};
 use crate::process::virtual_time::Incarnation;
+use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, STARTUP_TIMEOUT};
 use crate::process::virtual_time::worker::Worker;
 
+mod fork_point;
 mod open_file;
+mod read_files;
 
-use open_file::{FileKind, OpenFile};
+pub(super) use fork_point::ForkPoint;
+
+use fork_point::{Obstacle, Seeds};
+use open_file::OpenFile;
+use read_files::ReadFiles;
 
 /// Maximum number of cached templates. Each is a stopped process, which uses memory.
 const MAX_TEMPLATES: usize = 100;
@@ -60,6 +68,11 @@ pub(super) struct ForkedProcess {
     pub(super) process: Process,
     pub(super) environment: VirtualEnvironment,
     pub(super) keep_alive: KeepAlive,
+    pub(super) has_sockets: bool,
+    /// The gaps that the template has met.
+    pub(super) gaps: Vec<Gap>,
+    /// Address of the list of robust mutexes.
+    pub(super) robust_list: u64,
 }
 
 /// A token that a template and its running forks share. When a template ends, its supervisor process also kills its forks, so the template
@@ -75,6 +88,8 @@ impl ForkServer {
             templates: IndexMap::default(),
             requested_incarnations: IndexSet::default(),
             retired_templates: Vec::new(),
+            replaced_templates: IndexSet::default(),
+            unstable_paths: IndexSet::default(),
             request_count: 0,
         };
         Worker::start(move |incarnation| server.fork(incarnation)).ok().map(ForkServer)
@@ -105,6 +120,10 @@ struct ForkServerState {
     requested_incarnations: IndexSet<Incarnation>,
     /// Replaced templates whose forks are still running.
     retired_templates: Vec<ForkTemplate>,
+    /// The templates for all seeds that were replaced because a file had changed.
+    replaced_templates: IndexSet<TemplateKey>,
+    /// Files that no further template may look at.
+    unstable_paths: IndexSet<PathBuf>,
     request_count: u64,
 }
 
@@ -116,11 +135,18 @@ impl ForkServerState {
         self.retired_templates.retain(ForkTemplate::has_forks);
         let Incarnation { node, restart_count, seed } = incarnation;
         let (shared_key, seed_key) = ((node, restart_count, None), (node, restart_count, Some(seed)));
+        self.retire_if_stale(shared_key);
+        self.retire_if_stale(seed_key);
         if !self.templates.contains_key(&shared_key) && self.try_make_room() {
             let start = |generators| {
+                // The template must not depend on which seed asks first.
+                let incarnation = Incarnation { seed: 0, ..incarnation };
                 let mut process = TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?;
                 process.tracer.root_environment().generators = generators;
-                ForkTemplate::start(process, ForkPoint::FOR_ALL_SEEDS)
+                let read_files = ReadFiles::new(self.unstable_paths.clone());
+                let fork_point =
+                    ForkPoint { seeds: Seeds::All, skips_first_call: false, obstacle: None, read_files };
+                ForkTemplate::start(process, fork_point)
             };
             // Try to run past the seeding of Python's generators. If the startup draws from a generator, stop before the seeding.
             let template = start(Some(Generators::default())).or_else(|| start(None));
@@ -128,17 +154,32 @@ impl ForkServerState {
         }
         // If the shared template stopped at its first random number, each fork must do the rest of the startup itself. To save this work,
         // a seed gets its own template at its second request.
-        if self.find_template(shared_key)?.stopped_process.call.returns_random()
+        if self.find_template(shared_key)?.fork_point.obstacle == Some(Obstacle::Seed)
             && !self.templates.contains_key(&seed_key)
             && self.was_requested_before(incarnation)
             && self.try_make_room()
         {
-            let process = self.find_template(shared_key)?.fork_and_trace(incarnation)?;
-            let fork_point = ForkPoint { is_for_all_seeds: false, ..ForkPoint::FOR_ALL_SEEDS };
+            let shared = self.find_template(shared_key)?;
+            let process = shared.fork_and_trace(incarnation)?;
+            let fork_point = ForkPoint { seeds: Seeds::One, obstacle: None, ..shared.fork_point.clone() };
             self.add_template(seed_key, ForkTemplate::start(process, fork_point));
         }
         let key = if self.find_template(seed_key).is_some() { seed_key } else { shared_key };
         self.find_template(key)?.fork(incarnation).ok()
+    }
+
+    /// Removes a template if a file that it has read has changed. One change is common, such as a new report in the folder of a script.
+    /// After a second one, later templates stop before they read the file.
+    fn retire_if_stale(&mut self, key: TemplateKey) {
+        let Some(template) = self.find_template(key) else { return };
+        let changed_paths = template.fork_point.read_files.list_changed();
+        if changed_paths.is_empty() {
+            return;
+        }
+        if key.2.is_none() && !self.replaced_templates.insert(key) {
+            self.unstable_paths.extend(changed_paths);
+        }
+        self.retired_templates.extend(self.templates.swap_remove(&key).and_then(|cached| cached.template));
     }
 
     fn find_template(&mut self, key: TemplateKey) -> Option<&mut ForkTemplate> {
@@ -185,44 +226,56 @@ impl TracedProcess {
     }
 }
 
-impl ForkPoint {
-    const FOR_ALL_SEEDS: ForkPoint =
-        ForkPoint { is_for_all_seeds: true, skips_first_stop: false, is_reached: false };
-}
-
 /// A template: a stopped process from which others are forked.
 struct ForkTemplate {
     traced: TracedProcess,
     stopped_process: StoppedBeforeCall,
+    fork_point: ForkPoint,
     files: Vec<OpenFile>,
+    /// The flags of stdin, stdout and stderr, as for open(2).
+    pipe_flags: [u64; 3],
     keep_alive: KeepAlive,
 }
 
 impl ForkTemplate {
     /// Runs a process up to its fork point. Returns `None` if a fork would share memory, files or random numbers with the process.
     fn start(mut process: TracedProcess, fork_point: ForkPoint) -> Option<ForkTemplate> {
+        let pid = process.tracer.root_environment().pid;
+        let target_of = |process: &str, fd: i32| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
+        let list_pipes = || [0, 1, 2].map(|fd| target_of(&pid.to_string(), fd));
+        let pipes = list_pipes();
         process.tracer.fork_point = Some(fork_point);
         process.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT)).ok()?;
-        process.tracer.fork_point.filter(|fork_point| fork_point.is_reached)?;
-        let VirtualEnvironment { generators, memory, pid, .. } = process.tracer.root_environment();
-        if generators.as_mut().is_some_and(|generators| !generators.are_unused(*pid, memory)) {
+        let fork_point = process.tracer.fork_point.take().filter(ForkPoint::is_reached)?;
+        let VirtualEnvironment { generators, memory, .. } = process.tracer.root_environment();
+        if generators.as_mut().is_some_and(|generators| !generators.are_unused(pid, memory)) {
             return None;
         }
-        let pid = *pid;
         let stopped_process = StoppedBeforeCall::new(Tracee(pid))?;
         let shares_memory = read_mappings(pid).ok()?.iter().any(|mapping| mapping.permissions == "rw-s");
-        if shares_memory || !process.can_fork() {
+        // A fork gets SIGCONT from its tracer, which would stay pending if it were blocked.
+        let signals = Signals::read(pid);
+        let would_differ_in_signals = signals.has_pending() || signals.is_blocked(libc::SIGCONT);
+        if shares_memory || would_differ_in_signals || list_pipes() != pipes || !process.can_fork() {
             return None;
         }
-        let mut files = Vec::new();
+        let (mut files, mut targets) = (Vec::new(), IndexSet::default());
         for fd in list_ids(&format!("/proc/{pid}/fd")).ok()? {
-            let target_in = |process: &str| std::fs::read_link(format!("/proc/{process}/fd/{fd}")).ok();
+            let target = target_of(&pid.to_string(), fd);
             // Ignore stdin, stdout, stderr, and the file descriptors inherited from the simulator.
-            if fd > 2 && target_in(&pid.to_string()) != target_in("self") {
-                files.push(OpenFile::from_proc(pid, fd as u64)?);
+            if fd <= 2 || target == target_of("self", fd) {
+                continue;
             }
+            let file = OpenFile::from_proc(pid, fd as u64)?;
+            // Two descriptors of one file may share their position.
+            if !targets.insert(target) && file.is_seekable() {
+                return None;
+            }
+            files.push(file);
         }
-        Some(ForkTemplate { traced: process, stopped_process, files, keep_alive: KeepAlive::default() })
+        let pipe_flags = [0, 1, 2].map(|fd| read_fdinfo(pid, fd, "flags:", 8));
+        let keep_alive = KeepAlive::default();
+        Some(ForkTemplate { traced: process, stopped_process, fork_point, files, pipe_flags, keep_alive })
     }
 
     fn has_forks(&self) -> bool {
@@ -233,13 +286,15 @@ impl ForkTemplate {
     ///
     /// Succeeds only if the descriptor is closed again before the next fork point, as happens when Python imports asyncio.
     fn advance_past_open(&mut self) -> Option<ForkTemplate> {
-        let fork_point =
-            self.traced.tracer.fork_point.filter(|_| self.stopped_process.call.opens_shared_fd())?;
+        self.fork_point.obstacle.filter(|obstacle| *obstacle == Obstacle::SharedFile)?;
         let incarnation = self.traced.tracer.root_environment().incarnation;
         let mut process = self.fork_and_trace(incarnation)?;
         let generators = self.traced.tracer.root_environment().generators.clone();
         process.tracer.root_environment().generators = generators;
-        ForkTemplate::start(process, ForkPoint { skips_first_stop: true, is_reached: false, ..fork_point })
+        ForkTemplate::start(
+            process,
+            ForkPoint { skips_first_call: true, obstacle: None, ..self.fork_point.clone() },
+        )
     }
 
     fn fork_and_trace(&mut self, incarnation: Incarnation) -> Option<TracedProcess> {
@@ -247,9 +302,6 @@ impl ForkTemplate {
     }
 
     /// Forks a process for an incarnation.
-    ///
-    /// A fork inherits the thread id that the C library has cached and stores in locks. No other process can get this id, because the
-    /// template stays alive.
     fn fork(&mut self, incarnation: Incarnation) -> io::Result<ForkedProcess> {
         // Output of the template so far also counts as output of its forks.
         _ = self.traced.process.read_output();
@@ -261,26 +313,18 @@ impl ForkTemplate {
         let (stdin, stdin_writer) = std::io::pipe()?;
         let (stdout_reader, stdout) = std::io::pipe()?;
         let (stderr_reader, stderr) = std::io::pipe()?;
-        let input = OpenFile { fd: 0, kind: FileKind::Regular(0), flags: libc::O_RDONLY as u64 };
-        let output = |fd| OpenFile { fd, kind: FileKind::Regular(0), flags: libc::O_WRONLY as u64 };
-        let pipes = [(input, OwnedFd::from(stdin)), (output(1), stdout.into()), (output(2), stderr.into())];
-        for (file, pipe) in &pipes {
+        let mut injection = child.begin_injection();
+        for (fd, pipe) in [OwnedFd::from(stdin), stdout.into(), stderr.into()].iter().enumerate() {
+            // The new descriptor is the lowest free one.
+            injection.call(&Syscall::new(libc::SYS_close, &[fd as u64]))?;
             let path = format!("/proc/{}/fd/{}", std::process::id(), pipe.as_raw_fd());
-            file.open(&path, &child, &environment.memory)?;
+            open_file::open(&path, self.pipe_flags[fd], &mut injection, &environment.memory)?;
         }
         for file in &self.files {
-            match file.kind {
-                FileKind::Regular(offset) => {
-                    file.open(&format!("/proc/self/fd/{}", file.fd), &child, &environment.memory)?;
-                    child.inject_call(&Syscall::new(libc::SYS_lseek, &[file.fd, offset]))?;
-                }
-                FileKind::EventFd(value) => {
-                    file.replace(&Syscall::new(libc::SYS_eventfd2, &[value, file.flags]), &child)?
-                }
-            }
+            file.reopen(&mut injection, &environment.memory)?;
         }
         // Without its own process group, a signal to the group would reach the template and all other forks.
-        child.inject_call(&Syscall::new(libc::SYS_setpgid, &[]))?;
+        injection.call(&Syscall::new(libc::SYS_setpgid, &[]))?;
         child.detach()?;
         let stdin = ChildStdin::from(OwnedFd::from(stdin_writer));
         let (stdout, stderr) = (OwnedFd::from(stdout_reader), OwnedFd::from(stderr_reader));
@@ -288,6 +332,14 @@ impl ForkTemplate {
             Process::new(handle, (stdin, ChildStdout::from(stdout), ChildStderr::from(stderr)))?;
         process.output.clone_from(&self.traced.process.output);
         process.stderr_log.clone_from(&self.traced.process.stderr_log);
-        Ok(ForkedProcess { process, environment, keep_alive: KeepAlive::clone(&self.keep_alive) })
+        let tracer = &self.traced.tracer;
+        Ok(ForkedProcess {
+            process,
+            environment,
+            keep_alive: KeepAlive::clone(&self.keep_alive),
+            has_sockets: tracer.sockets.is_some(),
+            gaps: tracer.gaps.clone(),
+            robust_list: tracer.scheduler.threads[0].robust_list,
+        })
     }
 }

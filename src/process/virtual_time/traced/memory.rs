@@ -40,6 +40,28 @@ impl Memory {
         File::options().read(true).write(true).open(format!("/proc/{pid}/mem")).map(Memory)
     }
 
+    /// Opens the memory of this process, for reading only.
+    pub(super) fn of_simulator() -> io::Result<Memory> {
+        File::open("/proc/self/mem").map(Memory)
+    }
+
+    /// Reads a string that ends with a zero byte, such as a path. Returns `None` if it is longer than PATH_MAX.
+    pub(super) fn read_string(&self, address: u64) -> Option<Vec<u8>> {
+        const PATH_MAX: usize = 4_096;
+        let (mut text, mut chunk) = (Vec::new(), [0; 256]);
+        while text.len() < PATH_MAX {
+            // The read is short at the end of a mapping.
+            let length =
+                self.0.read_at(&mut chunk, address + text.len() as u64).ok().filter(|length| *length > 0)?;
+            let end = memchr::memchr(0, &chunk[..length]);
+            text.extend_from_slice(&chunk[..end.unwrap_or(length)]);
+            if end.is_some() {
+                return Some(text);
+            }
+        }
+        None
+    }
+
     pub(super) fn read(&self, address: u64, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
         self.0.read_exact_at(&mut bytes, address)?;

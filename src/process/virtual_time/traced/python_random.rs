@@ -2,12 +2,14 @@
 //!
 //! Python's module `random` seeds a generator on import, early in most programs. Forking at that point would save little startup time.
 //! So the template runs on, and each fork overwrites the generator with the state for its own seed. This is correct as long as the
-//! template has not used the generator.
+//! template has neither drawn from the generator nor copied its state.
 //!
 //! The generator is a Mersenne Twister, MT19937 (Matsumoto and Nishimura, 1998). CPython seeds it with 624 random words, and stores the
 //! index of the next word directly before the state (Modules/_randommodule.c).
 
 use std::io;
+
+use memchr::memmem;
 
 use super::memory::{Mapping, Memory, read_mappings};
 use crate::base::rng::Stream;
@@ -59,6 +61,13 @@ impl Generator {
         words.first_chunk().map(Generator::seeded)
     }
 
+    /// Returns some words of the state as they are in memory after `getstate`: as Python's integers, with two digits of 30 bits.
+    fn sample_integers(&self) -> impl Iterator<Item = [u8; 8]> {
+        let large_words = self.0[2..].iter().filter(|word| **word >> 30 != 0).step_by(STATE_WORDS / 4);
+        large_words
+            .map(|word| (u64::from(word >> 30) << 32 | u64::from(word & ((1 << 30) - 1))).to_le_bytes())
+    }
+
     fn to_bytes(&self) -> Vec<u8> {
         self.0.map(u32::to_le_bytes).as_flattened().to_vec()
     }
@@ -71,14 +80,15 @@ pub(super) struct Generators {
     locations: Vec<(u64, Generator)>,
     /// The generator that was seeded last. Its address is not known yet.
     newest: Option<Generator>,
-    /// Whether a generator could not be found in memory, so that forks cannot be reseeded.
+    /// Whether a generator was used or could not be found in memory, so that forks cannot be reseeded.
     has_lost_generator: bool,
 }
 
 impl Generators {
     /// Records that Python seeds a generator with these random bytes.
     pub(super) fn record_seeding(&mut self, bytes: &[u8], pid: i32, memory: &Memory) {
-        self.locate_newest(pid, memory);
+        // The new seed may replace the state of an earlier generator, and so hide its use.
+        self.has_lost_generator |= !self.are_unused(pid, memory);
         self.newest = Generator::from_bytes(bytes);
         self.has_lost_generator |= self.newest.is_none();
     }
@@ -88,19 +98,42 @@ impl Generators {
         self.has_lost_generator |= self.newest.is_some() || !self.locations.is_empty();
     }
 
-    /// Searches the process's memory for the most recently seeded generator, and records its address.
-    fn locate_newest(&mut self, pid: i32, memory: &Memory) {
-        if let Some(generator) = self.newest.take() {
-            match find_in_memory(&generator, pid, memory) {
-                Ok(Some(address)) => self.locations.push((address, generator)),
-                Ok(None) | Err(_) => self.has_lost_generator = true,
+    /// Searches the process's memory for the most recently seeded generator, and records its address. Also looks for copies of states.
+    fn locate_newest(&mut self, pid: i32, memory: &Memory) -> Option<()> {
+        let (newest, mut addresses) = (self.newest.take(), Vec::new());
+        let generators = self.locations.iter().map(|(_, generator)| generator).chain(&newest);
+        let integers: Vec<[u8; 8]> = generators.flat_map(Generator::sample_integers).collect();
+        if integers.is_empty() {
+            return Some(());
+        }
+        let (mappings, mut searched_bytes) = (read_mappings(pid).ok()?, 0);
+        for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
+            searched_bytes += end - start;
+            if searched_bytes > MAX_SEARCHED_BYTES {
+                return None;
+            }
+            // Pages that cannot be read hold no objects.
+            let Ok(bytes) = memory.read(start, (end - start) as usize) else { continue };
+            if integers.iter().any(|integer| memmem::find(&bytes, integer).is_some()) {
+                return None;
+            }
+            if let Some(generator) = &newest {
+                addresses.extend(
+                    memmem::find_iter(&bytes, &generator.to_bytes()).map(|offset| start + offset as u64),
+                );
             }
         }
+        match (newest, &addresses[..]) {
+            (Some(generator), [address]) => self.locations.push((*address, generator)),
+            (Some(_), _) => return None,
+            (None, _) => {}
+        }
+        Some(())
     }
 
     /// Returns whether no generator has been used since it was seeded. Only then can the process be forked for another seed.
     pub(super) fn are_unused(&mut self, pid: i32, memory: &Memory) -> bool {
-        self.locate_newest(pid, memory);
+        self.has_lost_generator = self.has_lost_generator || self.locate_newest(pid, memory).is_none();
         let is_unused = |(index, (address, generator)): (usize, &(u64, Generator))| {
             let was_reseeded = self.locations[index + 1..].iter().any(|(later, _)| later == address);
             let seeded = generator.to_bytes();
@@ -125,30 +158,6 @@ pub(super) fn random_bytes(length: u64, rng: &mut Stream) -> Vec<u8> {
     let mut bytes = words.into_flattened();
     bytes.truncate(length as usize);
     bytes
-}
-
-/// Searches the memory of a process for a generator's state. Returns the address if there is exactly one match.
-fn find_in_memory(generator: &Generator, pid: i32, memory: &Memory) -> io::Result<Option<u64>> {
-    let mappings = read_mappings(pid)?;
-    let (pattern, mut address, mut searched_bytes) = (generator.to_bytes(), None, 0);
-    // Search for the third word, because the first two are the same for all seeds.
-    let distinctive_word: [u8; 4] = pattern[8..12].try_into().expect("the range has four bytes");
-    for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
-        searched_bytes += end - start;
-        if searched_bytes > MAX_SEARCHED_BYTES {
-            return Ok(None);
-        }
-        // Pages that cannot be read hold no objects.
-        let Ok(bytes) = memory.read(start, (end - start) as usize) else { continue };
-        let words = bytes.as_chunks::<4>().0.iter().enumerate().skip(2);
-        for (index, _) in words.filter(|(_, word)| **word == distinctive_word) {
-            let offset = 4 * (index - 2);
-            if bytes[offset..].starts_with(&pattern) && address.replace(start + offset as u64).is_some() {
-                return Ok(None);
-            }
-        }
-    }
-    Ok(address)
 }
 
 #[cfg(test)]

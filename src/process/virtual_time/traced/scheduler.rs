@@ -55,6 +55,8 @@ pub(super) struct Thread {
     /// While the thread waits to open a named pipe, the end of the pipe that stands in for it.
     pub(super) fifo_end: Option<File>,
     pub(super) polls: PollHistory,
+    /// Address of the list of robust mutexes that the thread holds, or 0.
+    pub(super) robust_list: u64,
     /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(super) wait: Option<(WaitKind, Option<u64>)>,
 }
@@ -114,6 +116,8 @@ pub(super) enum Action {
     Attempt,
     /// The thread tries its blocked call again, or receives a signal that interrupts the call.
     Retry,
+    /// The call that has started a thread or process returns this virtual id.
+    ReturnChild(i32),
     /// The system call times out.
     TimeOut,
     /// Another thread runs, because this one waits, has yielded or has ended.
@@ -132,6 +136,7 @@ impl Scheduler {
             has_blocked_in_kernel: false,
             fifo_end: None,
             polls,
+            robust_list: 0,
             wait: None,
         };
         self.threads.insert(self.next_id, thread);

@@ -1,7 +1,10 @@
-//! Signals of a traced process: which thread receives one, and whether one is pending for a stopped thread.
+//! Signals of a traced process: which thread receives one, whether one is pending for a stopped thread, and the kernel's records of them.
 
-use nix::libc::{SIGCHLD, SIGCONT, SIGSTOP, SIGURG, SIGWINCH};
+use std::io;
 
+use nix::libc::{self, SIGCHLD, SIGCONT, SIGSTOP, SIGURG, SIGWINCH};
+
+use super::memory::Memory;
 use crate::process::process_tree::read_proc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +19,7 @@ const IGNORED_BY_DEFAULT: u64 =
     signal_bit(SIGCHLD) | signal_bit(SIGCONT) | signal_bit(SIGURG) | signal_bit(SIGWINCH);
 
 /// Returns the bit of a signal in a signal set.
-const fn signal_bit(signal: i32) -> u64 {
+pub(super) const fn signal_bit(signal: i32) -> u64 {
     1 << (signal - 1)
 }
 
@@ -55,6 +58,19 @@ impl Signals {
         self.blocked & signal_bit(signal) != 0
     }
 
+    pub(super) fn blocked(self) -> u64 {
+        self.blocked
+    }
+
+    /// Returns whether a signal has no effect, on request or by default.
+    pub(super) fn is_ignored(self, signal: i32) -> bool {
+        self.without_effect() & signal_bit(signal) != 0
+    }
+
+    fn without_effect(self) -> u64 {
+        self.ignored | (IGNORED_BY_DEFAULT & !self.caught)
+    }
+
     pub(super) fn is_caught(self, signal: i32) -> bool {
         self.caught & signal_bit(signal) != 0
     }
@@ -62,8 +78,111 @@ impl Signals {
     /// Returns whether a pending signal would interrupt a system call.
     pub(super) fn would_interrupt(self) -> bool {
         // SIGSTOP does not count: the watchdog sends it, and the program never sees it.
-        let ignored = signal_bit(SIGSTOP) | self.ignored | (IGNORED_BY_DEFAULT & !self.caught);
-        self.pending & !self.blocked & !ignored != 0
+        self.pending & !self.blocked & !self.without_effect() & !signal_bit(SIGSTOP) != 0
+    }
+}
+
+/// A `siginfo_t` (sigaction(2)) as 32-bit words: the signal, an errno, the code, padding, and then fields that depend on the code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct SignalInfo([i32; 32]);
+
+impl SignalInfo {
+    const CODE: usize = 2;
+    const SENDER: usize = 4;
+    const CHILD_STATUS: usize = 6;
+
+    fn from_words(words: &[i32]) -> SignalInfo {
+        SignalInfo(std::array::from_fn(|index| words.get(index).copied().unwrap_or(0)))
+    }
+
+    /// Describes the signal of the timer with this id. `value` is its `sigev_value`.
+    pub(super) fn of_timer(signal: i32, code: i32, timer: i32, value: u64) -> SignalInfo {
+        SignalInfo::from_words(&[signal, 0, code, 0, timer, 0, value as i32, (value >> 32) as i32])
+    }
+
+    /// Describes a change of a child process.
+    pub(super) fn of_child(child: i32, code: i32, status: i32) -> SignalInfo {
+        let user = rustix::process::getuid().as_raw().cast_signed();
+        SignalInfo::from_words(&[SIGCHLD, 0, code, 0, child, user, status])
+    }
+
+    pub(super) fn read(memory: &Memory, address: u64) -> Option<SignalInfo> {
+        let bytes = memory.read(address, size_of::<SignalInfo>()).ok()?;
+        Some(SignalInfo(std::array::from_fn(|index| i32::from_le_bytes(bytes.as_chunks().0[index]))))
+    }
+
+    /// Copies a record of this process. The crate `libc` offers most fields only to `unsafe` code, so they are read through /proc.
+    pub(super) fn from_own(info: &libc::siginfo_t) -> Option<SignalInfo> {
+        let address = std::ptr::from_ref(std::hint::black_box(info)).expose_provenance();
+        SignalInfo::read(&Memory::of_simulator().ok()?, address as u64)
+    }
+
+    pub(super) fn to_bytes(self) -> Vec<u8> {
+        self.0.map(i32::to_le_bytes).as_flattened().to_vec()
+    }
+
+    pub(super) fn write(self, memory: &Memory, address: u64) -> io::Result<()> {
+        memory.write(address, &self.to_bytes())
+    }
+
+    pub(super) fn signal(self) -> i32 {
+        self.0[0]
+    }
+
+    pub(super) fn code(self) -> i32 {
+        self.0[SignalInfo::CODE]
+    }
+
+    pub(super) fn set_code(&mut self, code: i32) {
+        self.0[SignalInfo::CODE] = code;
+    }
+
+    /// Returns the process that has sent or caused the signal, if the record names one.
+    pub(super) fn sender(self) -> Option<i32> {
+        let is_sent = matches!(self.code(), libc::SI_USER | libc::SI_QUEUE | libc::SI_MESGQ | libc::SI_TKILL);
+        (is_sent || self.is_about_child()).then_some(self.0[SignalInfo::SENDER])
+    }
+
+    pub(super) fn set_sender(&mut self, sender: i32) {
+        self.0[SignalInfo::SENDER] = sender;
+    }
+
+    fn is_about_child(self) -> bool {
+        self.signal() == SIGCHLD && (libc::CLD_EXITED..=libc::CLD_CONTINUED).contains(&self.code())
+    }
+
+    /// In a record about a child, clears its real CPU times, and sets the signal that has ended it, if that is given.
+    pub(super) fn hide_child_details(&mut self, exit_signal: Option<i32>) {
+        if self.is_about_child() {
+            self.0[SignalInfo::CHILD_STATUS + 1..].fill(0);
+            self.0[SignalInfo::CHILD_STATUS] = exit_signal.unwrap_or(self.0[SignalInfo::CHILD_STATUS]);
+        }
+    }
+}
+
+/// The kernel's `struct sigaction`.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct SignalAction {
+    pub(super) handler: u64,
+    pub(super) flags: u64,
+    pub(super) restorer: u64,
+    pub(super) mask: u64,
+}
+
+impl SignalAction {
+    pub(super) const BYTES: usize = 32;
+
+    pub(super) fn read(memory: &Memory, address: u64) -> io::Result<SignalAction> {
+        let words = memory.read_words(address, 4)?;
+        Ok(SignalAction { handler: words[0], flags: words[1], restorer: words[2], mask: words[3] })
+    }
+
+    pub(super) fn to_bytes(self) -> Vec<u8> {
+        [self.handler, self.flags, self.restorer, self.mask].map(u64::to_le_bytes).as_flattened().to_vec()
+    }
+
+    pub(super) fn has_flag(self, flag: i32) -> bool {
+        self.flags & u64::from(flag.cast_unsigned()) != 0
     }
 }
 

@@ -71,7 +71,6 @@ impl TracedProcess {
             if let Err(error) = duplicate_file(traced_process.tracer.root_environment().pid, 0) {
                 return Err(Unready(format!("{SOCKETS_DENIED} ({error})")));
             }
-            traced_process.tracer.root_environment().hides_pid = true;
             traced_process.tracer.sockets = Some(SocketTable::new(incarnation));
         }
         Ok(traced_process)
@@ -82,7 +81,11 @@ impl TracedProcess {
     /// # Errors
     /// If the process cannot be traced.
     pub(super) fn from_fork(fork: ForkedProcess) -> Result<TracedProcess, StartError> {
+        let incarnation = fork.environment.incarnation;
         let mut traced_process = TracedProcess::attach(fork.process, |_| Ok(fork.environment))?;
+        traced_process.tracer.sockets = fork.has_sockets.then(|| SocketTable::new(incarnation));
+        traced_process.tracer.gaps = fork.gaps;
+        traced_process.tracer.scheduler.thread(0).robust_list = fork.robust_list;
         traced_process.keep_alive = Some(fork.keep_alive);
         traced_process.tracer.check_sandbox();
         Ok(traced_process)

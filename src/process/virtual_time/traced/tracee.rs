@@ -15,7 +15,12 @@ use nix::unistd::Pid;
 use rustix::io::retry_on_intr;
 use rustix::process::{WaitOptions, waitpid};
 
+mod injection;
+
+pub(super) use injection::Injection;
+
 use super::calls::{Awaited, Syscall};
+use super::signals::SignalInfo;
 use crate::process::virtual_time::stop_counts::STOP_COUNTS;
 
 /// A traced thread, by the kernel's id.
@@ -127,7 +132,7 @@ impl Tracee {
         _ = waitpid(rustix::process::Pid::from_raw(self.0), WaitOptions::NOHANG);
     }
 
-    /// Resumes the thread. It receives `signal`, unless that is 0.
+    /// Resumes the thread. It receives `signal`, unless that is 0 or a real-time signal.
     pub(super) fn resume(self, signal: i32) {
         _ = ptrace::cont(self.pid(), Signal::try_from(signal).ok());
     }
@@ -135,6 +140,17 @@ impl Tracee {
     /// As [`resume`](Tracee::resume), but the thread stops at the next entry or exit of a system call.
     pub(super) fn resume_until_call(self, signal: i32) {
         _ = ptrace::syscall(self.pid(), Signal::try_from(signal).ok());
+    }
+
+    /// Delivers a standard signal that has a handler. The thread stops with SIGTRAP before the handler's first instruction.
+    pub(super) fn step_into_handler(self, signal: i32) -> TraceStop {
+        _ = ptrace::step(self.pid(), Signal::try_from(signal).ok());
+        self.wait()
+    }
+
+    /// Returns the signal before which the thread is stopped.
+    pub(super) fn signal_info(self) -> io::Result<SignalInfo> {
+        SignalInfo::from_own(&ptrace::getsiginfo(self.pid())?).ok_or(io::ErrorKind::NotFound.into())
     }
 
     /// Requests another stop, which occurs before the thread blocks or leaves the kernel.
@@ -216,37 +232,10 @@ impl Tracee {
         if is_at_entry(&saved_registers) {
             saved_registers.rax = restart_code(&Syscall::from_registers(&saved_registers)).cast_unsigned();
         }
-        self.execute(call, rewind_to_syscall(saved_registers), saved_registers)
-    }
-
-    /// Makes the thread execute `call` from the registers `initial`, whose `rip` must point to a `syscall` instruction.
-    /// Afterwards sets the registers to `restored`, and resends the signals that arrived meanwhile.
-    fn execute(
-        self,
-        call: &Syscall,
-        initial: user_regs_struct,
-        restored: user_regs_struct,
-    ) -> io::Result<i64> {
-        let mut registers = user_regs_struct { rax: call.number.cast_unsigned(), ..initial };
-        call.write_arguments(&mut registers);
-        ptrace::setregs(self.pid(), registers)?;
-        let mut deferred_signals = Vec::new();
-        // The thread may have to leave another system call first.
-        let result = loop {
-            self.resume_until_call(0);
-            let stop = self.wait();
-            let registers = ptrace::getregs(self.pid())?;
-            let result = registers.rax.cast_signed();
-            let has_returned = registers.rip != initial.rip && !is_at_entry(&registers);
-            match stop {
-                TraceStop::Syscall if has_returned && result != RESTART_ALWAYS => break result,
-                TraceStop::Signal(signal) if signal != libc::SIGSTOP => deferred_signals.push(signal),
-                _ => {}
-            }
-        };
-        self.stop_outside_call(restored);
-        deferred_signals.into_iter().for_each(|signal| _ = kill(self.pid(), Signal::try_from(signal).ok()));
-        if result < 0 { Err(io::Error::from_raw_os_error(-result as i32)) } else { Ok(result) }
+        let mut injection =
+            Injection::new(self, saved_registers.rip - SYSCALL_INSTRUCTION_BYTES, saved_registers);
+        let result = injection.call(call);
+        injection.finish().and(result)
     }
 }
 
@@ -260,7 +249,6 @@ fn rewind_to_syscall(registers: user_regs_struct) -> user_regs_struct {
 #[derive(Debug)]
 pub(super) struct StoppedBeforeCall {
     pub(super) tracee: Tracee,
-    pub(super) call: Syscall,
     registers: user_regs_struct,
 }
 
@@ -268,26 +256,25 @@ impl StoppedBeforeCall {
     /// Takes a thread that is stopped at the entry of a system call.
     pub(super) fn new(tracee: Tracee) -> Option<StoppedBeforeCall> {
         let registers = tracee.registers()?;
-        let call = Syscall::from_registers(&registers);
-        Some(StoppedBeforeCall { tracee, call, registers: rewind_to_syscall(registers) })
+        Some(StoppedBeforeCall { tracee, registers: rewind_to_syscall(registers) })
     }
 
-    /// Makes the thread execute another system call.
-    pub(super) fn inject_call(&self, call: &Syscall) -> io::Result<i64> {
-        self.tracee.execute(call, self.registers, self.registers)
+    /// Begins to inject other system calls.
+    pub(super) fn begin_injection(&self) -> Injection {
+        Injection::new(self.tracee, self.registers.rip, self.registers)
     }
 
     /// Forks the process. The new process has the same parent, and is stopped before the same system call.
     pub(super) fn fork(&self) -> io::Result<StoppedBeforeCall> {
         let flags = (libc::CLONE_PARENT | libc::SIGCHLD) as u64;
-        let tracee = Tracee(self.inject_call(&Syscall::new(libc::SYS_clone, &[flags]))? as i32);
+        let tracee = Tracee(self.begin_injection().call(&Syscall::new(libc::SYS_clone, &[flags]))? as i32);
         tracee.wait();
-        tracee.set_registers(self.registers);
         Ok(StoppedBeforeCall { tracee, ..*self })
     }
 
     /// Stops tracing the process, and leaves it stopped for [`Tracee::seize`].
     pub(super) fn detach(self) -> io::Result<()> {
+        self.tracee.set_registers(self.registers);
         kill(self.tracee.pid(), Signal::SIGSTOP)?;
         Ok(ptrace::detach(self.tracee.pid(), None)?)
     }

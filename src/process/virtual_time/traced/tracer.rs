@@ -12,6 +12,8 @@ use nix::unistd::Pid;
 use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
 use super::filter::sandbox_caveat;
+use super::fork_server::ForkPoint;
+use super::ids::Ids;
 use super::scheduler::{Action, Scheduler, ThreadId};
 use super::sockets::SocketTable;
 use super::tracee::{TraceStop, Tracee};
@@ -19,6 +21,7 @@ use super::watchdog::Watchdog;
 use crate::base::hash::IndexMap;
 use crate::process::process_tree::list_threads;
 use crate::process::virtual_time::caveat::Caveat;
+use crate::process::virtual_time::child_exit::ChildExit;
 use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::processor::pin_thread;
 
@@ -27,8 +30,12 @@ mod closed_files;
 mod deadlines;
 mod events;
 mod fifos;
+mod ids;
+mod jobs;
+mod locks;
 mod long_calls;
 mod readiness;
+mod signals;
 mod socket_calls;
 mod syscalls;
 
@@ -37,11 +44,20 @@ mod syscalls;
 pub(super) struct Ptracer {
     /// Pid of the node's first process.
     root_pid: i32,
-    /// The processes that have not ended, sorted by process id.
+    /// The processes that have not ended, the oldest first.
     processes: IndexMap<i32, VirtualEnvironment>,
     /// Number of child processes started so far.
     pub(super) child_count: u64,
+    /// The children that have ended by themselves since the last step.
+    pub(super) child_exits: Vec<ChildExit>,
     pub(super) scheduler: Scheduler,
+    ids: Ids,
+    jobs: jobs::Jobs,
+    /// The threads that wait for a mutex with priority inheritance, in the order of their arrival.
+    lock_waiters: Vec<ThreadId>,
+    proc_snapshot: ids::ProcSnapshot,
+    /// Whether the SIGCONT that ends the first stop of the node's process has yet to arrive. The program must not see it.
+    awaits_own_sigcont: bool,
     /// The thread whose turn it is.
     current_turn: Option<(ThreadId, Action)>,
     /// Number of system calls since the last switch between threads.
@@ -74,16 +90,6 @@ pub(super) struct Ptracer {
     pub(super) exit_status: Option<ExitStatus>,
 }
 
-/// Where to stop a process that becomes a fork template: just before the first system call that makes forking unsafe.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ForkPoint {
-    /// Whether the forks serve runs with different seeds. The process must then stop before it draws random numbers.
-    pub(super) is_for_all_seeds: bool,
-    /// Whether to ignore the first call that would stop the process. A fork begins at the very call at which its template has stopped.
-    pub(super) skips_first_stop: bool,
-    pub(super) is_reached: bool,
-}
-
 /// Why [`Ptracer::run`] has returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Progress {
@@ -100,13 +106,19 @@ impl Ptracer {
         let (root_pid, watchdog) = (environment.pid, Watchdog::new()?);
         let mut scheduler = Scheduler::default();
         scheduler.add(Tracee::seize(root_pid)?, root_pid);
-        let mut processes = IndexMap::default();
+        let (ids, mut processes) = (Ids::new(environment.incarnation, root_pid), IndexMap::default());
         processes.insert(root_pid, environment);
         Ok(Ptracer {
             root_pid,
             processes,
             child_count: 0,
+            child_exits: Vec::new(),
             scheduler,
+            ids,
+            jobs: jobs::Jobs::default(),
+            lock_waiters: Vec::new(),
+            proc_snapshot: ids::ProcSnapshot::default(),
+            awaits_own_sigcont: true,
             current_turn: None,
             calls_in_turn: 0,
             compute_started_at: None,
@@ -146,11 +158,16 @@ impl Ptracer {
                 return Progress::Ended;
             }
             let Some((id, action)) = self.current_turn.take().or_else(|| self.next_turn()) else {
-                let is_at_fork_point = self.fork_point.is_some_and(|point| point.is_reached);
+                let is_at_fork_point = self.fork_point.as_ref().is_some_and(ForkPoint::is_reached);
                 return if is_at_fork_point { Progress::AtForkPoint } else { Progress::Idle };
             };
+            if self.defer_turn_if_stopped(id, action) {
+                continue;
+            }
             let next_action = self.perform(id, action);
-            self.current_turn = (next_action != Action::Switch).then_some((id, next_action));
+            // A signal that the thread has sent may have killed it.
+            let goes_on = next_action != Action::Switch && self.scheduler.threads.contains_key(&id);
+            self.current_turn = goes_on.then_some((id, next_action));
             if self.compute_started_at.is_some() {
                 break;
             }
@@ -183,7 +200,8 @@ impl Ptracer {
                 self.scheduler.thread(id).tracee.set_result(result);
                 self.resume(id, 0)
             }
-            Action::Attempt => self.attempt_call(id),
+            Action::Attempt => self.attempt_with_real_ids(id),
+            Action::ReturnChild(child) => self.return_child(id, child),
             Action::Retry => self.retry_call(id),
             Action::TimeOut => self.time_out(id),
             Action::Switch => Action::Switch,
@@ -194,7 +212,7 @@ impl Ptracer {
     fn resume(&mut self, id: ThreadId, signal: i32) -> Action {
         let thread = self.scheduler.thread(id);
         let tracee = thread.tracee;
-        if thread.stops_at_next_call || !self.has_filter {
+        if thread.stops_at_next_call || !self.has_filter || self.fork_point.is_some() {
             tracee.resume_until_call(signal);
         } else {
             tracee.resume(signal);
@@ -254,20 +272,22 @@ impl Ptracer {
         self.scheduler.end_all_watches();
         for pid in std::mem::take(&mut self.processes).into_keys() {
             _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
-            // The main thread can be reaped only after all others.
-            let mut threads = list_threads(pid);
-            threads.retain(|thread| *thread != pid);
-            threads.push(pid);
-            for thread in threads {
-                let status = loop {
-                    if let TraceStop::Exited(status) = self.watchdog.wait(Tracee(thread)) {
-                        break status;
-                    }
-                };
-                if thread == self.root_pid {
-                    self.exit_status = Some(status);
-                }
+            let status = self.reap_process(pid);
+            if pid == self.root_pid {
+                self.exit_status = Some(status);
             }
         }
+    }
+
+    /// Waits for the end of a process that has got SIGKILL.
+    fn reap_process(&mut self, pid: i32) -> ExitStatus {
+        let mut reap = |thread| loop {
+            if let TraceStop::Exited(status) = self.watchdog.wait(Tracee(thread)) {
+                break status;
+            }
+        };
+        // The main thread can be reaped only after all others.
+        list_threads(pid).into_iter().filter(|thread| *thread != pid).for_each(|thread| _ = reap(thread));
+        reap(pid)
     }
 }

@@ -6,6 +6,7 @@ use super::super::alarms::{Expiry, KernelTimer};
 use super::super::calls::Syscall;
 use super::super::environment::read_fdinfo;
 use super::super::scheduler::{Action, WaitKind};
+use super::super::signals::Recipient;
 use super::super::sockets::SocketTable;
 use super::Ptracer;
 
@@ -73,6 +74,10 @@ impl Ptracer {
         match expiry {
             Expiry::Nothing => {}
             Expiry::Signal { signal, recipient, info } => {
+                let recipient = match recipient {
+                    Recipient::Process => recipient,
+                    Recipient::Thread(virtual_id) => Recipient::Thread(self.ids.to_real(virtual_id)),
+                };
                 _ = self.inject(id, &info, &|info| Syscall::queue_signal(pid, recipient, signal, info));
                 self.may_have_signals = true;
             }

@@ -1,9 +1,13 @@
 //! Handles the ptrace stops of a thread: signals, new threads and processes, exec and exit. System calls are passed on to `handle_call`.
 
-use std::path::Path;
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::ExitStatus;
 use std::time::Duration;
 
-use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP, SIGSYS, SYS_exit, SYS_rt_sigtimedwait};
+use nix::libc::{
+    SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPIPE, SIGSEGV, SIGSTOP, SIGSYS, SIGTRAP, SYS_exit,
+    SYS_rt_sigtimedwait,
+};
 
 use super::super::calls::Syscall;
 use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
@@ -12,11 +16,15 @@ use super::super::tracee::{TraceStop, Tracee, is_at_entry};
 use super::Ptracer;
 use crate::process::process_tree::read_cpu_time_and_wait;
 use crate::process::virtual_time::caveat::Caveat;
+use crate::process::virtual_time::child_exit::ChildExit;
 
 /// CPU time without a system call after which a thread is preempted, because it may be spinning until another thread acts.
 const FIRST_TIME_SLICE: Duration = Duration::from_secs(2);
 /// Replaces `FIRST_TIME_SLICE` after the first preemption, since the program is then likely to spin again.
 const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
+
+/// The signals with which a process ends itself. Others are sent to it on purpose.
+const CRASH_SIGNALS: [i32; 7] = [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP];
 
 impl Ptracer {
     /// Updates the tracer's state for a thread that has stopped, and returns what to do with the thread next.
@@ -28,6 +36,12 @@ impl Ptracer {
             TraceStop::Trapped | TraceStop::Syscall => {
                 let Some(registers) = tracee.registers().filter(is_at_entry) else { return Action::Continue };
                 let call = Syscall::from_registers(&registers);
+                if stop == TraceStop::Syscall
+                    && let Some(fork_point) = &mut self.fork_point
+                    && fork_point.stops_before(&call, &self.processes[&pid])
+                {
+                    return Action::Switch;
+                }
                 let is_retry = std::mem::take(&mut thread.stops_at_next_call);
                 let is_intercepted = stop == TraceStop::Trapped || (call.is_trapped() && !self.has_filter);
                 if is_intercepted {
@@ -42,22 +56,12 @@ impl Ptracer {
             TraceStop::Signal(SIGSTOP) => self.handle_watchdog(id),
             TraceStop::Signal(SIGSEGV) if self.environment(id).emulate_rdtsc(tracee) => Action::Continue,
             TraceStop::Signal(SIGPIPE) if self.report_write_error(id) => Action::Continue,
-            // Signals above SIGSYS are real-time signals, which are not delivered.
-            TraceStop::Signal(signal) if signal > SIGSYS => {
-                self.add_caveat(Caveat::RealTimeSignal);
-                Action::Continue
-            }
-            TraceStop::Signal(signal) => {
-                if Signals::read(tracee.0).is_caught(signal) {
-                    self.abort_call(id);
-                }
-                Action::Deliver(signal)
-            }
+            TraceStop::Signal(signal) => self.receive_signal(id, signal),
             TraceStop::Spawned { child, is_vfork } => {
-                self.add_child(id, child);
+                let child_id = self.add_child(id, child);
                 // After vfork(2), the parent waits until the child executes a program or exits.
                 let wait = WaitKind::Process(child.0);
-                if is_vfork { self.scheduler.wait(id, wait, None) } else { Action::Continue }
+                if is_vfork { self.scheduler.wait(id, wait, None) } else { Action::ReturnChild(child_id) }
             }
             TraceStop::Exec => {
                 // All other threads have ended, and this one has taken over the id of the main thread.
@@ -66,19 +70,20 @@ impl Ptracer {
                 self.scheduler.add(Tracee(pid), pid);
                 if pid == self.root_pid {
                     self.check_sandbox();
+                    // These were the helpers of a launcher.
+                    self.child_exits.clear();
                 }
                 Action::Switch
             }
             TraceStop::Exited(status) if tracee.0 == pid => {
-                self.remove_threads(pid);
-                self.processes.shift_remove(&pid);
-                // The parent gets SIGCHLD.
-                self.may_have_signals = true;
-                self.exit_status = (pid == self.root_pid).then_some(status);
+                self.remove_process(pid, status);
+                // A child may have asked for SIGKILL at the end of its parent (PR_SET_PDEATHSIG).
+                self.reap_killed_processes();
                 Action::Switch
             }
             TraceStop::Exited(_) if is_exiting => {
                 self.scheduler.remove(id);
+                self.ids.forget(tracee.0);
                 self.wake_changed_futexes();
                 // If only the main thread remains and its exit was deferred, let it exit now.
                 if let [last_thread] = self.scheduler.find_threads(|thread| thread.pid == pid)[..]
@@ -98,30 +103,73 @@ impl Ptracer {
         }
     }
 
-    /// Registers a new thread or process. The kernel traces it automatically, and stops it before its first instruction.
-    fn add_child(&mut self, parent: ThreadId, child: Tracee) {
+    /// Registers a new thread or process, and returns its virtual id. The kernel traces it, and stops it before its first instruction.
+    fn add_child(&mut self, parent: ThreadId, child: Tracee) -> i32 {
         child.wait();
         self.calls_in_turn = 0;
-        let pid = self.scheduler.thread(parent).pid;
-        let is_thread = Path::new(&format!("/proc/{pid}/task/{}", child.0)).exists();
-        if is_thread {
-            return self.scheduler.add(child, pid);
+        let thread = &self.scheduler.threads[&parent];
+        let (parent_pid, memory) = (thread.pid, &self.processes[&thread.pid].memory);
+        let call = thread.tracee.registers().map(|registers| Syscall::from_registers(&registers));
+        let arguments = call.and_then(|call| call.clone_arguments(memory)).unwrap_or_default();
+        let pid = if arguments.is_thread { parent_pid } else { child.0 };
+        let child_id = self.ids.add(child.0, pid);
+        self.scheduler.add(child, pid);
+        if !arguments.is_thread {
+            self.child_count += 1;
+            self.jobs.on_start(pid);
+            match self.processes[&parent_pid].for_child(pid, self.child_count) {
+                Ok(environment) => _ = self.processes.insert(pid, environment),
+                Err(error) => self.error = Some(error),
+            }
         }
-        self.child_count += 1;
-        match self.processes[&pid].for_child(child.0, self.child_count) {
-            Ok(environment) => _ = self.processes.insert_sorted(child.0, environment),
-            Err(error) => self.error = Some(error),
+        // The kernel has stored the real id where the call asked for it.
+        for (pid, address) in [(parent_pid, arguments.parent_id_address), (pid, arguments.child_id_address)] {
+            if let Some((process, address)) = self.processes.get(&pid).zip(address) {
+                _ = process.memory.write(address, &child_id.to_le_bytes());
+            }
         }
-        self.scheduler.add(child, child.0);
+        child_id
+    }
+
+    /// Lets the call with which a thread has started a child end, and replaces its result.
+    pub(super) fn return_child(&mut self, id: ThreadId, child_id: i32) -> Action {
+        let tracee = self.scheduler.thread(id).tracee;
+        tracee.resume_until_call(0);
+        match tracee.wait() {
+            TraceStop::Syscall => tracee.set_result(child_id.into()),
+            stop => return self.handle_stop(id, stop),
+        }
+        Action::Continue
+    }
+
+    /// Forgets a process that has ended.
+    pub(super) fn remove_process(&mut self, pid: i32, status: ExitStatus) {
+        let status = self.jobs.exit_signal(pid).map_or(status, ExitStatus::from_raw);
+        self.remove_threads(pid);
+        let name = self.processes.shift_remove(&pid).map(|process| process.name).unwrap_or_default();
+        self.ids.end_process(pid);
+        self.jobs.on_exit(pid);
+        self.wake_changed_futexes();
+        // The parent gets SIGCHLD.
+        self.may_have_signals = true;
+        if pid == self.root_pid {
+            self.exit_status = Some(status);
+        } else if status.signal().is_none_or(|signal| CRASH_SIGNALS.contains(&signal)) {
+            let exit = ChildExit { name, status };
+            if exit.make_room_in(&mut self.child_exits, |exit| exit) {
+                self.child_exits.push(exit);
+            }
+        }
     }
 
     /// Forgets the threads of a process after its exec or exit, and wakes the parent that waits for this in vfork(2).
     fn remove_threads(&mut self, pid: i32) {
+        self.ids.forget_other_threads(pid);
         for id in self.scheduler.find_threads(|thread| thread.pid == pid) {
             self.scheduler.remove(id);
         }
         for id in self.scheduler.find_threads(|thread| thread.wait == Some((WaitKind::Process(pid), None))) {
-            self.scheduler.wake(id, Action::Continue);
+            self.scheduler.wake(id, Action::ReturnChild(self.ids.to_virtual(pid)));
         }
     }
 

@@ -138,6 +138,10 @@ impl Ptracer {
         Action::Continue
     }
 
+    pub(super) fn has_signalfd(&self) -> bool {
+        self.watch_limits.has_signalfd
+    }
+
     /// Tells the scheduler if a signal may be pending.
     pub(super) fn note_signals(&mut self) {
         if self.may_have_signals {

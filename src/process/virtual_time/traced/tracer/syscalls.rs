@@ -3,11 +3,10 @@
 use nix::libc::{self, EAGAIN, EFAULT};
 
 use super::super::alarms::TimerCallResult;
-use super::super::calls::{SIGNAL_CALLS, Syscall, SyscallTimeout};
+use super::super::calls::{Syscall, SyscallTimeout};
 use super::super::futex::{Futex, Futex2Op, FutexOp, MATCH_ANY};
 use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
-use super::super::signals::Signals;
 use super::Ptracer;
 use crate::process::virtual_time::caveat::Caveat;
 
@@ -18,9 +17,6 @@ impl Ptracer {
     /// Handles a thread that is stopped at the entry of a system call.
     pub(super) fn handle_call(&mut self, id: ThreadId, call: Syscall) -> Action {
         self.compute_started_at = None;
-        if self.is_fork_point(&call) {
-            return Action::Switch;
-        }
         let action = self.dispatch_call(id, call);
         if !matches!(action, Action::Return(_) | Action::Attempt) {
             return action;
@@ -31,7 +27,7 @@ impl Ptracer {
     }
 
     /// Emulates a trapped system call, suspends the thread, or passes the call to the kernel. Returns the thread's next action.
-    fn dispatch_call(&mut self, id: ThreadId, mut call: Syscall) -> Action {
+    fn dispatch_call(&mut self, id: ThreadId, call: Syscall) -> Action {
         let thread = self.scheduler.thread(id);
         let (tracee, pid, is_retry) = (thread.tracee, thread.pid, thread.pending.is_some());
         if self.close_moved_files(id) {
@@ -48,6 +44,9 @@ impl Ptracer {
             Some(Futex2Op::WaitAtAll(futexes)) => return self.wait_at_futexes(id, call, &futexes),
             None => {}
         }
+        if let Some(action) = self.handle_lock_call(id, call) {
+            return action;
+        }
         if call.is_sleep() {
             // A sleep has no deadline only if its duration cannot be read from the program's memory.
             let has_deadline = self.begin_call(id, call).deadline.is_some();
@@ -56,7 +55,7 @@ impl Ptracer {
             }
             return self.scheduler.wait_in_call(id, WaitKind::Parked);
         }
-        if let Some(action) = self.handle_socket_call(id, call) {
+        if let Some(action) = self.handle_socket_call(id, call).or_else(|| self.handle_id_call(id, call)) {
             return action;
         }
         if is_retry {
@@ -72,10 +71,6 @@ impl Ptracer {
             let is_poll = call.timeout(&self.environment(id).memory) == SyscallTimeout::After(0);
             return if is_poll { self.poll_without_waiting(id, call) } else { self.begin_attempt(id, call) };
         }
-        if let Some(real_call) = self.processes.values().find_map(|process| process.with_real_pid(&call)) {
-            call = real_call;
-            tracee.replace_call(&call);
-        }
         let thread_count = || self.scheduler.find_threads(|thread| thread.pid == pid).len();
         match call.number {
             libc::SYS_sched_yield => {
@@ -84,20 +79,13 @@ impl Ptracer {
             }
             // Defer the main thread's exit: waitpid(2) would not report it until all other threads have exited.
             libc::SYS_exit if tracee.0 == pid && thread_count() > 1 => {
+                self.release_robust_mutexes(id);
+                self.wake_changed_futexes();
                 self.scheduler.wait(id, WaitKind::Process(pid), None)
             }
             libc::SYS_exit => {
+                self.release_robust_mutexes(id);
                 self.begin_call(id, call);
-                Action::Continue
-            }
-            number if SIGNAL_CALLS.contains(&number) => {
-                self.may_have_signals = true;
-                // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
-                if let Some((signal, redirected_call)) = call.redirect_to_main_thread(pid)
-                    && !Signals::read(pid).is_blocked(signal)
-                {
-                    tracee.replace_call(&redirected_call);
-                }
                 Action::Continue
             }
             _ => self.emulate_environment_call(id, &call),
@@ -125,7 +113,7 @@ impl Ptracer {
         self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
     }
 
-    /// Emulates a read of /dev/urandom or /dev/random. Returns `None` for other files. Records a caveat for other random sources.
+    /// Emulates a read of /dev/urandom, /dev/random or a file of /proc with ids. Returns `None` for other files. Records a caveat for other random sources.
     fn read_special_file(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
         let environment = self.environment(id);
         match environment.file_name(call.arguments[0])?.as_str() {
@@ -133,7 +121,7 @@ impl Ptracer {
             // These reads end after one page if a signal or an interrupt is pending.
             "/dev/zero" | "/dev/full" => return Some(Action::Return(self.run_undisturbed(id, call))),
             "/dev/hwrng" | "/proc/sys/kernel/random/uuid" => self.add_caveat(Caveat::KernelRandom),
-            _ => {}
+            path => return self.read_proc_file(id, call, path),
         }
         None
     }
@@ -205,22 +193,11 @@ impl Ptracer {
     }
 
     pub(super) fn wake_changed_futexes(&mut self) {
+        self.hand_over_locks();
         let read_word = |futex: &Futex| self.processes.get(&futex.pid)?.memory.read_u32(futex.address);
         for (id, result) in self.scheduler.futexes.wake_changed(read_word) {
             self.scheduler.wake(id, Action::Return(result));
         }
-    }
-
-    /// Returns whether the process must stop before this call to become a template for forks, and records the answer in `fork_point`.
-    fn is_fork_point(&mut self, call: &Syscall) -> bool {
-        let Some(fork_point) = &mut self.fork_point else { return false };
-        let environment = &self.processes[&self.root_pid];
-        let depends_on_seed = environment.draws_random(call) && !environment.is_safe_for_all_seeds(call);
-        let may_wait =
-            call.may_wait_for_input() || call.is_pure_sleep() || call.number == libc::SYS_sched_yield;
-        let must_stop = call.prevents_fork() || may_wait || (fork_point.is_for_all_seeds && depends_on_seed);
-        fork_point.is_reached = must_stop && !std::mem::take(&mut fork_point.skips_first_stop);
-        fork_point.is_reached
     }
 }
 

@@ -1,0 +1,84 @@
+//! The ends of processes that a node has started, such as the server behind an adapter.
+//!
+//! Programs also start helpers that may fail, so an end never changes a verdict. It explains a run that does not pass.
+
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::ExitStatus;
+
+use rumormill_core::internal::{ProgramError, ProgramIncidents};
+
+use crate::base::rounded::format_time;
+use crate::base::text::printable;
+use crate::process::violations::ViolationKind;
+use crate::run::Summary;
+use crate::workload::{Problem, Verdict};
+
+/// Maximum number of different ends that are kept for a step or a run.
+const MAX_CHILD_EXITS: usize = 16;
+
+/// Number of ends that a report names.
+const MAX_NAMED_EXITS: usize = 3;
+
+/// How a child process has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ChildExit {
+    /// The name of its program.
+    pub(super) name: String,
+    pub(super) status: ExitStatus,
+}
+
+impl ChildExit {
+    /// Returns whether this end is to be added to a list, and makes room for it. A list has different failures, and the last success: of
+    /// the children that succeed, the last is the likeliest to be a server.
+    pub(super) fn make_room_in<T>(&self, list: &mut Vec<T>, exit_of: impl Fn(&T) -> &ChildExit) -> bool {
+        list.retain(|entry| !(self.status.success() && exit_of(entry).status.success()));
+        list.len() < MAX_CHILD_EXITS && list.iter().all(|entry| exit_of(entry) != self)
+    }
+}
+
+/// The ends of children in a run. Each has the node and the time of its first occurrence, and the end of stderr then.
+#[derive(Debug, Default)]
+pub(super) struct ChildExits(Vec<(ChildExit, ProgramError)>);
+
+impl ChildExits {
+    pub(super) fn add(&mut self, exit: ChildExit, context: impl FnOnce() -> ProgramError) {
+        if exit.make_room_in(&mut self.0, |(exit, _)| exit) {
+            self.0.push((exit, context()));
+        }
+    }
+
+    /// Names failed children in a run that does not pass. If there was nothing to judge, any end of a child is given as the reason.
+    pub(super) fn explain(
+        mut self,
+        summary: &mut Summary,
+        warnings: &mut Vec<String>,
+        incidents: &mut ProgramIncidents,
+    ) {
+        if summary.verdict == Verdict::Pass {
+            return;
+        }
+        let lacks_reason = summary.verdict == Verdict::Unknown && summary.problems.is_empty();
+        let last_exit = self.0.last().filter(|_| lacks_reason).cloned();
+        self.0.retain(|(exit, _)| !exit.status.success());
+        let exits = if self.0.is_empty() { Vec::from_iter(last_exit) } else { self.0 };
+        for (index, (exit, context)) in exits.into_iter().take(MAX_NAMED_EXITS).enumerate() {
+            let end = match exit.status.signal() {
+                Some(signal) => format!("was ended by signal {signal}"),
+                None => format!("exited with status {}", exit.status.code().unwrap_or_default()),
+            };
+            let (name, time) = (printable(&exit.name), format_time(context.at.unwrap_or_default()));
+            let text = format!("a child of {} ({name}) {end} at {time}", context.node);
+            if index == 0 && lacks_reason {
+                let text = format!("{text}, and no value from a client was acknowledged");
+                summary.problems.push(Problem::new(ViolationKind::ChildEnded, text));
+                incidents.errors.retain(|error| error.stderr.last() != context.stderr.last());
+                incidents.errors.splice(..0, (!context.stderr.is_empty()).then_some(context));
+            } else {
+                warnings.push(text);
+                if !context.stderr.is_empty() {
+                    incidents.add_error(context);
+                }
+            }
+        }
+    }
+}
