@@ -94,6 +94,11 @@ fn socket_options_have_their_defaults_limits_and_effects() {
 }
 
 #[test]
+fn signals_about_files_end_waits() {
+    assert_like_linux("file_signals.c", WITH_AND_WITHOUT_SOCKETS);
+}
+
+#[test]
 fn large_transfers_are_not_cut_short() {
     assert_like_linux("transfers.c", WITH_AND_WITHOUT_SOCKETS);
 }

@@ -12,7 +12,7 @@ use nix::libc::{self, EAGAIN};
 
 use super::super::calls::{Awaited, Syscall};
 use super::super::forecast::{Forecast, blocks_until_ready, forecast};
-use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::scheduler::{Action, PendingCall, ThreadId, WaitKind};
 use super::super::signals::Signals;
 use super::super::tracee::{RESTART_WITHOUT_HANDLER, is_at_entry, restart_code};
 use super::super::watches::AwaitedFiles;
@@ -25,7 +25,8 @@ pub(super) struct WatchLimits {
     /// A signalfd is ready only for the process that has the signal. If another process polls an epoll instance that contains a ready
     /// signalfd, the event is even lost. So polls have no forecast, and each signal ends all watches.
     has_signalfd: bool,
-    /// A file may cause a signal at any time, which only a retry delivers. So no thread is held or watched.
+    /// A file may cause a signal at any time. So each blocked thread is checked for signals after every event. If the node has a signalfd,
+    /// too, no thread is watched.
     has_file_signals: bool,
 }
 
@@ -81,7 +82,7 @@ impl Ptracer {
     }
 
     fn copy_awaited_files(&mut self, id: ThreadId, call: &Syscall) -> Option<AwaitedFiles> {
-        if self.watch_limits.has_file_signals {
+        if self.watch_limits.has_file_signals && self.watch_limits.has_signalfd {
             return None;
         }
         let pid = self.scheduler.thread(id).pid;
@@ -109,7 +110,9 @@ impl Ptracer {
 
     fn keep_waiting(&mut self, id: ThreadId) -> Action {
         let action = self.scheduler.wait_in_call(id, WaitKind::Blocked);
-        self.scheduler.set_aside(id);
+        if !self.watch_limits.has_file_signals {
+            self.scheduler.set_aside(id);
+        }
         action
     }
 
@@ -118,8 +121,13 @@ impl Ptracer {
         self.scheduler.poll_watches();
         let tracee = self.scheduler.thread(id).tracee;
         let may_have_signals = self.may_have_signals || self.watch_limits.has_file_signals;
-        let is_signalled = may_have_signals && Signals::read(tracee.0).would_interrupt();
-        if self.scheduler.watches.contains(id) && !is_signalled {
+        let signals = if may_have_signals { Signals::read(tracee.0) } else { Signals::default() };
+        let is_signalled = signals.would_interrupt();
+        // sigtimedwait(2) also takes signals that are blocked.
+        let takes_signals = |pending: PendingCall| pending.call.number == libc::SYS_rt_sigtimedwait;
+        let may_take_signal =
+            signals.has_pending() && self.scheduler.thread(id).pending.is_some_and(takes_signals);
+        if self.scheduler.watches.contains(id) && !is_signalled && !may_take_signal {
             return self.keep_waiting(id);
         }
         self.scheduler.watches.remove(id);
