@@ -63,6 +63,15 @@ fn ten_mebibytes_arrive_each_way_despite_loss_duplicates_and_reordering() {
 }
 
 #[test]
+fn a_slow_reader_gets_all_data_of_a_peer_that_has_closed() {
+    assert_case_prints(
+        "slow_reader",
+        "--profile ideal --set network.duplicate=0.9 --settle 10",
+        &["n0: True"],
+    );
+}
+
+#[test]
 fn a_restarted_node_resets_its_old_connections() {
     let crash = r#"--set 'faults=[{"at": "500ms", "for": "200ms", "fault": {"crash": ["n1"]}}]'"#;
     assert_case_prints("restart", crash, &["n0: ECONNRESET"]);
@@ -196,7 +205,7 @@ fn no_real_socket_can_be_opened() {
 
 #[test]
 fn only_nodes_have_names_and_routes() {
-    assert_case_prints("names", "", &["n0: ('n0', '10.0.1.1', 'gaierror', 'ENETUNREACH')"]);
+    assert_case_prints("names", "", &["n0: ('n0', '10.0.1.1', 'n1', 'gaierror', 'ENETUNREACH')"]);
 }
 
 #[test]

@@ -264,7 +264,7 @@ impl Connection {
     /// Acknowledges segments in order while there is room, and writes their data to the program's socket. Returns whether it has changed.
     fn deliver(&mut self, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_changed = self.flush_undelivered();
-        while self.undelivered.len() < MAX_UNDELIVERED_BYTES
+        while self.has_room_for_next_segment()
             && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
         {
             if self.is_orphan && !segment.data.is_empty() {
@@ -277,6 +277,16 @@ impl Connection {
             has_changed |= self.flush_undelivered();
         }
         has_changed
+    }
+
+    fn has_room_for_next_segment(&self) -> bool {
+        // Once its `Close` is acknowledged the peer may forget the connection, and reset it. By then the socket must have all data.
+        let is_close = self
+            .reorder_buffer
+            .get(&self.expected_seq)
+            .is_some_and(|segment| segment.kind == PacketType::Close);
+        let limit = if is_close && self.simulator_end.is_some() { 1 } else { MAX_UNDELIVERED_BYTES };
+        self.undelivered.len() < limit
     }
 
     /// Writes to the program's socket what fits. Returns whether the socket has changed.
