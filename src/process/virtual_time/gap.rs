@@ -36,15 +36,19 @@ pub(super) fn describe_gaps(gaps: &[(NodeId, Gap)]) -> Option<String> {
     let (first_node, _) = gaps.first()?;
     let is_one_node = gaps.iter().all(|(node, _)| node == first_node);
     let subject = if is_one_node { first_node.to_string() } else { "the nodes".to_owned() };
-    let names: Vec<String> = gaps.iter().take(MAX_NAMED_GAPS).map(|(_, gap)| gap.to_string()).collect();
+    let gaps: Vec<Gap> = gaps.iter().map(|(_, gap)| *gap).collect();
+    Some(format!("{subject} {}", list_gaps(&gaps)?))
+}
+
+/// Names gaps in words that follow a subject. Returns `None` if there are none.
+pub(super) fn list_gaps(gaps: &[Gap]) -> Option<String> {
+    let names: Vec<String> = gaps.iter().take(MAX_NAMED_GAPS).map(Gap::to_string).collect();
     let rest = match gaps.len() - names.len() {
         0 => String::new(),
         count => format!(" and {count} more"),
     };
-    Some(format!(
-        "{subject} used what virtual time accepts but does not simulate: {}{rest}",
-        names.join(", ")
-    ))
+    (!gaps.is_empty())
+        .then(|| format!("used what virtual time accepts but does not simulate: {}{rest}", names.join(", ")))
 }
 
 #[cfg(test)]

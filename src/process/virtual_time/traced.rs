@@ -18,6 +18,7 @@ mod alarms;
 mod calls;
 mod elf;
 mod environment;
+mod file_names;
 mod filter;
 mod forecast;
 mod fork_server;

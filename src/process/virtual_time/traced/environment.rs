@@ -10,6 +10,7 @@ use nix::libc;
 use super::alarms::{KernelTimers, TimerCallResult};
 use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
 use super::elf::ElfImage;
+use super::file_names::FileNames;
 use super::memory::{Memory, read_mappings};
 use super::python_random::{Generators, random_bytes};
 use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
@@ -32,6 +33,7 @@ pub(super) struct VirtualEnvironment {
     rdtsc_count: u64,
     pub(super) incarnation: Incarnation,
     pub(super) memory: Memory,
+    pub(super) file_names: FileNames,
     pub(super) clock: VdsoClock,
     pub(super) timers: KernelTimers,
     rng: Stream,
@@ -84,6 +86,7 @@ impl VirtualEnvironment {
             rdtsc_count: 0,
             incarnation,
             memory,
+            file_names: FileNames::default(),
             clock,
             timers: KernelTimers::default(),
             rng,
@@ -113,6 +116,7 @@ impl VirtualEnvironment {
             pid,
             incarnation,
             memory,
+            file_names: FileNames::default(),
             clock: self.clock.clone(),
             timers: self.timers.clone(),
             rng,
@@ -133,6 +137,7 @@ impl VirtualEnvironment {
     /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
     pub(super) fn on_exec(&mut self) -> io::Result<()> {
         self.memory = Memory::open(self.pid)?;
+        self.file_names = FileNames::default();
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
         self.timers.on_exec();
         self.exec_count += 1;
@@ -234,8 +239,7 @@ impl VirtualEnvironment {
 
     /// Returns the path of an open file, or a name such as `pipe:[7]`.
     pub(super) fn file_name(&self, fd: u64) -> Option<String> {
-        let path = std::fs::read_link(format!("/proc/{}/fd/{}", self.pid, fd as i32)).ok()?;
-        path.into_os_string().into_string().ok()
+        self.file_names.get(self.pid, fd as u32)
     }
 
     /// Returns the path of the folder with this descriptor, or of the working directory for AT_FDCWD.

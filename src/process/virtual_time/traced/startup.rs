@@ -15,6 +15,7 @@ use crate::process::Program;
 use crate::process::guard::{Launch, program_stopped_at_start};
 use crate::process::process_tree::{ProcessTimeout, read_thread_state};
 use crate::process::virtual_time::StartError::{Exited, NotStarted, Unready};
+use crate::process::virtual_time::gap::list_gaps;
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT};
 use crate::process::virtual_time::{Incarnation, StartError};
@@ -167,6 +168,10 @@ impl TracedProcess {
                 STARTUP_TIMEOUT.as_secs()
             ),
             (None, failure) => self.describe_failure(failure),
+        };
+        let text = match list_gaps(&self.take_gaps()) {
+            Some(gaps) => format!("{text}\nit {gaps}"),
+            None => text,
         };
         let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
         let text = tail.map_or(text.clone(), |tail| format!("{text}\n{tail}"));

@@ -246,6 +246,7 @@ impl Caller<'_> {
         let flags = self.file_flags();
         let (fd, simulator_end) = self.open_pair(libc::SOCK_STREAM | (flags & libc::O_NONBLOCK))?;
         let arguments = [fd, self.call.arguments[0], (flags & libc::O_CLOEXEC) as u64];
+        self.environment.file_names.forget(&(arguments[1] as u32..=arguments[1] as u32));
         self.tracee.inject(&Syscall::new(libc::SYS_dup3, &arguments))?;
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[fd])).map(|_| simulator_end)
     }

@@ -67,7 +67,7 @@ impl SocketTable {
             _ => {}
         }
         let Some(name) = caller.environment.file_name(fd) else { return Ok(PassThrough(None)) };
-        let Some(&id) = self.ids_by_name.get(&*name) else { return self.handle_other_file(&name, caller) };
+        let Some(&id) = self.ids_by_name.get(&name) else { return self.handle_other_file(&name, caller) };
         let socket = &mut self.sockets[id];
         (socket.last_use.pid, socket.last_use.fd) = (caller.environment.pid, fd);
         match (direction_of(&caller.call), socket.has_datagrams()) {
@@ -127,7 +127,7 @@ impl SocketTable {
     /// This saves trapping every short write.
     pub(in super::super) fn take_write_error(&mut self, caller: &Caller<'_>) -> Option<i32> {
         direction_of(&caller.call).filter(|direction| *direction == Direction::Send)?;
-        let id = *self.ids_by_name.get(&*caller.environment.file_name(caller.call.arguments[0])?)?;
+        let id = *self.ids_by_name.get(&caller.environment.file_name(caller.call.arguments[0])?)?;
         self.sockets[id].take_error(caller).ok()?.filter(|errno| *errno != libc::EPIPE)
     }
 
@@ -190,7 +190,7 @@ impl SocketTable {
 
     /// Records that a new file of the calling process is this socket.
     fn register(&mut self, id: SocketId, caller: &Caller<'_>, fd: u64) -> io::Result<Descriptor> {
-        let file_name = caller.environment.file_name(fd).ok_or(io::ErrorKind::NotFound)?.to_string();
+        let file_name = caller.environment.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
         self.ids_by_name.insert(file_name.clone(), id);
         Ok(Descriptor { pid: caller.environment.pid, fd, file_name })
     }

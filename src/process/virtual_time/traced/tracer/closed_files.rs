@@ -18,6 +18,10 @@ impl Ptracer {
     /// Handles a call that closes the descriptors `fds`. The files that other threads wait for are moved first.
     pub(super) fn close_files(&mut self, id: ThreadId, call: &Syscall, fds: &RangeInclusive<u32>) -> Action {
         let (closer, pid) = (self.scheduler.threads[&id].tracee, self.scheduler.threads[&id].pid);
+        // Processes that clone(2) has made may share their descriptors.
+        for process in self.processes.values() {
+            process.file_names.forget(fds);
+        }
         let closed_fd = |thread: &Thread| {
             thread.pending?.moved_call().awaited_fd().filter(|fd| thread.pid == pid && fds.contains(fd))
         };
@@ -54,6 +58,7 @@ impl Ptracer {
         let (tracee, pid) = (self.scheduler.threads[&id].tracee, self.scheduler.threads[&id].pid);
         let unused: Vec<_> = self.unused_moved_fds.extract_if(.., |(owner, _)| *owner == pid).collect();
         for (_, fd) in &unused {
+            self.processes[&pid].file_names.forget(&(*fd..=*fd));
             _ = tracee.inject(&Syscall::new(libc::SYS_close, &[(*fd).into()]));
         }
         !unused.is_empty()
