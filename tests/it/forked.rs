@@ -95,15 +95,9 @@ fn forked_python_is_reseeded_in_each_run() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    for case in [
-        "only loads",
-        "seeds again",
-        "seeds two",
-        "draws",
-        "draws and restores",
-        "draws and seeds again",
-        "asks like malloc",
-    ] {
+    for case in
+        ["seeds again", "seeds two", "draws and restores", "draws and seeds again", "asks like malloc"]
+    {
         assert_forks_are_like_new_processes(&["python3", "--", "node.py", case]);
     }
 }

@@ -3,9 +3,10 @@
 //! An attempt that blocks leaves no trace in the pipe, so two threads that both wait would never meet. The tracer therefore keeps an end
 //! open for a thread that waits.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::os::fd::AsRawFd as _;
-use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::ffi::OsStringExt as _;
 use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
@@ -47,7 +48,7 @@ fn open_same_end(pid: i32, call: &Syscall, memory: &Memory) -> Option<File> {
         }
         _ => return None,
     };
-    let path = read_path(memory, path_address)?;
+    let path = PathBuf::from(OsString::from_vec(memory.read_string(path_address)?));
     let path = match path.strip_prefix("/") {
         Ok(path) => Path::new(&format!("/proc/{pid}/root")).join(path),
         Err(_) if folder_fd == libc::AT_FDCWD => Path::new(&format!("/proc/{pid}/cwd")).join(path),
@@ -64,10 +65,4 @@ fn open_end(path: &Path, mode: i32) -> Option<File> {
     let mut options = File::options();
     options.read(mode != libc::O_WRONLY).write(mode != libc::O_RDONLY).custom_flags(libc::O_NONBLOCK);
     options.open(path).ok()
-}
-
-fn read_path(memory: &Memory, address: u64) -> Option<PathBuf> {
-    let bytes = (address..address + libc::PATH_MAX as u64).map_while(|address| memory.read(address, 1).ok());
-    let bytes: Vec<u8> = bytes.map(|byte| byte[0]).take_while(|byte| *byte != 0).collect();
-    (!bytes.is_empty()).then(|| std::ffi::OsStr::from_bytes(&bytes).into())
 }

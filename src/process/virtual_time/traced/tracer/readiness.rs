@@ -123,10 +123,13 @@ impl Ptracer {
         let may_have_signals = self.may_have_signals || self.watch_limits.has_file_signals;
         let signals = if may_have_signals { Signals::read(tracee.0) } else { Signals::default() };
         let is_signalled = signals.would_interrupt();
-        // sigtimedwait(2) also takes signals that are blocked.
-        let takes_signals = |pending: PendingCall| pending.call.number == libc::SYS_rt_sigtimedwait;
-        let may_take_signal =
-            signals.has_pending() && self.scheduler.thread(id).pending.is_some_and(takes_signals);
+        // sigtimedwait(2) also takes signals that are blocked. So does a call with its own mask, which an injected call has ended.
+        let thread = &self.scheduler.threads[&id];
+        let takes_signals = |PendingCall { call, .. }| {
+            call.number == libc::SYS_rt_sigtimedwait
+                || call.has_signal_mask(&self.processes[&thread.pid].memory)
+        };
+        let may_take_signal = signals.has_pending() && thread.pending.is_some_and(takes_signals);
         if self.scheduler.watches.contains(id) && !is_signalled && !may_take_signal {
             return self.keep_waiting(id);
         }
