@@ -87,6 +87,7 @@ impl ForkServer {
             launch,
             templates: IndexMap::default(),
             requested_incarnations: IndexSet::default(),
+            requested_starts: IndexSet::default(),
             retired_templates: Vec::new(),
             replaced_templates: IndexSet::default(),
             unstable_paths: IndexSet::default(),
@@ -118,6 +119,8 @@ struct ForkServerState {
     templates: IndexMap<TemplateKey, CachedTemplate>,
     /// The incarnations requested so far. Only recorded if the program's startup depends on the seed.
     requested_incarnations: IndexSet<Incarnation>,
+    /// The keys for all seeds that have been requested so far. Only recorded if sockets are simulated.
+    requested_starts: IndexSet<TemplateKey>,
     /// Replaced templates whose forks are still running.
     retired_templates: Vec<ForkTemplate>,
     /// The templates for all seeds that were replaced because a file had changed.
@@ -128,13 +131,17 @@ struct ForkServerState {
 }
 
 impl ForkServerState {
-    /// Forks a process for this incarnation. Returns `None` if the program cannot be forked.
+    /// Forks a process for this incarnation. Returns `None` if the program cannot be forked, or is not worth forking yet.
     fn fork(&mut self, incarnation: Incarnation) -> Option<ForkedProcess> {
         let _pinned = PinnedCpu::pin();
         self.request_count += 1;
         self.retired_templates.retain(ForkTemplate::has_forks);
         let Incarnation { node, restart_count, seed } = incarnation;
         let (shared_key, seed_key) = ((node, restart_count, None), (node, restart_count, Some(seed)));
+        // A template starts more slowly than a plain process, and many tests of servers need only one long run.
+        if self.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
+            return None;
+        }
         self.retire_if_stale(shared_key);
         self.retire_if_stale(seed_key);
         if !self.templates.contains_key(&shared_key) && self.try_make_room() {

@@ -229,12 +229,13 @@ impl Tracee {
     /// The error of the call, or an error if the thread has ended.
     pub(super) fn inject(self, call: &Syscall) -> io::Result<i64> {
         let mut saved_registers = ptrace::getregs(self.pid())?;
-        if is_at_entry(&saved_registers) {
+        let has_not_begun = is_at_entry(&saved_registers);
+        if has_not_begun {
             saved_registers.rax = restart_code(&Syscall::from_registers(&saved_registers)).cast_unsigned();
         }
         let mut injection =
             Injection::new(self, saved_registers.rip - SYSCALL_INSTRUCTION_BYTES, saved_registers);
-        let result = injection.call(call);
+        let result = if has_not_begun { injection.call_instead(call) } else { injection.call(call) };
         injection.finish().and(result)
     }
 }

@@ -41,14 +41,27 @@ impl Injection {
         let (rax, rip) = (call.number.cast_unsigned(), self.instruction);
         let mut registers = user_regs_struct { rax, rip, orig_rax: u64::MAX, ..self.restored };
         call.write_arguments(&mut registers);
-        ptrace::setregs(self.tracee.pid(), registers)?;
         // The thread may have to leave another system call first.
+        self.run_until_return(registers)
+    }
+
+    /// Like [`call`](Injection::call), for a thread at the entry of another call. Replacing that call takes one stop instead of four.
+    pub(super) fn call_instead(&mut self, call: &Syscall) -> io::Result<i64> {
+        let (rax, orig_rax) = ((-i64::from(libc::ENOSYS)).cast_unsigned(), call.number.cast_unsigned());
+        let mut registers = user_regs_struct { rax, orig_rax, ..self.restored };
+        call.write_arguments(&mut registers);
+        self.run_until_return(registers)
+    }
+
+    fn run_until_return(&mut self, registers: user_regs_struct) -> io::Result<i64> {
+        ptrace::setregs(self.tracee.pid(), registers)?;
         loop {
             self.tracee.resume_until_call(0);
             let stop = self.tracee.wait();
             let registers = ptrace::getregs(self.tracee.pid())?;
             let result = registers.rax.cast_signed();
-            let has_returned = registers.rip != rip && !is_at_entry(&registers) && result != RESTART_ALWAYS;
+            let has_returned =
+                registers.rip != self.instruction && !is_at_entry(&registers) && result != RESTART_ALWAYS;
             match stop {
                 TraceStop::Syscall if has_returned && result < 0 => {
                     return Err(io::Error::from_raw_os_error(-result as i32));

@@ -144,9 +144,11 @@ impl Ptracer {
 
     /// Lets a thread make a call that cannot block, with no signal of the watchdog pending. Returns its result.
     pub(super) fn run_undisturbed(&mut self, id: ThreadId, call: &Syscall) -> i64 {
-        // The injection discards a signal that is pending by then.
         self.watchdog.flush();
-        let result = self.scheduler.thread(id).tracee.inject(call);
+        // The thread returns to the program's code before the injected call, and discards a pending signal of the watchdog on its way.
+        let tracee = self.scheduler.thread(id).tracee;
+        tracee.postpone_call(RESTART_AFTER_HANDLER);
+        let result = tracee.inject(call);
         result.unwrap_or_else(|error| (-error.raw_os_error().unwrap_or(libc::EIO)).into())
     }
 }
