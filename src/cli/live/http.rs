@@ -1,6 +1,6 @@
 //! A small HTTP server for one user on the same machine. It knows nothing about scenarios.
 //!
-//! Each connection has one request, whose body needs a `Content-Length`. The `Host` header must match exactly, to prevent DNS rebinding.
+//! Each connection has one request, whose body needs a `Content-Length`. The `Host` header must name this machine, to prevent DNS rebinding.
 //! A random token in the URL keeps out other users of the machine and other pages in the browser.
 
 use std::io::{self, BufRead, BufReader, Read, Write as _};
@@ -123,7 +123,7 @@ impl Server {
         let (token, path) = head.target.strip_prefix('/')?.split_once('/')?;
         // Requests other than GET need the header `X-Token`. Pages of other origins cannot send it, since no response has CORS headers.
         let has_token_header = matches!(head.values("x-token")[..], [token] if self.is_token(token));
-        let has_right_host = head.values("host") == [self.host.as_str()];
+        let has_right_host = matches!(head.values("host")[..], [host] if is_loopback(host));
         (has_right_host && self.is_token(token) && (head.method == "GET" || has_token_header)).then_some(path)
     }
 
@@ -133,6 +133,17 @@ impl Server {
         text.len() == self.token.len()
             && pairs.fold(0, |bits, (a, b)| std::hint::black_box(bits | (a ^ b))) == 0
     }
+}
+
+/// Returns whether a `Host` header has a name of this machine that no DNS server can give to another site.
+///
+/// Any port is allowed, because the server may be reached through a forwarded one.
+fn is_loopback(host: &str) -> bool {
+    let name =
+        host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host, |(name, _)| name);
+    name.eq_ignore_ascii_case("localhost")
+        || name == "[::1]"
+        || name.parse::<Ipv4Addr>().is_ok_and(|address| address.is_loopback())
 }
 
 impl Response {
@@ -169,7 +180,10 @@ struct Head {
 
 impl Head {
     fn read(reader: impl BufRead) -> Option<Head> {
-        let mut lines = reader.lines();
+        // Headers need not be UTF-8. A browser also sends the cookies of other local servers.
+        let decode =
+            |line: Vec<u8>| String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(&line)).into_owned();
+        let mut lines = reader.split(b'\n').map(|line| line.map(decode));
         let request_line = lines.next()?.ok()?;
         let (method, target) = request_line.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
         let mut headers = Vec::new();
