@@ -41,10 +41,22 @@ pub fn page(findings: &Findings<'_>) -> String {
         cheapest.iter().for_each(|line| _ = writeln!(body, "<li>{}</li>", escaped(line)));
         body.push_str("</ul>\n</details>\n");
     }
-    charts(findings, Selection::All).iter().for_each(|chart| body.push_str(&section_html(chart)));
-    _ = write!(body, "<section>\n<h2>The runs</h2>\n<pre>{}</pre>\n</section>\n", text_lines(totals));
-    add_failure_kinds(&mut body, findings);
+    let charts = charts(findings, Selection::All);
+    body.extend(charts.first().map(section_html));
     add_table(&mut body, findings);
+    add_failure_kinds(&mut body, findings);
+    if let [_, others @ ..] = charts.as_slice()
+        && !others.is_empty()
+    {
+        let (count, sections) =
+            (format_count(others.len() as u64, "more chart"), others.iter().map(section_html));
+        _ = writeln!(
+            body,
+            "<details id=\"charts\"><summary>{count}</summary>\n{}</details>",
+            sections.collect::<String>()
+        );
+    }
+    _ = writeln!(body, "<details><summary>The runs</summary>\n<pre>{}</pre>\n</details>", text_lines(totals));
     finish_page(&findings.scenario.name, body)
 }
 
@@ -299,7 +311,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
     if kinds.is_empty() {
         return;
     }
-    body.push_str("<section>\n<h2>Kinds of failures</h2>\n<div class=\"wide\"><table>\n<thead><tr><th class=\"number\">runs</th><th>kind</th><th>first run</th></tr></thead>\n");
+    body.push_str("<details><summary>Kinds of failures</summary>\n<div class=\"wide\"><table>\n<thead><tr><th class=\"number\">runs</th><th>kind</th><th>first run</th></tr></thead>\n");
     for (fingerprint, kind) in kinds.iter().take(100) {
         let seed = format!("seed {}", kind.seed);
         let replay = findings.replay(kind.point, kind.seed).unwrap_or_else(|| {
@@ -312,13 +324,15 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             "<tr><td class=\"number\">{count}</td><td>{fingerprint}</td><td><code>{replay}</code></td></tr>"
         );
     }
-    body.push_str("</table></div>\n</section>\n");
+    body.push_str("</table></div>\n</details>\n");
 }
 
 /// Adds a table with a row for each combination of the varied settings.
 fn add_table(body: &mut String, findings: &Findings<'_>) {
     let table = findings.table();
-    body.push_str("<section>\n<h2>All points</h2>\n<div class=\"wide\"><table id=\"points\">\n<thead><tr>");
+    body.push_str(
+        "<section>\n<h2>All points</h2>\n<div class=\"wide tall\"><table id=\"points\">\n<thead><tr>",
+    );
     for (name, span) in &table.groups {
         _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
     }
