@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use super::Failure;
 use crate::atomic_file;
 use crate::base::id::{Members, NodeSet};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
-use crate::picture::run::{RunDescription, drawing, page};
+use crate::picture::run::{RunDescription, page, svg_file};
 use crate::picture::{RunView, TimeRange};
 use crate::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, QuietPanics, run_with_stories};
@@ -57,6 +57,8 @@ pub(super) struct Annotations<'a> {
     pub(super) failure_curve: &'a [(Time, f64)],
     /// The time that is selected when the page opens.
     pub(super) cursor: Option<Time>,
+    /// The age from which a value counts as old, if the run is compared with another one. Otherwise it depends on the run.
+    pub(super) grace: Option<Span>,
 }
 
 impl<'a> RunPage<'a> {
@@ -77,7 +79,7 @@ impl<'a> RunPage<'a> {
             report: Some(report),
             from: None,
             until: None,
-            value: first_problem_value(report),
+            value: report.first_problem_value(),
             annotations: Annotations::default(),
             regions: scenario.regions.as_ref().map_or_else(Vec::new, |regions| regions.with_nodes(&|_| true)),
         }
@@ -86,11 +88,12 @@ impl<'a> RunPage<'a> {
     /// Builds the view and the description of the run, and returns the text that `draw` makes of them.
     pub(super) fn render(&self, draw: &dyn Fn(&RunView<'_>, &RunDescription<'_>) -> String) -> String {
         let (run, members) = (self.recording, &self.members);
-        let spread = Spread { regions: self.regions.clone(), ..Spread::from_recording(run, members) };
+        let Annotations { note, extra_html: above, failure_curve, cursor: at, grace } = self.annotations;
+        let spread =
+            Spread { regions: self.regions.clone(), ..Spread::with_grace_period(run, members, grace) };
         let until = self.until.unwrap_or(run.ended).min(run.ended);
         let stretch = TimeRange::new(self.from.unwrap_or_default(), until);
         let RunPage { name, subject, topology, topology_seed, value, report, .. } = *self;
-        let Annotations { note, extra_html: above, failure_curve, cursor: at } = self.annotations;
         let about =
             RunDescription { name, subject, topology, topology_seed, value, note, told: report, above, at };
         draw(&RunView { run, members, spread: &spread, stretch, why: failure_curve }, &about)
@@ -101,7 +104,7 @@ impl<'a> RunPage<'a> {
     }
 
     pub(super) fn to_svg(&self) -> String {
-        self.render(&|view, about| drawing(view, about).file(960, about.name))
+        self.render(&svg_file)
     }
 
     /// Writes the page if `--html` is given.
@@ -132,11 +135,6 @@ pub(super) fn rerun_for_page(
 /// Returns the verdict in capitals with its remark, such as "FAIL (as expected)".
 pub(super) fn format_verdict(report: &ReportSummary) -> String {
     format!("{}{}", report.displayed_verdict().to_string().to_uppercase(), report.expected)
-}
-
-/// Returns the first value that a problem concerns, such as a lost value, as JSON.
-pub(super) fn first_problem_value(report: &ReportSummary) -> Option<&str> {
-    report.problems.iter().find_map(|problem| problem.value.as_deref())
 }
 
 /// Writes a page or a drawing. `option` is the flag that gave the path, such as "--html"; the error message names it.

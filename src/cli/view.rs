@@ -9,7 +9,7 @@ use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::output_paths::check_conflicts;
-use super::page::{Annotations, RunPage, first_problem_value, format_verdict, write_picture_file};
+use super::page::{Annotations, RunPage, format_verdict, write_picture_file};
 use super::program::ExternalProgramArgs;
 use super::stored_sweep::StoredSweep;
 use super::summary::{Exports, FinishedSweep};
@@ -336,7 +336,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         report: report.as_ref(),
         from: None,
         until: None,
-        value: report.as_ref().and_then(first_problem_value),
+        value: report.as_ref().and_then(ReportSummary::first_problem_value),
         annotations: Annotations { note: &missing, ..Annotations::default() },
         regions: Vec::new(),
     };

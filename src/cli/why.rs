@@ -230,7 +230,8 @@ impl WhyAnalysis {
         };
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
-        let annotations = Annotations { note: &note, extra_html: "", failure_curve: &failure_curve, cursor };
+        let annotations =
+            Annotations { note: &note, failure_curve: &failure_curve, cursor, ..Annotations::default() };
         rerun_for_page(loaded.protocol(), &loaded.scenario, loaded.overridden, &replay, annotations, html)
     }
 

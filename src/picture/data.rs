@@ -8,12 +8,13 @@ use serde::Serialize;
 use rumormill_core::internal::describe_fault;
 
 use super::columns::ColumnHeader;
-use super::initial_view::InitialView;
+use super::initial_view::{InitialView, Opening};
+use super::log_excerpt::LogExcerpt;
 use super::moments::key_moments;
-use super::node_order::{Shape, cluster_areas, cluster_shape, drawn_links, partition_groups};
+use super::node_order::{Network, Shape, cluster_areas, partition_groups};
 use super::report_data::ReportData;
 use super::run::RunDescription;
-use super::tables::{body_columns, event_columns};
+use super::tables::{add_logs, body_columns, event_columns};
 use super::thinned::ThinnedRun;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
@@ -52,6 +53,9 @@ struct PageData<'a> {
     /// Pairs of a time and the probability that the run still fails if all random choices from that time on are drawn again.
     why: Vec<(u64, f64)>,
     moments: Vec<MomentData<'a>>,
+    failure: Option<FailureData<'a>>,
+    /// The first and the last time at which the table `logs` has the last line of each node.
+    log_period: [u64; 2],
     open: InitialView,
     columns: Vec<ColumnHeader>,
     body_columns: Vec<ColumnHeader>,
@@ -89,6 +93,14 @@ struct MomentData<'a> {
     text: &'a str,
 }
 
+#[derive(Serialize)]
+struct FailureData<'a> {
+    at: u64,
+    node: Option<u32>,
+    operation: Option<usize>,
+    text: &'a str,
+}
+
 /// The time unit of a page, in nanoseconds.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct TimeUnit(u64);
@@ -118,28 +130,31 @@ impl TimeUnit {
     }
 }
 
-/// Returns the data parts of the page, each with its name and its text. `value` is the index of the value that is selected first.
+/// Returns the data parts of the page, each with its name and its text.
 pub(super) fn page_data(
     view: &RunView<'_>,
     thinned: &ThinnedRun<'_>,
     subject: Subject,
     about: &RunDescription<'_>,
-    value: Option<usize>,
+    opening: &Opening<'_>,
     report: Option<ReportData<'_>>,
 ) -> Vec<(&'static str, String)> {
     let (run, periods) = (&*thinned.run, &thinned.periods);
     let unit = TimeUnit::for_run(run);
-    let links = drawn_links(view.members, about.topology, about.topology_seed);
-    let (columns, packed_columns) = event_columns(view, run, periods, &links, unit).pack();
+    let Network { links, shape } = Network::in_use(view, subject, about.topology, about.topology_seed);
+    let logs = LogExcerpt::around(view.run, opening.time().unwrap_or(view.stretch.until));
+    let mut columns = event_columns(view, run, periods, &links, unit);
+    add_logs(&mut columns, &logs, run.ended, unit);
+    let (columns, packed_columns) = columns.pack();
     let (body_columns, packed_bodies) = body_columns(run).pack();
     let moments = key_moments(view, subject, periods);
     let latencies = || run.messages.iter().map(|message| unit.between(message.passage.sent, message.at));
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();
     sample.sort_unstable();
-    let end = unit.time(run.ended);
+    // A node may panic at its start, but the time axis needs a length.
+    let end = unit.time(run.ended).max(1);
     let moment_data =
         moments.iter().map(|moment| MomentData { at: unit.time(moment.time), text: &moment.text });
-    let linked_topology = about.topology.filter(|_| !links.is_empty());
     let data = PageData {
         format: FORMAT,
         report,
@@ -147,7 +162,7 @@ pub(super) fn page_data(
         unit,
         end,
         nodes: view.members.id_count(),
-        shape: linked_topology.and_then(|topology| cluster_shape(view, topology)),
+        shape,
         kinds: run.kinds.iter().collect(),
         event_texts: run.event_texts.iter().collect(),
         functions: run.functions.iter().collect(),
@@ -157,7 +172,14 @@ pub(super) fn page_data(
         median_latency: sample.get(sample.len() / 2).copied().unwrap_or(end / 1_000 + 1),
         max_latency: latencies().max().unwrap_or(0),
         why: view.why.iter().map(|(time, share)| (unit.time(*time), *share)).collect(),
-        open: InitialView::choose(view, subject, value, about.at, &moments, unit),
+        failure: opening.failure.map(|failure| FailureData {
+            at: unit.time(failure.at),
+            node: failure.node.map(|node| node.0),
+            operation: failure.operation,
+            text: &failure.text,
+        }),
+        log_period: [*logs.period.start(), *logs.period.end()].map(|time| unit.time(time)),
+        open: InitialView::choose(view, subject, opening, &moments, unit),
         moments: moment_data.collect(),
         columns,
         body_columns,

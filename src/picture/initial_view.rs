@@ -2,17 +2,48 @@
 
 use serde::Serialize;
 
-use super::RunView;
 use super::data::{Subject, TimeUnit};
+use super::failure::Failure;
 use super::moments::Moment;
+use super::{RunView, TimeRange};
 use crate::base::time::{Span, Time};
 use crate::watch::recording::spread::ValueSpread;
 
-/// The selected value, the selected time, and the visible time range.
+/// Number of requests above which the page of a failure opens with only the time around its evidence.
+const MAX_REQUESTS_IN_VIEW: usize = 100;
+/// Minimum time that such a page shows before the evidence.
+const MIN_LEAD: Span = Span::from_millis(1_000);
+
+/// What a page should show first.
+pub(super) struct Opening<'a> {
+    /// The index of the value to select.
+    pub(super) value: Option<usize>,
+    /// A time that the user wants to see.
+    pub(super) cursor: Option<Time>,
+    pub(super) failure: Option<&'a Failure>,
+    /// Whether the page opens at the failure. It marks the failure in any case.
+    pub(super) is_failure_wanted: bool,
+}
+
+impl Opening<'_> {
+    /// Returns the failure at which the page opens.
+    fn wanted_failure(&self) -> Option<&Failure> {
+        self.failure.filter(|_| self.is_failure_wanted)
+    }
+
+    /// Returns the time at which the page opens, unless that is left to the page.
+    pub(super) fn time(&self) -> Option<Time> {
+        self.cursor.or(self.wanted_failure().map(|failure| failure.at))
+    }
+}
+
+/// The selection, the selected time, and the visible time range.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct InitialView {
     value: Option<usize>,
+    operation: Option<usize>,
+    node: Option<u32>,
     /// The cursor time. If `None`, the page chooses the selected value's worst moment.
     at: Option<u64>,
     from: u64,
@@ -22,26 +53,41 @@ pub(super) struct InitialView {
 }
 
 impl InitialView {
-    /// Chooses the view. `cursor` is a time that the user wants to see.
     pub(super) fn choose(
         view: &RunView<'_>,
         subject: Subject,
-        value: Option<usize>,
-        cursor: Option<Time>,
+        opening: &Opening<'_>,
         moments: &[Moment],
         unit: TimeUnit,
     ) -> InitialView {
-        let is_full_run = view.shows_full_run();
-        let until = if is_full_run { busy_until(view, subject) } else { view.stretch.until };
+        let (is_full_run, value, failure) = (view.shows_full_run(), opening.value, opening.wanted_failure());
+        let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
+        let TimeRange { from, until } = match failure {
+            _ if !is_full_run => view.stretch,
+            Some(failure) if is_crowded => around_evidence(failure, view.run.ended),
+            Some(failure) if failure.at >= busy_until(view, subject) => view.stretch,
+            Some(_) | None => TimeRange::new(Time::ZERO, busy_until(view, subject)),
+        };
         let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
             value,
-            at: cursor.or(worst.map(|moment| moment.time)).map(|time| unit.time(time)),
-            from: unit.time(view.stretch.from),
+            operation: failure.and_then(|failure| failure.operation),
+            node: failure
+                .filter(|failure| failure.operation.is_none())
+                .and_then(|failure| Some(failure.node?.0)),
+            at: opening.time().or(worst.map(|moment| moment.time)).map(|time| unit.time(time)),
+            from: unit.time(from),
             until: unit.time(until),
             is_stretched: is_full_run && has_steep_curves(view, until),
         }
     }
+}
+
+/// Returns the time of the cited operations, as much again before it, and half as much after it.
+fn around_evidence(failure: &Failure, end: Time) -> TimeRange {
+    let lead = failure.at.since(failure.since).max(MIN_LEAD).as_nanos();
+    let from = Time::from_nanos(failure.since.as_nanos().saturating_sub(lead));
+    TimeRange::new(from, (failure.at + Span::from_nanos(lead / 2)).min(end))
 }
 
 /// Returns the acknowledged values with their indices, the slowest first. Values that never reached all nodes count as the slowest.

@@ -12,11 +12,18 @@ function fitLabels(drawing) {
   if (frame.width === 0) return;
   const texts = new Set(LABELS_BY_PRIORITY.flatMap((selector) => [...drawing.querySelectorAll(`text${selector}:not(.mark)`)]));
   for (const text of texts) text.removeAttribute("transform");
+  // In the explanation of a failure each line has a place of its own, and none may be missing. A line that is too wide is squeezed.
+  const keepsAll = drawing.closest("#failure") !== null;
+  for (const text of keepsAll ? texts : []) {
+    text.removeAttribute("textLength");
+    if (text.getComputedTextLength() > frame.width - 4) text.setAttribute("textLength", frame.width - 4);
+  }
   const dots = Array.from(drawing.querySelectorAll("circle, .mark, .limit"), (dot) => dot.getBoundingClientRect());
   for (const [text, box] of Array.from(texts, (text) => [text, text.getBoundingClientRect()])) {
     const isName = text.classList.contains("name"), dx = Math.max(frame.left - box.left, Math.min(frame.right - box.right, 0));
     const isFree = (box) => ![...taken, ...(isName ? dots : [])].some((other) => overlaps(box, other)) && !(isName && box.bottom > frame.bottom);
-    const fitted = (isName ? NAME_SHIFTS : [0]).map((dy) => new DOMRect(box.x + dx, box.y + dy, box.width, box.height)).find(isFree);
+    const fitted = (isName ? NAME_SHIFTS : [0]).map((dy) => new DOMRect(box.x + dx, box.y + dy, box.width, box.height))
+      .find((box) => keepsAll || isFree(box));
     const isShown = fitted && box.width <= frame.width + 1;
     text.setAttribute("visibility", isShown ? "visible" : "hidden");
     if (!isShown) continue;

@@ -1,8 +1,11 @@
 //! How drawings arrange the nodes: the order of their rows, and the areas, links and shape of the cluster.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use super::RunView;
+use super::data::Subject;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::topology::Topology;
 use crate::sim::network::Cut;
@@ -41,12 +44,55 @@ pub(super) fn sorted_by_partition(run: &Recording, members: &Members) -> Vec<Nod
 /// Maximum cluster size for which the links between neighbours are drawn.
 const MAX_LINKED_NODES: u32 = 400;
 
+/// Maximum cluster size for which a link is drawn between any two nodes that exchanged a message.
+const MAX_MESHED_NODES: u32 = 9;
+
+/// The links that a page draws, and the shape in which it arranges the nodes.
+pub(super) struct Network {
+    pub(super) links: Vec<(NodeId, NodeId)>,
+    pub(super) shape: Option<Shape>,
+}
+
+impl Network {
+    /// Returns the topology if the messages of the run follow it. Every scenario has a topology, but many protocols ignore it.
+    pub(super) fn in_use(
+        view: &RunView<'_>,
+        subject: Subject,
+        topology: Option<Topology>,
+        seed: Option<u64>,
+    ) -> Network {
+        let links = topology_links(view.members, topology, seed);
+        let shape = topology.filter(|_| !links.is_empty()).and_then(|topology| cluster_shape(view, topology));
+        let in_order = |one: NodeId, other: NodeId| (one.min(other), one.max(other));
+        let pairs = || {
+            let pairs =
+                view.run.messages.iter().map(|message| in_order(message.passage.src, message.passage.dst));
+            pairs.filter(|(one, other)| one != other)
+        };
+        if !links.is_empty() {
+            let linked: BTreeSet<_> = links.iter().map(|(one, other)| in_order(*one, *other)).collect();
+            // A protocol that spreads values along the links may repair them with any node.
+            let tolerated = if subject == Subject::Values { view.run.messages.len() / 10 } else { 0 };
+            if pairs().next().is_some()
+                && pairs().filter(|pair| !linked.contains(pair)).nth(tolerated).is_none()
+            {
+                return Network { links, shape };
+            }
+        }
+        if view.members.present_count() <= MAX_MESHED_NODES {
+            let mut used = BTreeSet::new();
+            used.extend(
+                pairs().filter(|(one, other)| view.members.contains(*one) && view.members.contains(*other)),
+            );
+            return Network { links: used.into_iter().collect(), shape: None };
+        }
+        // Without links, rows and columns are only a compact arrangement.
+        Network { links: Vec::new(), shape: shape.filter(|shape| matches!(shape, Shape::Grid(_))) }
+    }
+}
+
 /// Returns each link between neighbours once. Returns no links for a large or fully connected cluster.
-pub(super) fn drawn_links(
-    members: &Members,
-    topology: Option<Topology>,
-    seed: Option<u64>,
-) -> Vec<(NodeId, NodeId)> {
+fn topology_links(members: &Members, topology: Option<Topology>, seed: Option<u64>) -> Vec<(NodeId, NodeId)> {
     let count = members.id_count();
     let is_drawn = |topology: &Topology| *topology != Topology::Total && count <= MAX_LINKED_NODES;
     let Some(topology) = topology.filter(is_drawn) else { return Vec::new() };
@@ -87,7 +133,7 @@ pub(super) enum Shape {
 const MIN_GRID_NODES: u32 = 6;
 
 /// Returns the shape of a tree or a grid. Returns `None` if the cluster has regions, because it is then drawn by region.
-pub(super) fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
+fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
     let count = view.members.id_count();
     // Each row is `growth` times as long as the row above it.
     let rows = |mut length: u32, growth: u32| {

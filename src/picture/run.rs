@@ -3,16 +3,14 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-use rumormill_core::internal::Focus;
-
 use super::beliefs::draw_beliefs;
 use super::data::{Subject, page_data};
-use super::initial_view::slowest_first;
+use super::failure::{Explanation, Failure, explain};
+use super::initial_view::{Opening, slowest_first};
 use super::overview::overview;
 use super::page::{Page, RUN_SCRIPTS};
 use super::report_data::ReportData;
 use super::sentence::summary_sentence;
-use super::sequence::draw_sequence;
 use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, spacetime};
 use super::thinned::{MAX_PAGE_EVENTS, thin_run};
 use super::words::format_duration;
@@ -20,12 +18,10 @@ use super::{RunView, TimeRange, page};
 use crate::base::text::{format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
-use crate::base::value::Value;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::{Spread, ValueSpread};
 use crate::watch::recording::{Lifecycle, Recording, label};
-use crate::workload::Verdict;
 
 /// Input for the page, apart from the recorded events.
 #[derive(Clone, Copy, Debug)]
@@ -84,16 +80,14 @@ fn render_page<'a>(
 ) -> Page<'a> {
     let RunDescription { name, told: report, note, above: extra_html, at: cursor, .. } = *about;
     let value = selected_value(view, about);
-    let thinned = thin_run(view, cursor, MAX_PAGE_EVENTS);
+    let failure = report.and_then(|report| Failure::find(view.run, report));
+    let thinned = thin_run(view, cursor.or(failure.as_ref().map(|failure| failure.at)), MAX_PAGE_EVENTS);
     let full_run = &RunView { stretch: TimeRange::new(Time::ZERO, view.run.ended), ..*view };
     let mut body = String::new();
     let title = summary_sentence(full_run, report);
     add_header(&mut body, about, &title);
     body.push_str("<main>\n");
-    if let Some(drawing) = failure_diagram(full_run, report) {
-        let drawing = drawing.inline("the decisive events");
-        _ = write!(body, "<section id=\"sequence\">\n<h2>What decided it</h2>\n{drawing}</section>\n");
-    }
+    add_explanations(&mut body, &explain(view.run, report));
     _ = write!(body, "{PLAYER}</main>\n{}", omitted_messages_note(view.run, &thinned.run));
     if drawings == StaticDrawings::Included {
         add_static_drawings(&mut body, view, full_run);
@@ -115,10 +109,16 @@ fn render_page<'a>(
     }
     let version = env!("CARGO_PKG_VERSION");
     _ = write!(body, "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {version}.</p>\n</footer>\n");
-    // If no value is selected, a page of the full run opens with the slowest value.
-    let initial_value = value.or(slowest.first().map(|(index, _)| *index).filter(|_| view.shows_full_run()));
+    // If no value is selected, a page of the full run opens with the slowest value, unless the run failed for another reason.
+    let slowest = slowest.first().filter(|_| view.shows_full_run() && failure.is_none());
+    let initial_value = value.or(slowest.map(|(index, _)| *index));
+    // The user may have asked for another time or another value.
+    let is_failure_wanted = cursor.is_none()
+        && failure.as_ref().is_some_and(|failure| view.stretch.contains(failure.at))
+        && about.value == report.and_then(ReportSummary::first_problem_value);
     let report = report.map(|report| ReportData::new(report, &title));
-    let data = page_data(view, &thinned, subject, about, initial_value, report);
+    let opening = Opening { value: initial_value, cursor, failure: failure.as_ref(), is_failure_wanted };
+    let data = page_data(view, &thinned, subject, about, &opening, report);
     Page { title: name, body, data, scripts: RUN_SCRIPTS, style: include_str!("run.css") }
 }
 
@@ -184,19 +184,65 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     )
 }
 
-/// Returns a sequence diagram if the run failed, or if it missed an expectation and is small.
-fn failure_diagram(view: &RunView<'_>, report: Option<&ReportSummary>) -> Option<Drawing> {
-    const MAX_MESSAGES_WITHOUT_PROBLEM: usize = 30;
-    let report = report.filter(|report| report.verdict != Verdict::Pass || !report.unmet.is_empty())?;
-    if report.problems.is_empty() && view.run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM {
-        return None;
+/// Adds the drawings that explain a failure.
+fn add_explanations(body: &mut String, explanations: &[Explanation]) {
+    if explanations.is_empty() {
+        return;
     }
-    let value = report.problems.first().and_then(|problem| Value::parse(problem.value.as_deref()?).ok());
-    draw_sequence(&view.run.timeline, &Focus::with_values(report.evidence(), value))
+    body.push_str("<div id=\"failure\">\n");
+    for Explanation { id, title, drawing } in explanations {
+        _ = write!(body, "<section id=\"{id}\">\n<h2>{title}</h2>\n{}</section>\n", drawing.inline(title));
+    }
+    body.push_str("</div>\n");
 }
 
-/// Returns the overview and the messages in one drawing, for an SVG file.
+/// Width of an SVG file, in pixels.
+const FILE_WIDTH: u32 = 960;
+/// Width of the SVG file of a failure, in pixels. It has room for two drawings side by side, and fits a README without being scaled down.
+const FAILURE_FILE_WIDTH: u32 = 820;
+
+/// Returns one drawing for an SVG file: the explanation of a failure, or else the overview and the messages.
 pub fn drawing(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
+    draw_failure(view, about).unwrap_or_else(|| draw_whole_run(view, about))
+}
+
+/// Returns the SVG file with the [`drawing`].
+pub(crate) fn svg_file(view: &RunView<'_>, about: &RunDescription<'_>) -> String {
+    match draw_failure(view, about) {
+        Some(drawing) => drawing.file(FAILURE_FILE_WIDTH, about.name),
+        None => draw_whole_run(view, about).file(FILE_WIDTH, about.name),
+    }
+}
+
+/// Draws the sentence and the scenario for a file that is `width` pixels wide.
+fn draw_heading(view: &RunView<'_>, about: &RunDescription<'_>, width: u32) -> Drawing {
+    let max_chars = |in_full_width: u32| (in_full_width * width / FILE_WIDTH) as usize;
+    let mut drawing = Drawing::default();
+    drawing.paragraph("large", &summary_sentence(view, about.told), max_chars(100));
+    drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), max_chars(150));
+    drawing.add_space(8);
+    drawing
+}
+
+/// Draws the sequence diagram and the proof side by side. Returns `None` if the run has neither.
+fn draw_failure(view: &RunView<'_>, about: &RunDescription<'_>) -> Option<Drawing> {
+    let mut columns = Vec::new();
+    for Explanation { title, drawing, .. } in explain(view.run, about.told).iter().rev() {
+        let mut column = Drawing::default();
+        column.paragraph("strong", title, title.len());
+        column.add_space(4);
+        column.append(drawing);
+        columns.push(column);
+    }
+    if columns.is_empty() {
+        return None;
+    }
+    let mut drawing = draw_heading(view, about, FAILURE_FILE_WIDTH);
+    drawing.append_columns(&columns, FAILURE_FILE_WIDTH);
+    Some(drawing)
+}
+
+fn draw_whole_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
     match detect_subject(view, about.told) {
         Subject::Requests => without_values(view, |view| draw_run(view, about)),
         Subject::Values | Subject::Members => draw_run(view, about),
@@ -204,14 +250,7 @@ pub fn drawing(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
 }
 
 fn draw_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
-    let mut drawing = Drawing::default();
-    drawing.paragraph("large", &summary_sentence(view, about.told), 100);
-    drawing.paragraph("quiet", &format!("{}: {}", about.name, about.subject), 150);
-    drawing.add_space(8);
-    if let Some(diagram) = failure_diagram(view, about.told) {
-        drawing.append(&diagram);
-        return drawing;
-    }
+    let mut drawing = draw_heading(view, about, FILE_WIDTH);
     drawing.append(&overview(view));
     drawing.add_space(8);
     if let Some(beliefs) = draw_beliefs(view) {
@@ -333,7 +372,8 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
             None => format!("<li>{text}</li>\n"),
         }
     };
-    let mut items: String = report.unmet.iter().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
+    let mut items: String =
+        report.unmet_beyond_verdict().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
     for text in report.warnings.iter().chain(&report.notes) {
         _ = writeln!(items, "<li class=\"warn\">{}</li>", escaped(text));
     }
@@ -369,7 +409,7 @@ fn url_encode(text: &str) -> String {
 const PLAYER: &str = include_str!("script/player.html");
 
 /// Help text on the keyboard and mouse controls.
-const SHORTCUTS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
+const SHORTCUTS: &str = r#"<p class="quiet live">Space plays. Arrows move the cursor; n and p go to the next and the previous event; + and - zoom, 0 shows the whole run, e gives busy times more room, f goes to the failure, Escape selects nothing. Shift + drag selects a time range, Shift + wheel zooms.</p>
 "#;
 
 const LANES_LEGEND: &str = r#"<p class="key"><span><i class="asked">▼</i>request</span><span><i class="asked late">▼</i>request that failed, or lacked a value</span><span><i class="told"></i>message</span><span><i class="lost"></i>lost</span><span><i class="cut"></i>dropped by a cut link</span><span><i class="repair"></i>value from a repair</span><span><i class="stale"></i>node lacks old values</span><span><i class="down"></i>node down, paused or syncing</span></p>

@@ -72,7 +72,7 @@ fn draw_selection(Selection { lanes, rows, omitted, .. }: &Selection) -> Drawing
             _ = write!(parts.lanes, "M{} {top}v{height}", x(*node));
         }
         let class = if row.is_offending { "row offending" } else { "row" };
-        drawing.timed_row(HEADER_HEIGHT + top, height, class, row.at, &row.to_string());
+        drawing.timed_row(HEADER_HEIGHT + top, height, class, row.at, row.operation, &row.to_string());
         top += height;
     }
     let paths = [("lane", &*parts.lanes), ("first", &*parts.arrows), ("divide", &*parts.dropped)];

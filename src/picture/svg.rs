@@ -211,12 +211,21 @@ impl Drawing {
         self.extend_to(top + height);
     }
 
-    /// Draws a rectangle across the drawing, with a tooltip and a time to which a page can jump.
-    pub(super) fn timed_row(&mut self, top: u32, height: u32, class: &str, at: Time, tooltip: &str) {
+    /// Draws a rectangle across the drawing, with a tooltip. A click in a page goes to its time, and selects the operation with that index.
+    pub(super) fn timed_row(
+        &mut self,
+        top: u32,
+        height: u32,
+        class: &str,
+        at: Time,
+        operation: Option<usize>,
+        tooltip: &str,
+    ) {
         let (at, tooltip) = (at.as_nanos(), escaped(tooltip));
+        let operation = operation.map(|index| format!(" data-operation=\"{index}\"")).unwrap_or_default();
         _ = writeln!(
             self.markup(),
-            "<rect y=\"{top}\" width=\"100%\" height=\"{height}\" class=\"{class}\" data-at=\"{at}\"><title>{tooltip}</title></rect>"
+            "<rect y=\"{top}\" width=\"100%\" height=\"{height}\" class=\"{class}\" data-at=\"{at}\"{operation}><title>{tooltip}</title></rect>"
         );
         self.extend_to(top + height);
     }
@@ -274,6 +283,22 @@ impl Drawing {
         let Drawing { elements, height } = other.clone();
         self.elements.push(SvgElement::Nested { top: self.height, height, elements });
         self.height += height;
+    }
+
+    /// Adds drawings side by side below this one. Their labels are placed for a file that is `file_width` pixels wide.
+    pub(super) fn append_columns(&mut self, columns: &[Drawing], file_width: u32) {
+        const GAP: u32 = 400;
+        let (top, pitch) = (self.height, (WIDTH + GAP) / columns.len().max(1) as u32);
+        let pixels = file_width.saturating_sub(2 * MARGIN) * (pitch - GAP) / WIDTH;
+        for (index, Drawing { elements, height }) in (0..).zip(columns) {
+            let (x, width) = (PercentOfWidth(index * pitch), PercentOfWidth(pitch - GAP));
+            let markup = fit::to_markup(elements, Some(pixels), *height);
+            _ = writeln!(
+                self.markup(),
+                "<svg x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" overflow=\"visible\">\n{markup}</svg>"
+            );
+            self.extend_to(top + height);
+        }
     }
 
     /// Returns the drawing as an element for an HTML page that includes [`STYLE`].

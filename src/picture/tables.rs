@@ -5,6 +5,7 @@
 use super::RunView;
 use super::columns::Columns;
 use super::data::TimeUnit;
+use super::log_excerpt::LogExcerpt;
 use super::node_order::{sorted_by_links, sorted_by_partition};
 use super::periods::{Period, stale_counts};
 use super::send_times::add_send_times;
@@ -12,7 +13,7 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::sim::Cause;
 use crate::watch::recording::spread::ValueSpread;
-use crate::watch::recording::{Lifecycle, Message, Outcome, Recording, UpdateKind, ValueUpdate};
+use crate::watch::recording::{Lifecycle, Message, Operation, Outcome, Recording, UpdateKind, ValueUpdate};
 
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;
@@ -54,6 +55,14 @@ pub(super) fn body_columns(run: &Recording) -> Columns {
     columns.lines("bodies.requests", &join_lines(ops().map(|op| &*op.request), MAX_BODY_BYTES));
     columns.lines("bodies.answers", &join_lines(ops().map(|op| &*op.answer), MAX_BODY_BYTES));
     columns
+}
+
+/// Adds the log lines. Those that a program wrote after the last event have the time `end`.
+pub(super) fn add_logs(columns: &mut Columns, logs: &LogExcerpt<'_>, end: Time, unit: TimeUnit) {
+    let lines = || logs.lines.iter();
+    columns.ascending("logs.at", lines().map(|line| unit.time(line.at.min(end))));
+    columns.numbers("logs.node", lines().map(|line| line.node.0));
+    columns.lines("logs.text", &join_lines(lines().map(|line| &*line.text), usize::MAX));
 }
 
 fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
@@ -144,6 +153,9 @@ fn add_operations(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     columns.numbers("operations.took", ops().map(|op| unit.between(op.asked, op.ended.unwrap_or(op.asked))));
     columns.numbers("operations.client", ops().map(|op| op.client.0));
     columns.numbers("operations.node", ops().map(|op| op.node.0));
+    let other_responder = |op: &Operation| op.responder.filter(|node| *node != op.node);
+    columns.optional("operations.responder", ops().map(|op| other_responder(op).map(|node| node.0.into())));
+    columns.numbers("operations.number", ops().map(|op| op.index as u64));
     columns.numbers("operations.function", ops().map(|op| op.function));
     columns.numbers("operations.outcome", ops().map(|op| outcome_code(op.outcome)));
     columns.optional("operations.value", ops().map(|op| op.value.map(u64::from)));

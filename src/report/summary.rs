@@ -56,6 +56,17 @@ impl ReportSummary {
         self.problems.first()?.evidence.as_ref()
     }
 
+    /// Returns the first value that a problem concerns, such as a lost value, as JSON.
+    pub(crate) fn first_problem_value(&self) -> Option<&str> {
+        self.problems.iter().find_map(|problem| problem.value.as_deref())
+    }
+
+    /// Returns the unmet expectations, except that a run which fails was not expected to: its verdict says that.
+    pub(crate) fn unmet_beyond_verdict(&self) -> impl Iterator<Item = &str> {
+        let is_implied = |text: &str| self.verdict == Verdict::Fail && text.starts_with(UNEXPECTED_VERDICT);
+        self.unmet.iter().map(String::as_str).filter(move |text| !is_implied(text))
+    }
+
     /// Returns the verdict to display. A pass is shown as a failure if the run misses an expectation other than the expected verdict.
     pub fn displayed_verdict(&self) -> Verdict {
         let is_missed_bound = |text: &String| !text.starts_with(UNEXPECTED_VERDICT);

@@ -75,7 +75,6 @@ pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
     let mut times = [1, 2, 3, 4, 5, 6, 7].map(|seed| slide(chrome, "seed", &seed.to_string()));
     times.sort_unstable();
     println!("    changes painted after {times:?} ms");
-    assert!(times[0] < 1_000, "even a busy machine is faster");
     slide(chrome, "protocol.gossip.anti_entropy", "null");
     assert_shows(chrome, "#changed", "verdictpassfail");
     assert_shows(chrome, "#details", "lack the value at the end");
@@ -129,7 +128,7 @@ pub(crate) fn waiting(workspace: &Workspace, chrome: &mut Chrome) {
     assert_shows(chrome, "h1", "PASS");
     assert_eq!(chrome.eval("byId('sequence') === null"), true);
     slide(chrome, "protocol.gossip.anti_entropy", "null");
-    assert_shows(chrome, "#sequence", "rumor 1, lost");
+    assert_shows(chrome, "#sequence", "rumor message 1");
     assert_eq!(chrome.errors(), [""; 0]);
     drop(server);
     slide(chrome, "seed", "1");

@@ -13,6 +13,7 @@ use serde_json::Value as Json;
 use tempfile::TempDir;
 
 mod chrome;
+mod failures;
 mod live;
 
 use chrome::Chrome;
@@ -53,6 +54,11 @@ fn main() {
         ("a click or a drag selects what is below it", pointer),
         ("a link shows the same again", links),
         ("a small failure begins with its sequence diagram", failure),
+        ("failure: the page opens at it and marks it, for every workload", failures::every_workload),
+        ("failure: a crash opens at its traceback", failures::crash),
+        ("failure: proofs are whole, and their rows move the cursor", failures::proofs),
+        ("failure: the node that sent the answer is named", failures::forwarded),
+        ("within one instant, an answer is not the cause of its request", failures::one_instant),
         ("a lost value is shown with the hop that failed", lost),
         ("one value, thousands of values, regions, thousands of nodes", sizes),
         ("requests, members and programs in other languages", workloads),
@@ -141,6 +147,9 @@ fn moment(workspace: &Workspace, chrome: &mut Chrome) {
 }
 
 fn keys(workspace: &Workspace, chrome: &mut Chrome) {
+    open(workspace, chrome, "quickstart.html");
+    let played_from = chrome.eval("togglePlay(); togglePlay(); view.at / 1e6").as_f64().unwrap();
+    assert!(played_from < 5.3, "it plays from the start of the value, not from the end of the partition");
     open(workspace, chrome, "quickstart.html#at=10&value=27");
     let mut view = |key: &str| {
         chrome.eval(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
@@ -235,11 +244,14 @@ fn links(workspace: &Workspace, chrome: &mut Chrome) {
 fn failure(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill("view two-losses -o two-losses.html");
     let now = open(workspace, chrome, "two-losses.html");
-    assert_eq!(now, "0.100 s: 1 of 3 nodes have value 1");
+    assert!(
+        now.contains("✗ the run fails at the read") && now.ends_with("1 of 3 nodes have value 1"),
+        "{now}"
+    );
     let positions = "['sequence', 'map'].map((id) => document.getElementById(id).getBoundingClientRect()).map((box) => [box.left, box.top])";
     let positions = chrome.eval(positions);
     assert!(positions[0][0].as_f64() < positions[1][0].as_f64(), "the diagram comes first: {positions}");
-    assert!(text(chrome, "#sequence").contains("n0 to n1: rumor 1, lost"));
+    assert!(text(chrome, "#sequence").contains("rumor message 1"));
     assert!(text(chrome, "#details").contains("rumor n0 → n1 was lost by the network"));
 }
 
@@ -297,6 +309,14 @@ fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(now.starts_with("9.000 s: 220 of 300 nodes have value "), "{now}");
     let areas = chrome.eval("layout.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
     assert_eq!(areas, "asia 80,eu 130,us 90");
+
+    let crash = r#", "faults": [{ "at": "0s", "for": "ever", "fault": { "crash": ["n1"] } }]"#;
+    gossip(workspace, chrome, "squares", 500, &(one.replace("9s", "1s") + crash));
+    open(workspace, chrome, "squares.html#value=1&at=0.001");
+    assert!(
+        brightness(chrome, 1) + 100 < brightness(chrome, 2),
+        "a node that is down differs from one that lacks the value"
+    );
 
     let now = gossip(workspace, chrome, "large", 5_000, &one.replace("1s", "2s"));
     assert!(now.ends_with(" of 5000 nodes have value 1"), "{now}");
@@ -423,6 +443,7 @@ fn charts(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill(&format!("{sweep} other --set protocol.gossip.anti_entropy=2s"));
     workspace.rumormill("compare one other --html compare.html");
     chrome.open(&workspace.file("sweep.html"));
+    assert!(chrome.eval("document.body.scrollHeight").as_u64().unwrap() < 1_600, "most charts are folded");
     for (title, class) in [("Cost and latency", "range"), ("overview", "range"), ("overview", "interval")] {
         let chart = format!(
             "[...document.querySelectorAll('.chart')].find((it) => it.querySelector('h2').textContent.includes('{title}'))"
@@ -581,8 +602,13 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     };
     workspace.rumormill("view quickstart -o quickstart.html");
     take("quickstart.html", "seeing-run.png", 1_000);
-    workspace.rumormill("view two-losses -o two-losses.html");
-    take("two-losses.html", "seeing-failure.png", 900);
+    std::fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/raft.py"), workspace.file("raft.py"))
+        .unwrap();
+    workspace.rumormill(
+        "test -w lin-kv --bin ./raft.py --virtual --node-count 3 --time-limit 15 --rate 20 --nemesis partition --nemesis-interval 4 \
+         --seed 4 --html raft.html",
+    );
+    take("raft.html", "seeing-failure.png", 900);
     workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --within 400ms --html sweep.html --out before");
     take("sweep.html", "seeing-sweep.png", 1_250);
     workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --set network.loss=0.06 --out after");

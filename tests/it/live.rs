@@ -141,6 +141,10 @@ fn requests_need_the_host_the_token_and_a_plain_form() {
         (403, "GET /TOKEN/ HTTP/1.1"),
         (403, "GET /TOKEN/ HTTP/1.1\nHost: other.invalid"),
         (403, "GET /TOKEN/ HTTP/1.1\nHost: HOST\nHost: other.invalid"),
+        (403, "GET /TOKEN/ HTTP/1.1\nHost: localhost.other.invalid"),
+        (403, "GET /TOKEN/ HTTP/1.1\nHost: 127.0.0.1.other.invalid:80"),
+        (403, "GET /TOKEN/ HTTP/1.1\nHost: localhost:80@other.invalid"),
+        (403, "GET / HTTP/1.1\nHost: localhost"),
         (403, "OPTIONS /TOKEN/run HTTP/1.1\nHost: HOST"),
         (403, post),
         (403, &format!("{post}\nX-Token: {wrong}")),
@@ -152,11 +156,34 @@ fn requests_need_the_host_the_token_and_a_plain_form() {
         (400, &format!("GET /TOKEN/ HTTP/1.1\nHost: HOST\nCookie: {}", "x".repeat(40_000))),
         (400, "hello"),
         (200, "GET /TOKEN/ HTTP/1.1\nHost: HOST"),
+        (200, "GET /TOKEN/ HTTP/1.1\nHost: localhost"),
+        (200, "GET /TOKEN/ HTTP/1.1\nHost: localhost:8080"),
+        (200, "GET /TOKEN/ HTTP/1.1\nHost: 127.0.0.1:8080"),
+        (200, "GET /TOKEN/ HTTP/1.1\nHost: [::1]:8080"),
     ] {
         let (status, body) = response(server.send(head, "{}"));
         assert_eq!(status, expected, "{head}");
         assert!(!body.contains(&server.token));
     }
+}
+
+#[test]
+fn a_cookie_need_not_be_utf8() {
+    let server = Server::start("two-losses");
+    let head = format!("GET /{}/ HTTP/1.1\r\nHost: {}\r\nCookie: name=", server.token, server.host);
+    let mut stream = TcpStream::connect(&server.host).unwrap();
+    stream.write_all(&[head.as_bytes(), b"caf\xe9\r\n\r\n"].concat()).unwrap();
+    assert_eq!(response(stream).0, 200);
+}
+
+#[test]
+fn values_are_old_at_the_same_age_in_all_runs() {
+    let server = Server::start("quickstart --set workload.broadcast.rate=1");
+    let [fast, slow] = ["3", "1"].map(|fanout| {
+        let update = server.call("run", &json!({ "settings": { "protocol.gossip.fanout": fanout } }));
+        serde_json::from_str::<Json>(update["run"].as_str().unwrap()).unwrap()["grace"].as_u64().unwrap()
+    });
+    assert_eq!(fast, slow);
 }
 
 #[test]

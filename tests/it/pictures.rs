@@ -27,10 +27,12 @@ fn data<'a>(page: &'a str, name: &str) -> &'a str {
     rest.split_once("</script>").unwrap().0
 }
 
-/// Returns all tags, in order.
+/// Returns all tags, in order. The lines of a text in a drawing count as one, because their number depends on its length.
 fn tags(markup: &str) -> Vec<&str> {
     let names = markup.split('<').skip(1).map(|rest| rest.split([' ', '>', '\n', '/']).next().unwrap());
-    names.filter(|name| !name.is_empty()).collect()
+    let mut names: Vec<&str> = names.filter(|name| !name.is_empty()).collect();
+    names.dedup_by(|name, previous| name == previous && *name == "text");
+    names
 }
 
 /// Checks that all elements are closed in the right order.
@@ -76,7 +78,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
     assert!(kept.contains("PASS</span>") && !kept.contains("id=\"replay\""));
 }
 
-/// The limit is 4 bytes per event and 112 kB, besides the messages.
+/// The limit is 4 bytes per event and 124 kB, besides the messages.
 #[test]
 fn a_page_is_small() {
     let workspace = tempfile::tempdir().unwrap();
@@ -87,7 +89,7 @@ fn a_page_is_small() {
             (report["figures"]["events"].as_u64().unwrap() as usize, read(workspace.path(), "page.html"));
         let bodies = data(&page, "bodies").len();
         assert!(
-            events > min_events && page.len() - bodies < 4 * events + 112_000,
+            events > min_events && page.len() - bodies < 4 * events + 124_000,
             "{} bytes for {events} events",
             page.len()
         );
@@ -111,7 +113,7 @@ fn the_scripts_are_short() {
             total += script.lines().count();
         }
     }
-    assert!((1..=1_400).contains(&total), "the scripts have {total} lines");
+    assert!((1..=1_550).contains(&total), "the scripts have {total} lines");
 }
 
 /// Names and values that could be interpreted as markup, end of a script, formulas or commands.
@@ -268,4 +270,30 @@ fn the_page_of_an_hour_of_membership_is_small() {
     rumormill(workspace.path(), &["view", "failure-detector", "-o", "page.html"]);
     let bytes = read(workspace.path(), "page.html").len();
     assert!(bytes < 700_000, "{bytes} bytes");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_page_has_the_end_of_a_long_log_before_its_failure() {
+    use base64::Engine as _;
+    use std::io::Read as _;
+
+    if crate::program::skip_without(&["python3"]) {
+        return;
+    }
+    let workspace = tempfile::tempdir().unwrap();
+    let (folder, program) = (workspace.path(), root().join("tests/fixtures/isolated_node.py"));
+    let test = "test -w g-counter --virtual --node-count 2 --time-limit 2 --rate 40 --html page.html --bin";
+    let arguments: Vec<&str> =
+        test.split(' ').chain([program.to_str().unwrap(), "--", "g-counter", "noisy"]).collect();
+    rumormill(folder, &arguments);
+    let page = read(folder, "page.html");
+    let run: Json = serde_json::from_str(data(&page, "run")).unwrap();
+    let [from, until, failure] =
+        [&run["logPeriod"][0], &run["logPeriod"][1], &run["failure"]["at"]].map(Json::as_u64);
+    assert!(Some(0) < from && from < failure && failure <= until, "{from:?}, {until:?}, {failure:?}");
+    let (deflated, mut columns) =
+        (base64::engine::general_purpose::STANDARD.decode(data(&page, "columns")).unwrap(), Vec::new());
+    flate2::read::DeflateDecoder::new(&deflated[..]).read_to_end(&mut columns).unwrap();
+    assert!((400_000..560_000).contains(&columns.len()), "{} bytes", columns.len());
 }

@@ -204,12 +204,16 @@ pub use Lifecycle as Life;
 /// A client operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
+    /// The number of the operation in traces and evidence. The requests of an operation with several steps share it.
+    pub index: usize,
     /// When the client sent the request.
     pub asked: Time,
     /// The client.
     pub client: ClientId,
     /// The node that the request was sent to.
     pub node: NodeId,
+    /// The node that sent the response, if there is one. It differs from `node` if the request was forwarded.
+    pub responder: Option<NodeId>,
     /// Index of the request type in [`Recording::functions`].
     pub function: u16,
     /// Whether the request only reads or may change something.

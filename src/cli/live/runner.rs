@@ -2,6 +2,7 @@
 //!
 //! All runs use the same thread, because a traced process belongs to the thread that traces it.
 
+use std::cell::OnceCell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,10 +10,10 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
 use super::settings::{Changes, Settings};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::cli::Failure;
 use crate::cli::interrupt::STACK_BYTES;
-use crate::cli::page::RunPage;
+use crate::cli::page::{Annotations, RunPage};
 use crate::cli::program::resource_failure;
 use crate::cli::progress::now;
 use crate::picture::RunView;
@@ -59,9 +60,10 @@ impl Runner {
         let runner = Runner { jobs, latest_id: Arc::default(), timeout: Duration::MAX };
         let latest_id = Arc::clone(&runner.latest_id);
         let run_jobs = move || {
+            let grace = OnceCell::new();
             for job in queue {
                 // `Job::run` catches panics, so every job gets a reply.
-                _ = job.reply.send(job.run(&settings, &latest_id));
+                _ = job.reply.send(job.run(&settings, &latest_id, &grace));
             }
         };
         std::thread::Builder::new()
@@ -88,7 +90,13 @@ impl Runner {
 }
 
 impl Job {
-    fn run(&self, settings: &Settings, latest_id: &AtomicU64) -> Result<String, String> {
+    /// The first job sets `grace`, the age from which a value counts as old. With an age of its own, a slow run would look healthy.
+    fn run(
+        &self,
+        settings: &Settings,
+        latest_id: &AtomicU64,
+        grace: &OnceCell<Span>,
+    ) -> Result<String, String> {
         let (scenario, started_at) = (&self.scenario, now());
         let check_cancelled = || {
             if latest_id.load(Ordering::Relaxed) != self.id {
@@ -118,8 +126,12 @@ impl Job {
             report.unmet.clear();
             let recording = observer.recorder.finish();
             let controls = Controls::new(&settings.sliders, &scenario.faults);
-            let page = RunPage::new(scenario, &recording, &report);
-            Ok(page.render(&|view, description| (self.render)(view, description, &controls)))
+            let annotations = Annotations { grace: grace.get().copied(), ..Annotations::default() };
+            let page = RunPage { annotations, ..RunPage::new(scenario, &recording, &report) };
+            Ok(page.render(&|view, description| {
+                grace.get_or_init(|| view.spread.patience);
+                (self.render)(view, description, &controls)
+            }))
         }));
         result.unwrap_or_else(|_| {
             check_cancelled().and(Err("internal error; the terminal has the details".to_owned()))

@@ -51,8 +51,33 @@ class Canvas {
     return this.context.measureText(text).width;
   }
 
+  // Draws a text that is centred on a point as far as the edges allow. It is wrapped, and cut short after `maxLines`.
+  label(text, [x, y], colour, { maxWidth, maxLines = 1, font = "11px" }) {
+    this.context.font = `${font} system-ui, sans-serif`;
+    const widthOf = (line) => this.context.measureText(line).width, lines = [""];
+    for (const word of text.match(/\S{1,12}\s*/gu) ?? []) {
+      if (widthOf(`${lines.at(-1)}${word.trimEnd()}…`) <= maxWidth) lines[lines.length - 1] += word; else lines.push(word);
+    }
+    const shown = lines.slice(0, maxLines).map((line, index) => line.trimEnd() + (index === maxLines - 1 && lines[maxLines] ? "…" : ""));
+    const half = Math.max(...shown.map(widthOf)) / 2 + 6, middle = clamp(x, half, this.width - half);
+    shown.forEach((line, index) => this.text(line, middle, y + 13 * index, colour, { align: "center", font, halo: colours.paper }));
+  }
+
+  // Marks a failure with a ring and a cross, so that nobody needs the colour.
+  failureMark([x, y], radius, colour) {
+    const badge = [x + radius * 0.8 + 3, y - radius * 0.8 - 3];
+    this.circle([x, y], radius, colour, { width: 3 });
+    this.circle(badge, 7, colour);
+    this.dropMark(badge, 3, colours.paper, true);
+  }
+
   // Cuts off all later shapes at both sides.
   clip(left, right) {
+    this.context.save();
     this.context.clip(pathOf([[[left, 0], [right, 0], [right, this.height], [left, this.height]]]));
+  }
+
+  unclip() {
+    this.context.restore();
   }
 }

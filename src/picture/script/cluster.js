@@ -4,6 +4,7 @@
 const MAX_CIRCLES = 400;
 const MAX_IN_FLIGHT = 700;
 
+const hasSquares = (run, { radius }) => radius < 5 || run.present.length > MAX_CIRCLES;
 const wasLost = (delivery) => delivery === LOST || delivery >= UNSENT;
 const dropColour = (delivery) => (wasLost(delivery) ? colours.lost : delivery === CUT ? colours.cut : colours.down);
 const between = ([x, y], [toX, toY], share) => [x + (toX - x) * share, y + (toY - y) * share];
@@ -39,7 +40,27 @@ function paintCluster(canvas, state, { value, node: selected = null, message = n
   if (message !== null) canvas.lines([[points[run.messages.src[message]], points[run.messages.dst[message]]]], colours.ink, { width: 3 });
   const waiting = run.shows === "requests" && !isSmall ? state.openRequests().map((operation) => run.operations.node[operation]) : [];
   for (const node of run.present) paintNode(drawing, node, node === selected ? colours.ink : waiting.includes(node) ? colours.lost : null);
+  if (showsLines(run) && !isSmall) for (const node of run.present) paintLastLine(drawing, node);
+  if (run.failure && state.at >= run.failure.at) paintFailure(drawing, run.failure);
   return layout;
+}
+
+// Draws the last log line of a node below it, as wide as the nodes beside it allow.
+function paintLastLine({ canvas, run, state, points, radius }, node) {
+  const [line] = state.latestLines(node, 1), [x, y] = points[node], hasCaption = state.troubles(node).some(Boolean);
+  if (line === undefined) return;
+  const beside = run.present.filter((other) => other !== node && Math.abs(points[other][1] - y) < 45);
+  const maxWidth = Math.min(canvas.width / 2, ...beside.map((other) => Math.abs(points[other][0] - x)), 300) - 14;
+  canvas.label(run.logs.text[line], [x, y + radius + (hasCaption ? 26 : 20)], colours.quiet, { maxWidth, maxLines: 2 });
+}
+
+// Marks the node at which the run has failed. At the time of the failure, it also says what happened.
+function paintFailure({ canvas, state, points, radius, isSmall }, { at, node, operation, text }) {
+  if (!points[node]) return;
+  canvas.failureMark(points[node], radius + (isSmall ? 2 : 5), colours.cut);
+  if (isSmall || state.at !== at || operation === null) return;
+  const above = [points[node][0], Math.max(points[node][1] - radius - 14, 12)];
+  canvas.label(text, above, colours.cut, { maxWidth: canvas.width * 0.7, font: "600 12px" });
 }
 
 // Draws the links between neighbours, dotted while they are cut.
@@ -112,8 +133,9 @@ function appearance({ run, state, radius, value }, node, troubles) {
 function paintNode(drawing, node, ring) {
   const { canvas, run, state, radius, isSmall, isDense } = drawing, point = drawing.points[node], [x, y] = point;
   const troubles = state.troubles(node), { colour, share, sign } = appearance(drawing, node, troubles), isAway = colour === colours.down;
-  if (radius < 5 || isDense) {
-    canvas.box(x - radius, y - radius, 2 * radius, 2 * radius, colour, share === 0 ? 0.25 : 1);
+  if (hasSquares(run, drawing)) {
+    // A square has no room for a sign, so a node that is down has a colour of its own.
+    canvas.box(x - radius, y - radius, 2 * radius, 2 * radius, troubles[DOWN] ? colours.ink : colour, share === 0 && !isAway ? 0.25 : 1);
   } else {
     canvas.circle(point, radius, colours.paper);
     canvas.circle(point, radius, colour, { share, alpha: isAway ? 0.35 : 0.9 });

@@ -7,12 +7,18 @@ const timeLink = (at) => link(seconds(at), { at });
 const valueLink = (value) => link(shortened(run.values.label[value], 40), { value });
 const messageLink = (message) => link(messageText(message), { message, at: run.messages.at[message] });
 const requestLink = (operation) => link(requestText(operation), { operation });
+const failureNote = () => element("p", { id: "wrong" }, "✗ The run fails here:", element("br"), run.failure.text);
+// The node whose log the details show: the selected one, or the one that handled the selected request.
+const loggedNode = () => view.node ?? (view.operation === null ? null : responderOf(view.operation));
 
 function showDetails() {
-  const parts = [[view.message, aboutMessage], [view.operation, aboutOperation], [view.node, aboutNode], [view.value, aboutValue]];
-  const details = parts.filter(([selected]) => selected !== null).map(([selected, about]) => about(selected));
-  const back = button("← whole run", () => setView(NOTHING), { class: "back" });
-  byId("details").replaceChildren(...(details.length > 0 ? [back, details] : aboutRun()).flat(Infinity));
+  const describe = (key, about) => (view[key] === null ? [] : about(view[key]));
+  const details = [describe("message", aboutMessage), describe("operation", aboutOperation), describe("node", aboutNode)];
+  const back = button("← whole run", () => setView(NOTHING), { class: "back" }), logs = element("div", { id: "logs" });
+  // The details of a value are long, so they follow a log that belongs to the selection.
+  const rest = loggedNode() === null ? [describe("value", aboutValue), logs] : [logs, describe("value", aboutValue)];
+  const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
+  byId("details").replaceChildren(...(isSelected ? [back, details, rest] : [aboutRun(), logs]).flat(Infinity));
   byId("value").value = run.values.label[view.value] ?? "";
   setTimeout(paintThumbnails, 100);
 }
@@ -43,13 +49,15 @@ function paintThumbnails() {
 function aboutRun() {
   const slowest = byId("slowest") ? Object.assign(byId("slowest").cloneNode(true), { open: true, id: "" }) : [];
   const requests = run.shows === "requests" ? [heading("Requests"), element("ul", { id: "requests" })] : [];
-  return [heading("The run"), thumbnails(run.moments), slowest, requests];
+  const moments = [...run.moments, ...(run.failure ? [{ at: run.failure.at, text: `✗ ${run.failure.text}` }] : [])];
+  return [heading("The run"), thumbnails(moments.sort((one, other) => one.at - other.at)), slowest, requests];
 }
 
 function aboutNode(node) {
   const { traffic, operations, lifecycle, events } = run;
   return [
     heading(`Node n${node}`),
+    run.failure?.node === node && run.failure.operation === null ? failureNote() : [],
     element("p", { id: "status" }),
     paragraph(`In the whole run it sent ${counted(traffic.sent[node], "message")} and received ${traffic.received[node]}; `,
       `${traffic.dropped[node]} to it were dropped. Clients sent it ${counted(rowsWith(operations.node, node).length, "request")}.`),
@@ -61,7 +69,8 @@ function aboutNode(node) {
 // Describes a message, with the messages that may have caused it, and those that it caused.
 function aboutMessage(message) {
   const { messages: { src, dst, sent, at, delivery }, updates, missed } = run, carried = rowsWith(updates.message, message);
-  const triggers = (cause, effect) => cause !== effect && dst[cause] === src[effect] && delivery[cause] === ARRIVED;
+  // Messages are in the order of their arrival, also within one instant.
+  const triggers = (cause, effect) => cause < effect && dst[cause] === src[effect] && delivery[cause] === ARRIVED;
   const valuesThat = (...kinds) => carried.filter((update) => kinds.includes(updates.kind[update])).map((update) => updates.value[update]);
   return [
     heading(messageText(message)),
@@ -77,10 +86,12 @@ function aboutMessage(message) {
 }
 
 function aboutOperation(operation) {
-  const { at, lacks, value } = run.operations;
+  const { at, node, lacks, value } = run.operations, responder = responderOf(operation);
   return [
     heading(`${functionText(operation)}: ${requestText(operation)}`),
+    operation === run.failure?.operation ? failureNote() : [],
     paragraph(`Sent at ${seconds(at[operation], 6)}. The request ${outcomeText(operation)}.`),
+    responder === node[operation] ? [] : paragraph("The answer came from ", nodeLink(responder), "."),
     lacks[operation] > 0 ? paragraph(`The answer lacks ${counted(lacks[operation], "value")} that had been acknowledged before.`) : [],
     value[operation] === NONE ? [] : paragraph("Value: ", valueLink(value[operation])),
     bodyBlock(({ requests, answers }) => [requests[operation], answers[operation]].filter(Boolean).join("\n")),
@@ -90,8 +101,26 @@ function aboutOperation(operation) {
 // Returns an element for the text of a message, or of a request and its answer. It is filled when the bodies are decoded.
 function bodyBlock(select) {
   const block = element("pre", { id: "body" }), hint = "(Not stored. Create the page for a shorter time, with --from and --until.)";
-  run.readBodies().then(({ bodies }) => block.append(select(bodies) ?? hint));
+  run.readBodies().then(({ bodies }) => block.append(select(bodies) ?? hint)).then(showLogs);
   return block;
+}
+
+// Lists the recent log lines of the selected node, or else the last line of each node.
+function showLogs() {
+  const { at, node, text } = run.logs, selected = loggedNode();
+  if (at.length === 0) return;
+  const lastOfEach = () => run.present.flatMap((node) => state.latestLines(node, 1)).sort(ascending).slice(-25);
+  const lines = selected === null ? lastOfEach() : state.latestLines(selected, view.value === null ? 20 : 4);
+  const origin = (line) => `${seconds(at[line])}${selected === null ? ` n${node[line]}` : ""} `;
+  const item = (line) => element("li", {}, element("span", { class: "quiet" }, origin(line)), text[line]);
+  const [from, until] = run.logPeriod.map((time) => seconds(time));
+  const hint = state.hasLogs() ? "Nothing so far." : `The page has the log from ${from} to ${until}. For another time, use --until.`;
+  const title = selected === null ? "The last log line of each node" : `The log of n${selected} until now`;
+  byId("logs")?.replaceChildren(element("h3", {}, title), lines.length > 0 ? element("ul", {}, lines.map(item)) : paragraph(hint));
+  // The newest lines must be visible without scrolling.
+  const list = byId("logs")?.querySelector("ul"), panel = byId("details");
+  const isCut = () => list.getBoundingClientRect().bottom + panel.scrollTop > panel.getBoundingClientRect().bottom;
+  while (selected !== null && list?.children.length > 4 && isCut()) list.firstChild.remove();
 }
 
 // Lists the requests that wait for an answer, and then the latest others.

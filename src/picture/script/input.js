@@ -15,7 +15,7 @@ const KEYS = {
   " ": togglePlay, n: () => step(1), p: () => step(-1), Home: () => jump({ at: view.from }), End: () => jump({ at: view.until }),
   ArrowLeft: () => move(-0.01), ArrowRight: () => move(0.01), PageUp: () => move(-0.1), PageDown: () => move(0.1),
   "+": () => zoom(0.5), "=": () => zoom(0.5), "-": () => zoom(2), 0: () => setView({ from: 0, until: run.end }),
-  e: () => setView({ isStretched: !view.isStretched }), Escape: () => setView(NOTHING),
+  e: () => setView({ isStretched: !view.isStretched }), f: () => run.failure && showFailure(), Escape: () => setView(NOTHING),
 };
 
 function listen() {
@@ -27,6 +27,7 @@ function listen() {
   };
   onclick = ({ target }) => {
     KEYS[target.dataset.key]?.();
+    if (target.matches("#failure .row")) selectRow(target);
     if (target.dataset.copy) navigator.clipboard.writeText(target.dataset.copy).then(() => { target.textContent = "copied"; });
   };
   byId("kind").onchange = ({ target }) => setView({ kind: indexOrNull(run.kinds, target.value) });
@@ -37,6 +38,13 @@ function listen() {
     setView({ node: node === view.node ? null : node });
   };
   listenToTimeline(byId("time"), byId("range"));
+}
+
+// Goes to a row in a drawing of the failure, and selects its request if it has one.
+function selectRow(row) {
+  const { number, at: sent } = run.operations, at = timeOfRow(row);
+  const operation = number.findLastIndex((number, operation) => number === +row.dataset.operation && sent[operation] <= at);
+  jump(operation < 0 ? { at, operation: null } : { at, operation, node: null });
 }
 
 // Returns the item whose point is nearest to a position, or null if none is within `maxDistance`.

@@ -4,7 +4,10 @@
 const MAX_ON_CIRCLE = 40;
 // Partitions with more sides do not move apart.
 const MAX_SIDES = 6;
+// In larger clusters, there is no room for a log line below each node.
+const MAX_NODES_WITH_LINES = 7;
 
+const showsLines = (run) => run.logs.at.length > 0 && run.present.length <= MAX_NODES_WITH_LINES;
 const isIn = (ranges, node) => ranges.some(([first, last]) => first <= node && node <= last);
 const sideOf = (cut, node) => cut.groups.findIndex((ranges) => isIn(ranges, node));
 const isActive = (fault, at) => fault.from <= at && at < fault.until;
@@ -26,6 +29,7 @@ const layoutOf = memoized((run, width, height) => {
   const areas = run.areas.map(([name, ranges]) => ({ name, nodes: run.present.filter((node) => isIn(ranges, node)) }));
   const layout = { points: [], radius: 17, areas: areas.filter((area) => area.name !== ""), hasLinks: true };
   const margin = Math.min(width / 16, 40), box = { left: margin, top: margin, width: width - 2 * margin, height: height - 2 * margin };
+  if (showsLines(run) && height >= 200) box.height -= 30;
   const inRows = (rows, { left, top, width, height }, isCentred) => {
     const longest = Math.max(...rows.map((row) => row.length)), across = width / longest, down = height / rows.length;
     layout.radius = Math.min(layout.radius, Math.min(across, down) * (rows.length * longest > 1000 ? 0.46 : 0.36));

@@ -58,8 +58,8 @@ function replaceText(html) {
   const open = Array.from(document.querySelectorAll("footer [open] > summary"), (summary) => summary.textContent);
   for (const fold of content.querySelectorAll("footer details")) fold.open = open.includes(fold.firstChild.textContent);
   for (const part of ["header", "footer"]) document.querySelector(part).replaceWith(content.querySelector(part));
-  for (const id of ["sequence", "omitted"]) byId(id)?.remove();
-  document.querySelector("main").prepend(...content.querySelectorAll("#sequence"));
+  for (const id of ["failure", "omitted"]) byId(id)?.remove();
+  document.querySelector("main").prepend(...content.querySelectorAll("#failure"));
   document.querySelector("main").after(...content.querySelectorAll("#omitted"));
   byId("saved").replaceChildren();
 }
@@ -75,6 +75,7 @@ function replaceRun(next, mayJump) {
   setRun(next);
   jump({ value, node, at, from, until });
   if (jumps) selectValue(worst);
+  if (mayJump && next.failure && run.shows !== "values") showFailure();
   showChangedFigures();
   fitAllLabels();
 }

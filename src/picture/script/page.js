@@ -13,6 +13,15 @@ const worstTime = (value) => (momentsOf(value).find((moment) => moment.isWorst) 
 // Shows a value at its worst moment.
 const selectValue = (value) => setView({ ...NOTHING, value, at: worstTime(value) ?? view.at });
 
+// Goes to the failure, and selects its request, or else its node.
+function showFailure() {
+  const { at, node, operation } = run.failure;
+  jump({ ...NOTHING, value: view.value, at, operation, node: operation === null ? node : null });
+}
+
+// Returns the time of a row in a drawing of the failure.
+const timeOfRow = (row) => Math.min(Math.floor(row.dataset.at / run.unit), run.end);
+
 // Changes the view, and draws it soon.
 function setView(changes) {
   const isSelection = Object.keys(NOTHING).some((key) => key in changes);
@@ -44,6 +53,9 @@ function paint() {
   byId("cursor").style.transform = `translateX(${timeAxis().x(view.at)}px)`;
   paintTimeline(run, colours, byId("time").clientWidth, JSON.stringify({ ...view, at: 0 }));
   if (run.shows === "requests") showRequests();
+  showLogs();
+  page.classList.toggle("squares", hasSquares(run, layout));
+  for (const row of document.querySelectorAll("#failure .row")) row.classList.toggle("current", timeOfRow(row) === view.at);
   clearTimeout(addressTimer);
   if (!playing) addressTimer = setTimeout(saveAddress, 200);
 }
@@ -71,6 +83,8 @@ function repaint() {
 function setRun(next) {
   [run, state, view.kind, page.dataset.shows] = [next, new State(next), null, next.shows];
   byId("kind").replaceChildren(new Option("all", ""), ...run.kinds.map((kind) => new Option(kind, kind)));
+  byId("toFailure").hidden = !run.failure;
+  byId("old").textContent = `nodes that lack values older than ${duration(run.grace)}`;
 }
 
 async function start() {

@@ -58,7 +58,9 @@ function paceText(pace) {
 
 function togglePlay() {
   const scale = playbackScale(), start = scale.position(view.at);
-  let position = start > 0 && start < 0.995 ? start : 0, lastFrame = performance.now();
+  // A page and a value open at their worst moment. Played from there, they would show only the recovery.
+  const isAtOpening = [run.open.at, worstTime(view.value)].includes(view.at);
+  let position = start > 0 && start < 0.995 && !isAtOpening ? start : 0, lastFrame = performance.now();
   const advance = (now) => {
     position = Math.min(position + Math.max(now - lastFrame, 0) / 1000 / PLAYBACK_SECONDS * byId("speed").value, 1);
     lastFrame = now;

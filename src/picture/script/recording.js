@@ -71,7 +71,7 @@ function completeUpdates({ updates, localUpdates, messages }) {
   });
 }
 
-function indexesOf({ updates, missed, periods }) {
+function indexesOf({ updates, missed, periods, logs }) {
   const updatesOf = indexBy(updates.value), missedOf = indexBy(missed.value);
   return {
     updatesOf,
@@ -79,5 +79,6 @@ function indexesOf({ updates, missed, periods }) {
     arrivalsOf: (value) => updatesOf(value).filter((update) => updates.kind[update] <= REPAIR),
     attemptsOf: (value) => missedOf(value).map((row) => missed.message[row]),
     periodsOf: indexBy(periods.node),
+    linesOf: indexBy(logs.node),
   };
 }

@@ -78,6 +78,17 @@ class State {
     return Array.from({ length: Math.min(count, max) }, (_, index) => count - 1 - index);
   }
 
+  // Returns whether the page has the log lines of this time.
+  hasLogs() {
+    return this.run.logPeriod[0] <= this.at && this.at <= this.run.logPeriod[1];
+  }
+
+  // Returns the latest log lines of a node so far, the oldest first.
+  latestLines(node, max) {
+    const lines = this.run.linesOf(node), count = lowerBound(lines, lowerBound(this.run.logs.at, Math.floor(this.at) + 1));
+    return this.hasLogs() ? lines.slice(Math.max(count - max, 0), count) : [];
+  }
+
   // Returns the requests without an answer.
   openRequests() {
     const { at, took, outcome } = this.run.operations;

@@ -33,6 +33,7 @@ function duration(span) {
 
 const messageText = (message) => `${run.kinds[run.messages.kind[message]]} n${run.messages.src[message]} → n${run.messages.dst[message]}`;
 const requestText = (operation) => `c${run.operations.client[operation]} → n${run.operations.node[operation]}`;
+const responderOf = (operation) => run.operations[run.operations.responder[operation] === NONE ? "node" : "responder"][operation];
 const functionText = (operation) => run.functions[run.operations.function[operation]];
 
 function deliveryText(message) {
@@ -74,13 +75,23 @@ function nowText() {
   const faults = run.faults.filter((fault) => isActive(fault, view.at)).slice(0, 2).map((fault) => shortened(fault.text, 60));
   const away = countNodes(state, (troubles) => troubles[DOWN] || troubles[PAUSED]);
   const awayText = away > 0 ? `${counted(away, "node")} down or paused` : [];
-  return [`${seconds(view.at)}: ${summaryText(state, view.value)}`, awayText, faults].flat().join(" · ");
+  const summary = summaryText(state, view.value), isFailure = view.at === run.failure?.at;
+  const texts = [isFailure ? failureText(run.failure) : [], isFailure && run.shows === "requests" ? [] : summary, awayText, faults];
+  return `${seconds(view.at)}: ${texts.flat().join(" · ")}`;
+}
+
+function failureText({ node, operation }) {
+  if (operation === null) return node === null ? "✗ the run fails" : `✗ the run fails at n${node}`;
+  return `✗ the run fails at the ${functionText(operation)} of c${run.operations.client[operation]}`;
 }
 
 // Says what is wrong with a node at the time of the cursor.
 function statusText(node) {
   const troubles = state.troubles(node);
   const status = troubles[DOWN] ? "is down" : troubles[PAUSED] ? "is paused" : troubles[SYNCING] ? "waits for its disk" : "runs";
+  // A program that has exited is not down: only faults take nodes down.
+  const { failure } = run, hasFailed = failure?.node === node && failure.operation === null && failure.at <= view.at;
+  if (hasFailed && status === "runs") return `It failed at ${seconds(failure.at)}.`;
   const lacks = run.shows === "values" ? `, and lacks ${counted(state.missing(node), "old value")}` : "";
   const doubts = run.shows === "members" ? `; ${troubles[REMOVED]} others have removed it, and ${troubles[SUSPECTED]} suspect it` : "";
   return `It ${status} at ${seconds(view.at)}${lacks}${doubts}.`;

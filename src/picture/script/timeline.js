@@ -10,7 +10,7 @@ const isVisible = (from, until) => from <= view.until && until >= view.from;
 
 // Maps times to pixels and back.
 function timeAxis() {
-  const { from, until, value, isStretched } = view, right = byId("time").clientWidth - 8, room = right - GUTTER;
+  const { from, until, value, isStretched } = view, right = byId("time").clientWidth - (run.failure ? 20 : 8), room = right - GUTTER;
   const linear = { position: (at) => (at - from) / (until - from), at: (position) => from + position * (until - from) };
   const scale = isStretched ? stretchedScale(run, from, until, value) : linear;
   return { x: (at) => GUTTER + scale.position(at) * room, at: (x) => scale.at((x - GUTTER) / room), right };
@@ -97,7 +97,17 @@ function paintRows(canvas, axis) {
   paintOperations(drawing);
   for (const update of arrivals) paintArrival(drawing, update);
   if (perRow === 1) paintEvents(drawing);
+  if (run.failure && isVisible(run.failure.at, run.failure.at)) paintFailureTime(drawing, run.failure);
   return { marks: drawing.marks, nodeAt: (y) => nodes[Math.ceil(Math.floor((y - top) / pitch) * perRow)] };
+}
+
+// Draws a line at the time of the failure, and marks the row of its node.
+function paintFailureTime({ canvas, axis, y, marks }, { at, node, operation }) {
+  const point = [axis.x(at), y[node] ?? canvas.height / 2];
+  canvas.lines([[[point[0], 0], [point[0], canvas.height - 16]]], colours.cut, { width: 2, dash: [5, 3] });
+  canvas.unclip();
+  canvas.failureMark(point, 8, colours.cut);
+  if (operation !== null) marks.unshift({ selection: { operation }, from: point, to: point });
 }
 
 // Draws when something was wrong with a node. While others doubt it, a thin bar below shows whether it was really down.

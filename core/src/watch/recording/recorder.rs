@@ -278,12 +278,23 @@ impl Recorder {
         }
     }
 
-    fn record_invoke(&mut self, now: Time, client: ClientId, node: NodeId, body: &str, access: ReadOrWrite) {
+    fn record_invoke(
+        &mut self,
+        now: Time,
+        index: usize,
+        client: ClientId,
+        node: NodeId,
+        body: &str,
+        access: ReadOrWrite,
+    ) {
+        self.operation_indices.insert(index, self.recording.operations.len());
         let may_add_value = access == ReadOrWrite::Changes && !self.values.has_increments();
         self.recording.operations.push(Operation {
+            index,
             asked: now,
             client,
             node,
+            responder: None,
             function: self.recording.functions.intern(&texts::body_type(body)),
             effects: access,
             value: if may_add_value { self.values.intern_request(body) } else { None },
@@ -309,6 +320,12 @@ impl Recorder {
     fn set_response_note(&mut self, schedule_index: usize, text: &str) {
         if let Some(index) = self.operation_indices.get(&schedule_index) {
             self.recording.operations[*index].answer = texts::truncate(text);
+        }
+    }
+
+    fn set_responder(&mut self, schedule_index: usize, node: NodeId) {
+        if let Some(index) = self.operation_indices.get(&schedule_index) {
+            self.recording.operations[*index].responder = Some(node);
         }
     }
 
@@ -387,8 +404,7 @@ impl Observer for Recorder {
             }
             TraceEvent::AnswerDropped(node, ..) => record_lifecycle(*node, Lifecycle::MissesAnswer),
             TraceEvent::Invoke(index, client, node, request, access) => {
-                self.operation_indices.insert(*index, self.recording.operations.len());
-                self.record_invoke(now, *client, *node, &request.body(), *access);
+                self.record_invoke(now, *index, *client, *node, &request.body(), *access);
             }
             TraceEvent::Request(index, _, node) => self.record_request(now, *index, *node),
             TraceEvent::Told(node, ..) => self.current_input = (*node, CurrentInput::Other),
@@ -403,10 +419,12 @@ impl Observer for Recorder {
             TraceEvent::Synced { node, blocks: true } => record_lifecycle(*node, Lifecycle::HasSynced),
             TraceEvent::WritesLost(node) => record_lifecycle(*node, Lifecycle::LosesWrites),
             TraceEvent::Asks(..) | TraceEvent::Sync { .. } | TraceEvent::Synced { .. } => {}
-            TraceEvent::Response(index, _, _, Ok(answer)) => {
+            TraceEvent::Response(index, _, node, Ok(answer)) => {
+                self.set_responder(*index, *node);
                 self.record_outcome(now, *index, Outcome::Ok, Some(&answer.body()));
             }
-            TraceEvent::Response(index, _, _, Err(rejection)) => {
+            TraceEvent::Response(index, _, node, Err(rejection)) => {
+                self.set_responder(*index, *node);
                 let outcome = if rejection.code.is_definite() { Outcome::Fail } else { Outcome::Info };
                 self.record_outcome(now, *index, outcome, Some(&rejection.describe()));
             }

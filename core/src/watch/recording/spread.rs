@@ -58,6 +58,11 @@ const MIN_GRACE_PERIOD: Span = Span::from_millis(500);
 impl Spread {
     /// Computes how the values of a recording spread among these members.
     pub fn from_recording(recording: &Recording, members: &Members) -> Spread {
+        Spread::with_grace_period(recording, members, None)
+    }
+
+    /// Like [`from_recording`](Spread::from_recording), with the grace period of another run if one is given, so that both can be compared.
+    pub fn with_grace_period(recording: &Recording, members: &Members, grace: Option<Span>) -> Spread {
         let mut values = vec![ValueSpread::default(); recording.values.len()];
         for operation in &recording.operations {
             let Some(spread) = operation.value.map(|value| &mut values[value as usize]) else { continue };
@@ -67,7 +72,7 @@ impl Spread {
             }
         }
         set_times_to_all(recording, members, &mut values);
-        let grace = grace_period(recording, members, &values);
+        let grace = grace.unwrap_or_else(|| grace_period(recording, members, &values));
         let mut tracker = HolderTracker::new(recording, members, values, grace);
         tracker.replay(recording);
         let HolderTracker { values, missing, mut stale, .. } = tracker;

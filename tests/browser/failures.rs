@@ -1,0 +1,166 @@
+//! The page of a failure: where it opens, what it marks, its proof, and the logs of its nodes.
+
+use std::path::Path;
+
+use serde_json::{Value as Json, json};
+
+use crate::{Chrome, Workspace, open, text};
+
+const WORKLOADS: [&str; 11] = [
+    "broadcast",
+    "echo",
+    "unique-ids",
+    "g-set",
+    "g-counter",
+    "pn-counter",
+    "lin-kv",
+    "txn-list-append",
+    "txn-rw-register",
+    "kafka",
+    "membership",
+];
+
+/// Tests nodes that never talk to each other, and opens the page `MODE.html`. Returns the evidence for the worst problem.
+fn open_failure(workspace: &Workspace, chrome: &mut Chrome, workload: &str, mode: &str) -> Json {
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/isolated_node.py");
+    let report = workspace.rumormill(&format!(
+        "test -w {workload} --bin {} --virtual --node-count 2 --time-limit 4 --rate 10 \
+         --json --html {mode}.html --trace {mode}.jsonl -- {mode}",
+        program.display()
+    ));
+    let report: Json = serde_json::from_slice(&report).unwrap();
+    assert_eq!(report["verdict"], "fail", "{workload}");
+    chrome.resize(1_280, 900);
+    open(workspace, chrome, &format!("{mode}.html"));
+    report["evidence"][0].clone()
+}
+
+/// Returns whether a canvas has the colour of failures at a position. Both are JavaScript expressions.
+fn is_marked(chrome: &mut Chrome, canvas: &str, position: &str) -> bool {
+    let is_marked = chrome.eval(&format!(
+        "(() => {{ const [x, y] = {position}, pen = document.createElement('canvas').getContext('2d', {{ willReadFrequently: true }}); \
+         pen.drawImage(byId('{canvas}'), -Math.floor(x), -Math.floor(y)); \
+         return pen.getImageData(0, 0, 1, 1).data.join() === '213,94,0,255'; }})()"
+    ));
+    is_marked == true
+}
+
+/// Checks that the cursor is at the time of the evidence, and that the cluster, the timeline and the details mark the failure.
+#[track_caller]
+fn assert_at_failure(chrome: &mut Chrome, evidence: &Json, name: &str) {
+    let offending = evidence["offending"].as_u64().map(|position| &evidence["operations"][position as usize]);
+    let nanos = offending.map_or(&evidence["certain_at_ns"], |operation| &operation["completed_ns"]);
+    let node = offending.map_or(&evidence["nodes"][0], |operation| &operation["node"]);
+    let node = &node.as_str().unwrap_or_else(|| panic!("{name}: {evidence}"))[1..];
+    assert!(text(chrome, "#now").contains("✗ the run fails"), "{name}");
+    assert_eq!(chrome.eval(&format!("view.at === Math.floor({nanos} / run.unit)")), true, "{name}");
+    let ring = format!("[layout.points[{node}][0] - layout.radius - 5, layout.points[{node}][1]]");
+    assert!(is_marked(chrome, "map", &ring), "{name}: the cluster");
+    let row = format!("Array.from({{ length: 400 }}, (_, y) => y).filter((y) => rows.nodeAt(y) === {node})");
+    let ring = format!("[timeAxis().x(view.at) - 8, ({row}[0] + {row}.at(-1)) / 2]");
+    assert!(is_marked(chrome, "rows", &ring), "{name}: the timeline");
+    let note = text(chrome, "#wrong");
+    let Some(operation) = offending else {
+        return assert_eq!(chrome.eval("String(view.node)"), node, "{name}");
+    };
+    assert!(note.contains(operation["request_text"].as_str().unwrap()), "{name}: {note}");
+    assert_eq!(chrome.eval("run.operations.number[view.operation]"), operation["operation"], "{name}");
+    let bottom =
+        chrome.eval("document.querySelector('#proof .offending.current').getBoundingClientRect().bottom");
+    assert!(bottom.as_f64().unwrap() < 900.0, "{name}: the proof is above the fold");
+}
+
+pub(crate) fn every_workload(workspace: &Workspace, chrome: &mut Chrome) {
+    let list = String::from_utf8(workspace.rumormill("list workloads")).unwrap();
+    let listed = list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    assert_eq!(listed.filter(|name| !name.is_empty()).collect::<Vec<_>>(), WORKLOADS);
+    for workload in WORKLOADS {
+        let evidence = open_failure(workspace, chrome, workload, workload);
+        assert_at_failure(chrome, &evidence, workload);
+        assert_eq!(chrome.eval("run.links.from.length"), 0, "{workload}: the nodes use no link");
+        // Nothing that the nodes answer or log is markup.
+        assert!(text(chrome, "#logs").contains("</i> handles "), "{workload}");
+        assert_eq!(chrome.eval("document.querySelector('#logs i, #failure b, #wrong b')"), Json::Null);
+        assert_eq!(chrome.errors(), [""; 0], "{workload}");
+    }
+}
+
+pub(crate) fn crash(workspace: &Workspace, chrome: &mut Chrome) {
+    let evidence = open_failure(workspace, chrome, "unique-ids", "crash");
+    assert_at_failure(chrome, &evidence, "crash");
+    assert!(text(chrome, "#logs").ends_with("RuntimeError: out of luck"));
+    chrome.eval("jump({ at: view.at - 1000 })");
+    assert!(!text(chrome, "#logs").contains("RuntimeError"), "the log ends at the cursor");
+}
+
+pub(crate) fn proofs(workspace: &Workspace, chrome: &mut Chrome) {
+    let evidence = open_failure(workspace, chrome, "txn-rw-register", "txn-rw-register");
+    let proof = text(chrome, "#proof");
+    assert!(proof.contains("T1 before T2") && proof.contains("read key "), "{proof}");
+    for edge in evidence["proof"]["cycle"]["edges"].as_array().unwrap() {
+        let reason = edge["reason"].as_str().unwrap();
+        assert!(proof.split_whitespace().collect::<Vec<_>>().join(" ").contains(reason), "{reason}: {proof}");
+    }
+
+    let evidence = open_failure(workspace, chrome, "lin-kv", "lin-kv");
+    workspace.rumormill("view lin-kv.jsonl -o trace.html");
+    open(workspace, chrome, "trace.html");
+    assert_at_failure(chrome, &evidence, "a trace");
+    let operations = evidence["proof"]["linearizability"]["operations"].as_array().unwrap();
+    assert_eq!(chrome.eval("document.querySelectorAll('#proof .bar').length"), operations.len());
+    assert!(text(chrome, "#proof").contains("fits nowhere"));
+    for drawing in ["proof", "sequence"] {
+        let row = format!("document.querySelector('#{drawing} .row[data-operation]')");
+        let at = chrome.eval(&format!("(({{ x, y }}) => [x + 60, y + 8])({row}.getBoundingClientRect())"));
+        let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
+        chrome.drag([at, at], false);
+        assert!(!text(chrome, "#now").contains('✗'), "{drawing}");
+        let shown = format!(
+            "[view.at === timeOfRow({row}), run.operations.number[view.operation] == {row}.dataset.operation]"
+        );
+        assert_eq!(chrome.eval(&shown), json!([true, true]), "{drawing}");
+        chrome.eval("byId('toFailure').click()");
+        assert_at_failure(chrome, &evidence, drawing);
+    }
+    for page in ["lin-kv.html", "txn-rw-register.html"] {
+        chrome.resize(360, 800);
+        open(workspace, chrome, page);
+        assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+        let hidden =
+            "[...document.querySelectorAll('#proof text[visibility=hidden]')].map((it) => it.textContent)";
+        assert_eq!(chrome.eval(hidden), json!([]), "{page}");
+    }
+}
+
+pub(crate) fn forwarded(workspace: &Workspace, chrome: &mut Chrome) {
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/isolated_node.py");
+    workspace.rumormill(&format!(
+        "test -w echo --bin {} --virtual --node-count 3 --time-limit 1 --html forwarded.html -- forward",
+        program.display()
+    ));
+    open(workspace, chrome, "forwarded.html");
+    let asked = chrome.eval("run.operations.node[view.operation]").as_u64().unwrap();
+    let responder = (asked + 1) % 3;
+    assert_eq!(chrome.eval("run.failure.node"), responder);
+    assert!(text(chrome, "#details").contains(&format!("The answer came from n{responder}.")));
+    assert!(text(chrome, "#proof").contains(&format!("answered by n{responder}")));
+}
+
+pub(crate) fn one_instant(workspace: &Workspace, chrome: &mut Chrome) {
+    let scenario = r#"{ "name": "instant", "nodes": 2, "protocol": { "swim": {} }, "network": { "latency": { "constant": "0s" } },
+        "workload": { "membership": { "time_limit": "3s" } } }"#;
+    std::fs::write(workspace.file("instant.json"), scenario).unwrap();
+    workspace.rumormill("view instant.json");
+    open(workspace, chrome, "instant.html");
+    assert_eq!(
+        chrome
+            .eval("run.messages.at[0] === run.messages.sent[1] && run.messages.at[0] === run.messages.at[1]"),
+        true
+    );
+    chrome.eval("jump({ message: 0 })");
+    let request = text(chrome, "#details");
+    assert!(request.contains("In response") && !request.contains("had just received"), "{request}");
+    chrome.eval("jump({ message: 1 })");
+    let answer = text(chrome, "#details");
+    assert!(!answer.contains("In response") && answer.contains("had just received"), "{answer}");
+}
