@@ -185,7 +185,7 @@ pub mod scenario {
     #[doc(hidden)]
     pub use rumormill_core::scenario::*;
     #[doc(inline)]
-    pub use rumormill_core::scenario::{Choice, ExplicitOperation, Scenario};
+    pub use rumormill_core::scenario::{Choice, Date, ExplicitOperation, Scenario};
 
     /// JSON text in a scenario, and errors with their positions.
     pub mod document {

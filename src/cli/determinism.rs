@@ -133,7 +133,7 @@ impl DiffKind {
                 "The difference looks like a random number or a process ID. Take random numbers from the library, or seed their generator."
             }
             DiffKind::Schedule => {
-                "The program acts at a different time. Look for a race between threads, or for input from outside, such as a file or the network."
+                "The program acts at a different time. Look for a race between threads, or for input from outside, such as a file, an environment variable or the network."
             }
         }
     }

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use rumormill_core::internal::is_log;
 use tempfile::TempDir;
+use unicode_width::UnicodeWidthStr as _;
 
 use super::Failure;
 use crate::base::text::decode::utf8_reader;
@@ -18,6 +19,10 @@ use crate::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace}
 
 /// Number of equal events that are shown before the difference.
 const CONTEXT_EVENTS: usize = 4;
+
+/// If two lines first differ after more characters than this, the mark stands under excerpts, because the lines may be wrapped.
+const MAX_MARKED_COLUMN: usize = 80;
+const EXCERPT_CHARS: usize = 60;
 
 /// The first event in which two traces differ.
 #[derive(Debug)]
@@ -88,7 +93,17 @@ impl fmt::Display for Difference {
         for (label, line) in &self.lines {
             writeln!(f, "  {:<width$} {}", format!("{label}:"), printable(line))?;
         }
-        Ok(())
+        let [a, b] = self.lines().map(printable);
+        let common_length = a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count();
+        let skipped = if common_length > MAX_MARKED_COLUMN { common_length - EXCERPT_CHARS / 2 } else { 0 };
+        if skipped > 0 {
+            for line in [&a, &b] {
+                let excerpt: String = line.chars().skip(skipped).take(EXCERPT_CHARS).collect();
+                writeln!(f, "  {:>width$} {excerpt}", "...")?;
+            }
+        }
+        let common: String = a.chars().take(common_length).skip(skipped).collect();
+        writeln!(f, "  {:width$} {}^", "", " ".repeat(common.width()))
     }
 }
 

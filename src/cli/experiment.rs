@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::output_paths::{ReservedFile, check_conflicts};
+use super::program::{StartDate, start_date};
 use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
@@ -86,7 +87,13 @@ pub(super) fn command_for_seed(seed_options: &[&str], seed: u64) -> String {
     let mut words = command_without(seed_options);
     // Arguments after -- belong to the program of --bin.
     let dashes_index = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    words.splice(dashes_index..dashes_index, ["--seed".to_owned(), seed.to_string()]);
+    let mut added = vec!["--seed".to_owned(), seed.to_string()];
+    if let Some(StartDate::Default(date)) = start_date()
+        && !words[..dashes_index].iter().any(|word| word.contains("start_date="))
+    {
+        added.extend(["--start-date".to_owned(), date.to_string()]);
+    }
+    words.splice(dashes_index..dashes_index, added);
     let is_verbose = |index: usize, word: &str| index < dashes_index && matches!(word, "--verbose" | "-v");
     let kept = words.iter().enumerate().filter(|(index, word)| !is_verbose(*index, word));
     kept.map(|(_, word)| word.as_str()).collect::<Vec<_>>().join(" ")

@@ -8,6 +8,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::SavedProgram;
 
 use super::output_paths::ReservedFile;
+use super::program::StartDate;
 use super::{Exit, Failure, builtin, program, shell_word, shell_words, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
@@ -266,6 +267,10 @@ pub(super) fn load_document<'a>(
     edges::inline_table(name, overrides, &mut document)?;
     tested_program::migrate_about(&mut document);
     let saved_program = tested_program::saved_program(&document);
+    let date_assignment = choose_start_date(&document);
+    if let Some(assignment) = &date_assignment {
+        document.set(assignment).map_err(Failure::bad_scenario)?;
+    }
     fill_in_protocol(
         protocols,
         &mut document,
@@ -286,16 +291,27 @@ pub(super) fn load_document<'a>(
     for (key, default) in nulls_with_defaults(&document, &scenario) {
         super::print_note(&format!("{key} cannot be switched off, so null gives its default, {default}"));
     }
-    let is_overridden = !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some();
+    let is_overridden =
+        !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some() || date_assignment.is_some();
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = if name.starts_with('-') { format!("./{name}") } else { name.to_owned() };
     let mut arguments = vec![path, "--seed".to_owned(), scenario.seed.to_string()];
-    for assignment in &overrides.set {
+    for assignment in overrides.set.iter().chain(&date_assignment) {
         arguments.extend(["--set".to_owned(), assignment.clone()]);
     }
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
     Ok(LoadedScenario { registry_entry, scenario, document, overridden, saved_program, arguments })
+}
+
+/// Returns the assignment that gives a scenario the date of the command line, if it needs one.
+fn choose_start_date(document: &Document) -> Option<String> {
+    let has = |path: &str| document.root().find(path).is_some_and(|item| item.json() != "null");
+    match program::start_date()? {
+        // A scenario that was saved from a run or has a digest describes one run, also without a date.
+        StartDate::Default(_) if has("start_date") || has("tested_program") || has("expect.digest") => None,
+        StartDate::Given(date) | StartDate::Default(date) => Some(format!("start_date={date}")),
+    }
 }
 
 /// Returns the settings of the protocol that are null in the document but are on in the scenario, each with its value.

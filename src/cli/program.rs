@@ -21,6 +21,7 @@ use crate::base::text::file_names::{from_os, to_os, to_path};
 #[cfg(unix)]
 use crate::process::{Guard, Launch, Logs, Program, ProgramPool, StartError, Wire};
 use crate::registry::Protocols;
+use crate::scenario::Date;
 
 #[derive(Default, clap::Args)]
 #[cfg(unix)]
@@ -47,6 +48,10 @@ pub(super) struct SocketArgs {
     /// This needs --virtual, on x86-64 Linux.
     #[arg(long = "sockets", requires = "in_virtual_time", help_heading = super::PROGRAM)]
     are_simulated: bool,
+    /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z (default: `start_date` of the
+    /// scenario; else 2037-01-01, or with --sockets the coming midnight, so that certificates are valid). This needs --virtual.
+    #[arg(long, value_name = "DATE", requires = "in_virtual_time", help_heading = super::PROGRAM)]
+    start_date: Option<Date>,
 }
 
 /// No options: programs can only be run on Unix.
@@ -101,7 +106,13 @@ pub(super) fn replace_protocols(
     let arguments = format!(" {}", format_options(&options));
     let launch = if sockets.are_simulated { Launch::WithSockets } else { Launch::Plain };
     let failure = |exit, reason| Failure { exit, text: format!("--virtual: {} {reason}", path.display()) };
-    let pool = ProgramPool::start(program, arguments, launch).map_err(|error| match error {
+    let choice = match sockets.start_date {
+        Some(date) => Some(StartDate::Given(date)),
+        None => sockets.are_simulated.then(|| StartDate::Default(coming_midnight())),
+    };
+    let probe_date = choice.map_or(Date::DEFAULT, |(StartDate::Given(date) | StartDate::Default(date))| date);
+    _ = START_DATE.set(choice);
+    let pool = ProgramPool::start(program, arguments, launch, probe_date).map_err(|error| match error {
         StartError::NotStarted(error) => spawn_failure(&path, &error),
         // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
         StartError::Exited(reason) => failure(Exit::NodeFails, reason),
@@ -111,6 +122,33 @@ pub(super) fn replace_protocols(
     let pool: &ProgramPool = Box::leak(Box::new(pool));
     _ = VIRTUAL_PROGRAM.set((options, pool));
     Ok(protocols.clone().with_program(pool))
+}
+
+/// The date at which the command line lets the clocks of its program begin.
+#[derive(Clone, Copy, Debug)]
+#[cfg_attr(not(unix), expect(dead_code, reason = "programs can only be run on Unix"))]
+pub(super) enum StartDate {
+    /// The value of `--start-date`.
+    Given(Date),
+    /// The date for a scenario that has none.
+    Default(Date),
+}
+
+static START_DATE: std::sync::OnceLock<Option<StartDate>> = std::sync::OnceLock::new();
+
+pub(super) fn start_date() -> Option<StartDate> {
+    *START_DATE.get()?
+}
+
+/// Returns the first instant that is the same all day, and at which a certificate of today is valid.
+#[cfg(unix)]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the date is written into the scenario, so that the run can be repeated"
+)]
+fn coming_midnight() -> Date {
+    let since_1970 = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
+    Date::midnight_after(since_1970.unwrap_or_default().as_secs())
 }
 
 /// The options and the processes of the program that runs in virtual time.

@@ -14,6 +14,8 @@ use super::open_file_limit;
 
 #[cfg(target_os = "linux")]
 mod supervisor;
+#[cfg(target_os = "linux")]
+mod variables;
 
 #[cfg(target_os = "linux")]
 pub use supervisor::{command_of_process, guard, stop_then_exec};

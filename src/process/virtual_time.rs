@@ -28,11 +28,13 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
+use crate::scenario::Date;
 
 mod caveat;
 mod child_exit;
 mod gap;
 mod lockstep;
+mod node_clock;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod probe;
 mod run_state;
@@ -120,16 +122,23 @@ impl fmt::Display for UnsupportedProgram {
     }
 }
 
-/// A node's process from its start to its next crash. These fields determine the random numbers that the process sees.
+/// A node's process from its start to its next crash. These fields determine the random numbers and the clocks that the process sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Incarnation {
     seed: u64,
     node: NodeId,
     /// Number of earlier starts of this node.
     restart_count: u32,
+    /// The date at which the run begins.
+    start_date: Date,
 }
 
 impl Incarnation {
+    /// Returns the first start of a node with seed 0.
+    fn first(node: NodeId) -> Incarnation {
+        Incarnation { seed: 0, node, restart_count: 0, start_date: Date::DEFAULT }
+    }
+
     #[cfg_attr(
         not(all(target_os = "linux", target_arch = "x86_64")),
         expect(dead_code, reason = "only traced programs need random numbers from this key")
@@ -147,6 +156,8 @@ pub struct ProgramPool {
     mode: OnceLock<StepMode>,
     /// The traced probe process, or the error from starting it. Kept only until `mode` is set.
     probe: Mutex<Option<Result<TracedProcess, StartError>>>,
+    /// The date that probes see. They start before a scenario is known.
+    probe_date: Date,
     /// Whether the executable contains the instruction RDRAND or RDSEED.
     has_rdrand: bool,
     name: String,
@@ -191,7 +202,7 @@ impl ProgramPool {
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
     pub fn spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
-        Ok(ProgramPool::start(program, arguments, Launch::Plain)?)
+        Ok(ProgramPool::start(program, arguments, Launch::Plain, Date::DEFAULT)?)
     }
 
     rumormill_core::former_name!(gather => spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram>);
@@ -202,7 +213,7 @@ impl ProgramPool {
     /// # Errors
     /// As for `spawn_and_probe`, and also if the system cannot simulate sockets.
     pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
-        Ok(ProgramPool::start(program, arguments, Launch::WithSockets)?)
+        Ok(ProgramPool::start(program, arguments, Launch::WithSockets, Date::DEFAULT)?)
     }
 
     /// Creates the pool, and starts one process to probe the program.
@@ -210,6 +221,7 @@ impl ProgramPool {
         program: Program,
         arguments: String,
         launch: Launch,
+        probe_date: Date,
     ) -> Result<ProgramPool, StartError> {
         if launch == Launch::WithSockets && !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
             let reason = "cannot have simulated sockets: they need Linux on x86-64";
@@ -223,7 +235,7 @@ impl ProgramPool {
         let path = program.path.as_path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise_to_hard_limit();
-        let probe_process = match start_probe(&program, launch) {
+        let probe_process = match start_probe(&program, launch, probe_date) {
             Err(error @ (StartError::NotStarted(_) | StartError::Exited(_))) => return Err(error),
             // After other errors the program cannot be traced, but it may still speak the lockstep protocol.
             result => result,
@@ -238,6 +250,7 @@ impl ProgramPool {
             program,
             mode: OnceLock::new(),
             probe: Mutex::default(),
+            probe_date,
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
             name,
             arguments,
@@ -284,8 +297,9 @@ impl ProgramPool {
                 StepMode::Lockstep { can_reset }
             }
             None => {
-                let probe =
-                    traced_probe.take().unwrap_or_else(|| start_probe(&self.program, Launch::Plain))?;
+                let probe = traced_probe
+                    .take()
+                    .unwrap_or_else(|| start_probe(&self.program, Launch::Plain, self.probe_date))?;
                 self.choose_traced_mode(probe)
             }
         };
@@ -296,7 +310,7 @@ impl ProgramPool {
     fn choose_traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
         // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
         // real program. Later processes then copy the command line of that process, and skip the wrapper.
-        let can_start_like = |pid| start_probe(&self.program, Launch::SameAs(pid)).is_ok();
+        let can_start_like = |pid| start_probe(&self.program, Launch::SameAs(pid), self.probe_date).is_ok();
         let launch = match probe_process.pids()[..] {
             [pid] if probe_process.has_started_children() && can_start_like(pid) => Launch::SameAs(pid),
             _ => Launch::Plain,
@@ -380,9 +394,9 @@ impl ProgramPool {
 }
 
 /// Starts a traced process outside of any run, and runs it until it reads its first line.
-fn start_probe(program: &Program, launch: Launch) -> Result<TracedProcess, StartError> {
+fn start_probe(program: &Program, launch: Launch, start_date: Date) -> Result<TracedProcess, StartError> {
     let _pinned = processor::PinnedCpu::pin();
-    let incarnation = Incarnation { seed: 0, node: NodeId(0), restart_count: 0 };
+    let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
     let mut process = TracedProcess::spawn(program, launch, incarnation)?;
     process.run_until_reading().map(|()| process)
 }

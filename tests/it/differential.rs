@@ -121,3 +121,8 @@ fn ids_are_consistent_and_the_same_in_every_run() {
 fn signals_are_delivered_with_their_senders() {
     assert_like_linux("signals.c", WITH_AND_WITHOUT_SOCKETS);
 }
+
+#[test]
+fn clocks_timers_and_the_times_of_files_agree() {
+    assert_like_linux("time.c", WITH_AND_WITHOUT_SOCKETS);
+}

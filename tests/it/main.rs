@@ -33,6 +33,7 @@ mod foreign_texts;
 mod forked;
 #[cfg(unix)]
 mod growth;
+mod host;
 mod interrupted;
 mod liars;
 mod libraries;

@@ -140,7 +140,8 @@ fn a_saved_trace_is_compared_event_by_event() {
                   {"at_ns": 1000000000, "kind": "event", "node": "n0", "body": {"type": "delivered", "value": 3, "hops": 0}}
                   {"at_ns": 1000000000, "kind": "ok", "src": "n0", "dst": "c0", "operation": 0, "body": {"type": "broadcast_ok"}}
           theirs: {"at_ns": 1010000000, "kind": "deliver", "src": "n0", "dst": "n1", "sent_ns": 1000000000, "body": {"type": "tell", "messages": [{"message": 3, "hops": 1}], "receipt": null}}
-          ours:   {"at_ns": 1011000000, "kind": "deliver", "src": "n0", "dst": "n1", "sent_ns": 1000000000, "body": {"type": "tell", "messages": [{"message": 3, "hops": 1}], "receipt": null}}"#]].assert_eq(told);
+          ours:   {"at_ns": 1011000000, "kind": "deliver", "src": "n0", "dst": "n1", "sent_ns": 1000000000, "body": {"type": "tell", "messages": [{"message": 3, "hops": 1}], "receipt": null}}
+                               ^"#]].assert_eq(told);
 
     let kept = workspace.read("kept");
     let lines: Vec<&str> = kept.lines().collect();

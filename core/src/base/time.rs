@@ -34,6 +34,11 @@ impl Offset {
     pub const fn from_nanos(nanos: i64) -> Offset {
         Offset(nanos)
     }
+
+    /// Returns the offset in nanoseconds.
+    pub const fn as_nanos(self) -> i64 {
+        self.0
+    }
 }
 
 impl Time {

@@ -23,6 +23,7 @@ use crate::sim::network::{NetworkConfig, Profile};
 use crate::workload::has_sized_values;
 use crate::workload::load::Load;
 
+mod date;
 #[doc(hidden)]
 pub mod document;
 pub mod draw;
@@ -39,6 +40,7 @@ pub mod tested_program;
 mod types;
 mod validation;
 
+pub use date::Date;
 use document::{Document, Item, Raw, ScenarioError};
 use expect::Expect;
 pub use graph::TopologySeed;
@@ -150,6 +152,10 @@ pub struct Scenario {
     /// Maximum number of events. A run that reaches it fails.
     #[serde(default = "default_max_events")]
     pub max_events: u64,
+    /// The date at which the clocks of a program begin, in UTC, such as "2030-05-17" or "2030-05-17T08:30:00Z". Without this key,
+    /// 2037-01-01; but with `--sockets` the command line sets it to the coming midnight, so that certificates are valid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_date: Option<Date>,
     /// Expected results of the run.
     #[serde(default)]
     #[doc(hidden)]

@@ -20,7 +20,6 @@ use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
 use super::SPAWN_ERROR_PREFIX;
-use crate::base::hash::IndexMap;
 use crate::process::process_tree::list_ids;
 use crate::process::read_clock;
 
@@ -99,7 +98,7 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be reproducible.
     #[cfg(target_arch = "x86_64")]
     let _ = crate::process::virtual_time::trap_environment_calls();
-    pad_environment(&mut node);
+    super::variables::normalize(&mut node);
     let error = node.exec();
     _ = report_spawn_error(&error, out);
     error
@@ -128,30 +127,6 @@ pub fn command_of_process(pid: u32) -> Option<Command> {
         }
     }
     Some(command)
-}
-
-/// Pads the environment, so that the environment and the arguments have a fixed total size.
-///
-/// Both are stored on the stack, so their size shifts stack addresses. Some programs seed random numbers from addresses. Without padding,
-/// a run would depend on the variables of the user's shell.
-fn pad_environment(node: &mut Command) {
-    const PADDING: &str = "RUMORMILL_PADDING";
-    /// The total size in bytes is rounded up to a multiple of this.
-    const ALIGNMENT: usize = 1 << 14;
-    let mut variables: IndexMap<OsString, OsString> = std::env::vars_os().collect();
-    for (name, value) in node.get_envs() {
-        match value {
-            Some(value) => _ = variables.insert(name.to_owned(), value.to_owned()),
-            None => _ = variables.swap_remove(name),
-        }
-    }
-    variables.swap_remove(OsStr::new(PADDING));
-    // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.
-    let stack_size = |length: usize| length + 1 + size_of::<usize>();
-    let mut length = stack_size(node.get_program().len()) + node.get_program().len();
-    node.get_args().for_each(|argument| length += stack_size(argument.len()));
-    variables.iter().for_each(|(name, value)| length += stack_size(name.len() + 1 + value.len()));
-    node.env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));
 }
 
 fn report_spawn_error(error: &io::Error, out: &mut dyn Write) -> io::Result<()> {

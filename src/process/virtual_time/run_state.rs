@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use super::caveat::Caveat;
 use super::child_exit::ChildExits;
 use super::gap::{Gap, describe_gaps};
+use super::node_clock::{ClockReading, NodeClock};
 use super::processor::PinnedCpu;
 use super::stepped_process::ProcessFailure;
-use super::traced::{OrphanedSockets, TracedProcess};
+use super::traced::{OrphanedSockets, SharedHost, TracedProcess};
 use super::{Incarnation, ProgramPool, SpawnMode, StartError, StepMode, SteppedProcess};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
@@ -30,6 +31,7 @@ use crate::process::open_requests::{OpenRequests, RequestKind};
 use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::stderr::Destination;
 use crate::process::violations::{ViolationKind, ViolationLog};
+use crate::scenario::Date;
 use crate::sim::Setup;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::workload::{Evidence, Problem};
@@ -62,6 +64,10 @@ struct ProgramRunState {
     /// The startup state of each node, by index.
     nodes: Vec<NodeStartup>,
     kills: Vec<Fault>,
+    start_date: Date,
+    /// The clocks of each node, by index.
+    clocks: Vec<NodeClock>,
+    host: SharedHost,
     /// The sockets of the nodes whose process has been killed or has exited.
     orphans: IndexMap<NodeId, OrphanedSockets>,
     /// Whether processes may be forked from templates.
@@ -132,6 +138,7 @@ impl SharedRunState {
         spawn_mode: SpawnMode,
         judge: &'static dyn ErasedWorkload,
         setup: &Setup<ExternalNode>,
+        start_date: Date,
         log_sink: Option<Arc<dyn LogSink>>,
     ) -> SharedRunState {
         let is_kill = |fault: &&Fault| matches!(fault.fault, FaultKind::Kill(_));
@@ -144,6 +151,11 @@ impl SharedRunState {
             seed: setup.seed,
             members: setup.members.clone(),
             nodes: vec![NodeStartup::default(); setup.members.id_count() as usize],
+            start_date,
+            clocks: (0..setup.members.id_count())
+                .map(|id| NodeClock::new(NodeId(id), &setup.faults, setup.storm_end))
+                .collect(),
+            host: SharedHost::default(),
             caveats: Vec::new(),
             gaps: Vec::new(),
             orphans: IndexMap::default(),
@@ -197,9 +209,10 @@ impl SharedRunState {
         self.lock().sent_bytes
     }
 
-    /// Returns the warning that names what the programs have used without effect, if there is any such thing.
-    pub(super) fn describe_gaps(&self) -> Option<String> {
-        describe_gaps(&self.lock().gaps)
+    /// Returns the warnings that may explain a failure: what the programs have used without effect, and a file that they have left.
+    pub(super) fn describe_gaps(&self) -> impl Iterator<Item = String> {
+        let shared = self.lock();
+        [describe_gaps(&shared.gaps), shared.host.describe_written_file()].into_iter().flatten()
     }
 
     /// Unpins the CPU, ends the log, and returns the problems, warnings and stderr excerpts collected during the run.
@@ -224,6 +237,10 @@ fn startup_client(node: NodeId, round: StartupRound) -> ClientId {
 }
 
 impl ProgramRunState {
+    fn read_clocks(&self, node: NodeId, host_time: Time) -> ClockReading {
+        self.clocks[node.index()].read(host_time)
+    }
+
     /// Returns where the stderr of a node goes while this handler runs.
     fn stderr_destination(&self, ctx: &Context<'_, ExternalNode>) -> Destination {
         Destination {
@@ -241,7 +258,8 @@ impl ProgramRunState {
             return Err(StartError::NotStarted(io::Error::from_raw_os_error(errno)));
         }
         let start_count = &mut self.nodes[node.index()].start_count;
-        let incarnation = Incarnation { seed: self.seed, node, restart_count: *start_count };
+        let incarnation =
+            Incarnation { seed: self.seed, node, restart_count: *start_count, start_date: self.start_date };
         *start_count += 1;
         let StepMode::Traced { launch, fork_server, .. } = self.pool.mode(&self.members)? else {
             let mut lockstep = self.pool.acquire_lockstep()?;
@@ -251,6 +269,7 @@ impl ProgramRunState {
         let fork = fork_server.as_ref().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
         let mut traced_process =
             fork.map_or_else(|| TracedProcess::spawn(&self.pool.program, *launch, incarnation), Ok)?;
+        traced_process.join_run(self.host.clone(), self.read_clocks(node, log.now));
         traced_process.process.stderr_log.assign_to(log);
         traced_process.run_until_reading()?;
         if let Some(orphans) = self.orphans.swap_remove(&node) {

@@ -9,7 +9,7 @@ use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard, stop_eviden
 
 use super::run_state::{ProgramDiagnostics, SharedRunState};
 use super::storm::MessageStormLimit;
-use super::{ProgramPool, SpawnMode, UnsupportedProgram};
+use super::{ProgramPool, SpawnMode, StepMode, UnsupportedProgram};
 use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
@@ -21,7 +21,7 @@ use crate::process::{Observed, lock, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::{Date, ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder};
@@ -71,7 +71,13 @@ impl Protocol for ExternalProtocol {
         }
         let to_error =
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).with_position("--virtual");
-        self.pool.mode(&scenario.members()).map_err(UnsupportedProgram::from).map_err(to_error)?;
+        let mode = self.pool.mode(&scenario.members()).map_err(UnsupportedProgram::from).map_err(to_error)?;
+        if matches!(mode, StepMode::Lockstep { .. })
+            && scenario.start_date.is_some_and(|date| date != Date::DEFAULT)
+        {
+            let text = "a program that speaks the lockstep protocol is told no date; remove the date, or set it in the program";
+            return Err(document.locate_error(ScenarioError::at("start_date", text)));
+        }
         let (program, workload) = (&self.pool.name, &scenario.workload.name);
         // In a generated name such as "broadcast-gossip", the program replaces the protocol.
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
@@ -196,7 +202,8 @@ impl ExternalProtocol {
         let (members, faults) = (setup.members.clone(), setup.faults.clone());
         let regions = setup.network.regions.clone();
         let (storm_end, settled) = (setup.storm_end, setup.end);
-        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup, log.cloned());
+        let start_date = scenario.start_date.unwrap_or(Date::DEFAULT);
+        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup, start_date, log.cloned());
         let setup = Setup { config: state.clone(), ..setup };
         let sim = Sim::new(setup, ()).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         let sim =

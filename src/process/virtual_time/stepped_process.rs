@@ -10,11 +10,11 @@ use super::caveat::Caveat;
 use super::child_exit::ChildExit;
 use super::gap::Gap;
 use super::lockstep::Lockstep;
+use super::node_clock::ClockReading;
 use super::processor::pin_thread;
 use super::storm::MAX_BYTES_IN_FLIGHT;
 use super::traced::TracedProcess;
 use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
 use crate::process::child::EXIT_TIMEOUT;
 use crate::process::external_node::Body;
@@ -120,15 +120,19 @@ impl SteppedProcess {
         matches!(self, SteppedProcess::Lockstep(_))
     }
 
-    /// Advances the program's clock to `now`, delivers the input, and returns the output once the program has handled it.
-    pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+    /// Sets the program's clocks, delivers the input, and returns the output once the program has handled it.
+    pub(super) fn step(
+        &mut self,
+        clocks: ClockReading,
+        input: StepInput<'_>,
+    ) -> Result<StepOutput, ProcessFailure> {
         self.process().check_memory()?;
         match (self, input) {
             (SteppedProcess::Lockstep(lockstep), StepInput::Line(line)) => lockstep.step(line),
             (SteppedProcess::Lockstep(_), StepInput::Time | StepInput::Packet(_)) => {
                 unreachable!("in lockstep every input is a line")
             }
-            (SteppedProcess::Traced(traced), input) => traced.step(now, input),
+            (SteppedProcess::Traced(traced), input) => traced.step(clocks, input),
         }
     }
 

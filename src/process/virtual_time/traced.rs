@@ -7,11 +7,11 @@
 //! This file passes lines in and out, and enforces the limits.
 
 use super::gap::Gap;
+use super::node_clock::ClockReading;
 use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STEP_TIMEOUT, StepInput, StepOutput,
     TimerUpdates,
 };
-use crate::base::time::Time;
 use crate::process::process_tree::ProcessTimeout;
 
 mod alarms;
@@ -23,7 +23,9 @@ mod filter;
 mod forecast;
 mod fork_server;
 mod futex;
+mod host;
 mod ids;
+mod machine;
 mod memory;
 mod polling;
 mod proc_files;
@@ -41,6 +43,7 @@ mod watches;
 pub(in crate::process) use filter::trap_environment_calls;
 pub(crate) use filter::trap_socket_calls;
 pub(super) use fork_server::ForkServer;
+pub(super) use host::SharedHost;
 pub(super) use memory::{Mapping, read_mappings};
 pub(super) use sockets::OrphanedSockets;
 
@@ -129,14 +132,19 @@ impl TracedProcess {
         )
     }
 
-    /// Advances the clock to `now`, delivers the input, and runs the program until it is idle.
+    /// Sets the clocks, delivers the input, and runs the program until it is idle.
     /// The output sets the node's timer 0 to the time at which the program next wants to wake up.
-    pub(super) fn step(&mut self, now: Time, input: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+    pub(super) fn step(
+        &mut self,
+        clocks: ClockReading,
+        input: StepInput<'_>,
+    ) -> Result<StepOutput, ProcessFailure> {
         self.input_count += u64::from(input != StepInput::Time);
         // The offset is never 0, because some event loops keep waiting if their deadline is exactly the current time.
         let clock_offset = (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
-        let program_time = now.as_nanos() + clock_offset;
+        let program_time = clocks.monotonic.as_nanos() + clock_offset;
         let timeout = &mut ProcessTimeout::start(STEP_TIMEOUT);
+        self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(program_time);
         self.expire_deadlines(timeout)?;
         match input {
@@ -158,7 +166,9 @@ impl TracedProcess {
         let mut timer_updates = TimerUpdates::default();
         match self.tracer.first_deadline() {
             Some(deadline) => {
-                let delay_ms = deadline.saturating_sub(program_time).max(1) as f64 / 1e6;
+                // A change of the clocks may bring the deadline nearer, so the node wakes up just after it.
+                let next_change = clocks.next_change.map_or(u64::MAX, |delay| delay.as_nanos() + 1);
+                let delay_ms = deadline.saturating_sub(program_time).clamp(1, next_change) as f64 / 1e6;
                 timer_updates.timers.push((0, delay_ms));
             }
             None => timer_updates.cancel.push(0),

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use super::gap::Gap;
+use super::node_clock::ClockReading;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput};
 use super::{Incarnation, StartError};
 use crate::base::id::NodeId;
@@ -36,6 +37,16 @@ impl OrphanedSockets {
     }
 }
 
+/// Stub of the machine that the nodes of a run share. Nothing is known about it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SharedHost {}
+
+impl SharedHost {
+    pub(super) fn describe_written_file(&self) -> Option<String> {
+        None
+    }
+}
+
 impl ForkServer {
     pub(super) fn start(_: &Program, _: Launch) -> Option<ForkServer> {
         None
@@ -63,6 +74,10 @@ impl TracedProcess {
         match self.never {}
     }
 
+    pub(super) fn join_run(&mut self, _: SharedHost, _: ClockReading) {
+        match self.never {}
+    }
+
     pub(super) fn run_until_reading(&mut self) -> Result<(), StartError> {
         match self.never {}
     }
@@ -75,7 +90,7 @@ impl TracedProcess {
         match self.never {}
     }
 
-    pub(super) fn step(&mut self, _: Time, _: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
+    pub(super) fn step(&mut self, _: ClockReading, _: StepInput<'_>) -> Result<StepOutput, ProcessFailure> {
         match self.never {}
     }
 

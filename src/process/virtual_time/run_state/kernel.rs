@@ -45,8 +45,9 @@ impl ProgramRunState {
 
     /// Lets the sockets that a process has left handle a packet, or only the passing of time.
     pub(super) fn step_kernel(&mut self, packet: Option<&str>, ctx: &mut Context<'_, ExternalNode>) {
+        let now = self.read_clocks(ctx.me(), ctx.host_time()).monotonic;
         let Some(orphans) = self.orphans.get_mut(&ctx.me()) else { return };
-        let (packets, delay) = orphans.step(ctx.now(), packet);
+        let (packets, delay) = orphans.step(now, packet);
         self.send_packets(packets, ctx);
         match delay {
             Some(delay) => ctx.set_timer(Timer::Tick, delay),

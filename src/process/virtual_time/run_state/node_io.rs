@@ -120,7 +120,7 @@ impl ExternalNode {
             None if src == PACKET_SENDER => StepInput::Packet(body),
             None => StepInput::Time,
         };
-        let result = process.step(now, input);
+        let result = process.step(shared.read_clocks(me, host_time), input);
         shared.record_gaps(me, process.take_gaps());
         if self.startup != StartupStage::Ready {
             shared.nodes[me.index()].partial_line.clone_from(&process.process().output);

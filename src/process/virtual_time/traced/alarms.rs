@@ -24,13 +24,21 @@ pub(super) enum KernelTimer {
     Itimer(u64),
     /// A timer of timer_create(2), by id.
     Posix(i32),
-    /// A timer of timerfd_create(2), by file descriptor.
-    File(i32),
+    /// A timer of timerfd_create(2).
+    File(Timerfd),
 }
 
-/// A running timer: its next deadline in virtual time and its period, in nanoseconds. A one-shot timer has an `interval` of 0.
+/// The file of a timer, whatever its descriptors are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Timerfd {
+    pub(super) tag: u64,
+    pub(super) clock: ClockKind,
+}
+
+/// A running timer: its next deadline on its clock and its period, in nanoseconds. A one-shot timer has an `interval` of 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct ArmedTimer {
+    clock: ClockKind,
     deadline: u64,
     interval: u64,
 }
@@ -44,6 +52,8 @@ struct PosixTimer {
     value: u64,
     /// `None` for SIGEV_NONE: no signal is sent, and the program polls the timer.
     recipient: Option<Recipient>,
+    /// Number of periods that the last expiry has skipped.
+    overruns: u64,
 }
 
 /// A decoded timer system call. The fields `new_spec`, `old_spec`, `address`, `event` and `id` are addresses in the traced process.
@@ -60,16 +70,8 @@ pub(super) enum TimerCall {
     Create { clock: ClockKind, event: u64, id: u64 },
     /// timer_delete(2) for the POSIX timer with this id.
     Delete(i32),
-    /// timer_getoverrun(2) for the POSIX timer with this id. The emulation always reports 0 overruns.
+    /// timer_getoverrun(2) for the POSIX timer with this id.
     GetOverrun(i32),
-}
-
-/// Result of an emulated timer system call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TimerCallResult {
-    Returns(i64),
-    /// The tracer must disarm the real timerfd, so that it is not readable until the timer expires in virtual time.
-    DisarmTimerfd,
 }
 
 /// Effect of a timer that expires.
@@ -77,8 +79,8 @@ pub(super) enum TimerCallResult {
 pub(super) enum Expiry {
     /// The process or a thread receives a signal with this `siginfo_t`.
     Signal { signal: i32, recipient: Recipient, info: Vec<u8> },
-    /// The file with this descriptor becomes readable.
-    File(i32),
+    /// The file gets this number of expirations, and becomes readable.
+    File(Timerfd, u64),
     /// The program is not notified (SIGEV_NONE).
     Nothing,
 }
@@ -88,7 +90,7 @@ const EFAULT: i64 = -(libc::EFAULT as i64);
 const EINVAL: i64 = -(libc::EINVAL as i64);
 
 impl KernelTimers {
-    /// Emulates a timer system call. `timerfd_clock` returns the clock of a timerfd, given its file descriptor.
+    /// Emulates a timer system call, and returns its result.
     ///
     /// # Errors
     /// The negated errno for the program.
@@ -97,38 +99,31 @@ impl KernelTimers {
         call: &TimerCall,
         memory: &Memory,
         clock: &VdsoClock,
-        timerfd_clock: impl FnOnce(i32) -> ClockKind,
-    ) -> Result<TimerCallResult, i64> {
-        let now = clock.now();
-        let result = match *call {
+    ) -> Result<i64, i64> {
+        Ok(match *call {
             TimerCall::Alarm(seconds) => {
-                let previous = self.remaining_time(ITIMER_REAL, now).value;
-                self.arm(ITIMER_REAL, now, TimerSpec { value: seconds * NANOS_PER_SECOND, interval: 0 });
+                let previous = self.remaining_time(ITIMER_REAL, clock).value;
+                let spec = TimerSpec { value: seconds * NANOS_PER_SECOND, interval: 0 };
+                self.arm(ITIMER_REAL, ClockKind::Monotonic, clock.read(ClockKind::Monotonic), spec);
                 // alarm(2) returns whole seconds: rounded, but at least 1 if time is left.
                 let seconds_left = (previous + NANOS_PER_SECOND / 2) / NANOS_PER_SECOND;
                 seconds_left.max(u64::from(previous > 0)).cast_signed()
             }
             TimerCall::Set { timer, is_absolute, new_spec, old_spec, unit_nanos } => {
-                let mut spec = TimerSpec::read(memory, new_spec, unit_nanos)?;
-                let clock_kind = match timer {
-                    KernelTimer::Itimer(_) => ClockKind::Monotonic,
-                    KernelTimer::Posix(id) => self.posix_timers.get(&id).ok_or(EINVAL)?.clock,
-                    KernelTimer::File(fd) => timerfd_clock(fd),
+                let spec = TimerSpec::read(memory, new_spec, unit_nanos)?;
+                let kind = match self.clock_of(timer)? {
+                    // A jump of the wall clock moves only absolute deadlines.
+                    ClockKind::Wall if !is_absolute => ClockKind::Monotonic,
+                    kind => kind,
                 };
-                if is_absolute && spec.value > 0 {
-                    // Make the deadline relative. One in the past becomes 1 ns, because 0 would disarm the timer.
-                    spec.value = clock.to_virtual_time(clock_kind, spec.value).saturating_sub(now).max(1);
-                }
-                let previous = self.remaining_time(timer, now);
-                self.arm(timer, now, spec);
+                let previous = self.remaining_time(timer, clock);
+                self.arm(timer, kind, if is_absolute { 0 } else { clock.read(kind) }, spec);
                 previous.write(memory, old_spec, unit_nanos)?;
-                if let KernelTimer::File(_) = timer {
-                    return Ok(TimerCallResult::DisarmTimerfd);
-                }
                 0
             }
             TimerCall::Get { timer, address, unit_nanos } => {
-                self.remaining_time(timer, now).write(memory, address, unit_nanos)?;
+                self.clock_of(timer)?;
+                self.remaining_time(timer, clock).write(memory, address, unit_nanos)?;
                 0
             }
             TimerCall::Create { clock, event, id } => {
@@ -142,22 +137,43 @@ impl KernelTimers {
                 self.armed.swap_remove(&KernelTimer::Posix(id));
                 self.posix_timers.swap_remove(&id).map(|_| 0).ok_or(EINVAL)?
             }
-            TimerCall::GetOverrun(id) => self.posix_timers.get(&id).map(|_| 0).ok_or(EINVAL)?,
-        };
-        Ok(TimerCallResult::Returns(result))
+            TimerCall::GetOverrun(id) => {
+                self.posix_timers.get(&id).ok_or(EINVAL)?.overruns.min(i32::MAX as u64).cast_signed()
+            }
+        })
+    }
+
+    fn clock_of(&self, timer: KernelTimer) -> Result<ClockKind, i64> {
+        Ok(match timer {
+            ITIMER_REAL => ClockKind::Monotonic,
+            KernelTimer::Itimer(_) => ClockKind::Cpu,
+            KernelTimer::Posix(id) => self.posix_timers.get(&id).ok_or(EINVAL)?.clock,
+            KernelTimer::File(timerfd) => timerfd.clock,
+        })
     }
 
     /// Returns the earliest deadline, in nanoseconds of virtual time, and its timer.
-    pub(super) fn first_deadline(&self) -> Option<(u64, KernelTimer)> {
-        self.armed.iter().map(|(timer, armed)| (armed.deadline, *timer)).min()
+    pub(super) fn first_deadline(&self, clock: &VdsoClock) -> Option<(u64, KernelTimer)> {
+        let deadline_of = |armed: &ArmedTimer| match armed.clock {
+            // CPU time does not pass while the process waits.
+            ClockKind::Cpu => (armed.deadline <= clock.read(ClockKind::Cpu)).then_some(0),
+            kind => Some(clock.to_virtual_time(kind, armed.deadline)),
+        };
+        self.armed.iter().filter_map(|(timer, armed)| Some((deadline_of(armed)?, *timer))).min()
     }
 
-    /// Expires a timer, and arms it again if it has an interval.
-    pub(super) fn expire(&mut self, timer: KernelTimer) -> Expiry {
-        if let Some(ArmedTimer { deadline, interval }) = self.armed.swap_remove(&timer)
-            && interval > 0
+    /// Expires a timer, and arms it again if it has an interval. Periods that are over, as after a pause, make a single expiry.
+    pub(super) fn expire(&mut self, timer: KernelTimer, clock: &VdsoClock) -> Expiry {
+        let mut overruns = 0;
+        if let Some(armed) = self.armed.swap_remove(&timer).filter(|armed| armed.interval > 0) {
+            overruns = clock.read(armed.clock).saturating_sub(armed.deadline) / armed.interval;
+            let deadline = armed.deadline.saturating_add(armed.interval.saturating_mul(overruns + 1));
+            self.armed.insert(timer, ArmedTimer { deadline, ..armed });
+        }
+        if let KernelTimer::Posix(id) = timer
+            && let Some(posix_timer) = self.posix_timers.get_mut(&id)
         {
-            self.armed.insert(timer, ArmedTimer { deadline: deadline + interval, interval });
+            posix_timer.overruns = overruns;
         }
         match timer {
             KernelTimer::Itimer(itimer) => {
@@ -172,13 +188,16 @@ impl KernelTimers {
                 }
                 _ => Expiry::Nothing,
             },
-            KernelTimer::File(fd) => Expiry::File(fd),
+            KernelTimer::File(timerfd) => Expiry::File(timerfd, overruns + 1),
         }
     }
 
-    /// Removes the timers of closed files, because their descriptors may be reused.
-    pub(super) fn remove_closed_timerfds(&mut self, is_open: impl Fn(i32) -> bool) {
-        self.armed.retain(|timer, _| if let KernelTimer::File(fd) = timer { is_open(*fd) } else { true });
+    pub(super) fn is_armed(&self, timer: KernelTimer) -> bool {
+        self.armed.contains_key(&timer)
+    }
+
+    pub(super) fn disarm(&mut self, timer: KernelTimer) {
+        self.armed.swap_remove(&timer);
     }
 
     /// Deletes the POSIX timers, as exec does. Timerfds and interval timers survive an exec.
@@ -187,24 +206,28 @@ impl KernelTimers {
         self.posix_timers.clear();
     }
 
-    /// Subtracts `elapsed` nanoseconds from all deadlines. Called when virtual time is reset to 0.
-    pub(super) fn rebase(&mut self, elapsed: u64) {
-        self.armed.values_mut().for_each(|armed| armed.deadline = armed.deadline.saturating_sub(elapsed));
-    }
-
-    /// Arms a timer to expire `value` nanoseconds after `now`. A `value` of 0 disarms it, as in setitimer(2).
-    fn arm(&mut self, timer: KernelTimer, now: u64, TimerSpec { value, interval }: TimerSpec) {
+    /// Arms a timer to expire when its clock shows `value` nanoseconds after `start`. A `value` of 0 disarms it, as in setitimer(2).
+    fn arm(
+        &mut self,
+        timer: KernelTimer,
+        clock: ClockKind,
+        start: u64,
+        TimerSpec { value, interval }: TimerSpec,
+    ) {
         if value == 0 {
-            self.armed.swap_remove(&timer);
+            self.disarm(timer);
         } else {
-            self.armed.insert(timer, ArmedTimer { deadline: now.saturating_add(value), interval });
+            self.armed.insert(timer, ArmedTimer { clock, deadline: start.saturating_add(value), interval });
         }
     }
 
     /// Returns a timer's remaining time and interval. An armed timer reports at least 1 ns, because 0 means disarmed.
-    fn remaining_time(&self, timer: KernelTimer, now: u64) -> TimerSpec {
+    fn remaining_time(&self, timer: KernelTimer, clock: &VdsoClock) -> TimerSpec {
         let Some(armed) = self.armed.get(&timer) else { return TimerSpec::default() };
-        TimerSpec { value: armed.deadline.saturating_sub(now).max(1), interval: armed.interval }
+        TimerSpec {
+            value: armed.deadline.saturating_sub(clock.read(armed.clock)).max(1),
+            interval: armed.interval,
+        }
     }
 }
 
@@ -224,7 +247,7 @@ impl TimerSpec {
         if address == 0 {
             return Ok(TimerSpec::default());
         }
-        let nanos = |address| memory.read_nanos(address, unit_nanos).ok_or(EFAULT);
+        let nanos = |address| memory.read_valid_nanos(address, unit_nanos).map_err(|errno| -i64::from(errno));
         Ok(TimerSpec { interval: nanos(address)?, value: nanos(address + 16)? })
     }
 
@@ -245,7 +268,7 @@ impl PosixTimer {
     fn read(memory: &Memory, address: u64, clock: ClockKind, id: i32) -> Result<PosixTimer, i64> {
         if address == 0 {
             let (value, recipient) = (u64::from(id.cast_unsigned()), Some(Recipient::Process));
-            return Ok(PosixTimer { clock, signal: libc::SIGALRM, value, recipient });
+            return Ok(PosixTimer { clock, signal: libc::SIGALRM, value, recipient, overruns: 0 });
         }
         // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.
         let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);
@@ -256,6 +279,6 @@ impl PosixTimer {
             _ => return Err(EINVAL),
         };
         let value = u64::from(word(0)?) | u64::from(word(4)?) << 32;
-        Ok(PosixTimer { clock, signal: word(8)?.cast_signed(), value, recipient })
+        Ok(PosixTimer { clock, signal: word(8)?.cast_signed(), value, recipient, overruns: 0 })
     }
 }

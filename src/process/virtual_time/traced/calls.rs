@@ -6,13 +6,16 @@ use nix::libc::{self, user_regs_struct};
 use super::memory::Memory;
 use super::python_random::SEED_BYTES;
 use super::signals::Recipient;
-use super::time::ClockKind;
+use super::time::{ClockKind, MAX_CLOCK_ID};
 
+mod host;
 mod ids;
 mod timers;
 mod transfers;
 mod waits;
 
+use host::HOST_CALLS;
+pub(super) use host::{FileName, GAP_CALLS, HostCall, NewTime, StatLayout};
 pub(super) use ids::{Condition, ID_TRAPS, IdInput, IdKind, IdOutput, PathArgument, find_credentials};
 pub(super) use transfers::Splice;
 pub(super) use waits::{Awaited, Interest};
@@ -96,7 +99,7 @@ pub(super) const SIGNAL_CALLS: &[i64] = &[
 
 /// Calls that are trapped whatever their arguments are.
 pub(super) const ALWAYS_TRAPPED: &[&[i64]] =
-    &[READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, REPLACE_FD_CALLS];
+    &[READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, REPLACE_FD_CALLS, HOST_CALLS];
 
 /// Calls other than close(2) that close descriptors.
 const REPLACE_FD_CALLS: &[i64] = &[libc::SYS_dup2, libc::SYS_dup3, libc::SYS_close_range];
@@ -154,7 +157,9 @@ impl Syscall {
         let [arg0, arg1, ..] = self.arguments;
         Some(match self.number {
             libc::SYS_getrandom => Random { address: arg0, length: arg1 },
-            libc::SYS_clock_gettime => Time { clock: ClockKind::from_id(arg0), address: arg1, unit_nanos: 1 },
+            libc::SYS_clock_gettime if arg0 as i32 <= MAX_CLOCK_ID => {
+                Time { clock: ClockKind::from_id(arg0), address: arg1, unit_nanos: 1 }
+            }
             libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: arg0, unit_nanos: 1_000 },
             libc::SYS_time => Seconds { address: arg0 },
             libc::SYS_times => CpuTime { address: arg0 },
@@ -204,7 +209,7 @@ impl Syscall {
             (libc::SYS_write, [_, _, length, ..]) => length > ATOMIC_WRITE_BYTES,
             (libc::SYS_mmap, [_, _, protection, ..]) => protection == CODE_PROTECTION,
             (libc::SYS_close, [fd, ..]) => fd as u32 <= MAX_WATCHED_FD,
-            _ if self.requests_file_signals() => true,
+            _ if self.requests_file_signals() || self.gap_name().is_some() => true,
             (number, _) => {
                 ALWAYS_TRAPPED.iter().any(|calls| calls.contains(&number)) || self.is_trapped_for_ids()
             }

@@ -3,6 +3,13 @@
 /// A shared library in memory. Its methods take and return byte offsets from the start of the image.
 pub(super) struct ElfImage(pub(super) Vec<u8>);
 
+/// The bytes of a function that a patch may overwrite.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PatchSite {
+    pub(super) offset: u64,
+    pub(super) length: u64,
+}
+
 /// Size of `Elf64_Phdr` in bytes.
 const PROGRAM_HEADER_SIZE: u64 = 56;
 /// Size of `Elf64_Sym` in bytes.
@@ -41,8 +48,9 @@ impl ElfImage {
         self.read_u64(header + 16)?.checked_add(self.read_u64(header + 40)?)
     }
 
-    /// Returns the offset of an exported function.
-    pub(super) fn find_function(&self, name: &str) -> Option<u64> {
+    /// Returns the bytes of an exported function, without a leading `endbr64`.
+    pub(super) fn find_function(&self, name: &str) -> Option<PatchSite> {
+        const ENDBR64: u64 = 0xfa1e_0ff3;
         let find_header = |header_type| self.find_headers(header_type).next();
         // Addresses in the library are relative to its preferred load address.
         // In a program header, `p_offset` is at byte 8 and `p_vaddr` at byte 16.
@@ -62,25 +70,11 @@ impl ElfImage {
         let mut symbols = (0..symbol_count).map(|index| symbol_table + index * SYMBOL_SIZE);
         let strings = self.0.get(string_table as usize..)?;
         let name_offset = memchr::memmem::find(strings, format!("\0{name}\0").as_bytes())? + 1;
-        // In a symbol, `st_name` is at byte 0 and `st_value` at byte 8.
+        // In a symbol, `st_name` is at byte 0, `st_value` at byte 8 and `st_size` at byte 16.
         let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
-        self.follow_jumps(self.read_u64(symbol + 8)?.wrapping_sub(load_address))
-    }
-
-    /// Follows up to three `jmp rel32` stubs to a function's body. Skips a leading `endbr64`, which a patch must not overwrite.
-    fn follow_jumps(&self, mut offset: u64) -> Option<u64> {
-        const ENDBR64: u64 = 0xfa1e_0ff3;
-        const JUMP: u64 = 0xe9;
-        for _ in 0..3 {
-            if self.read_uint(offset, 4)? == ENDBR64 {
-                offset += 4;
-            }
-            if self.read_uint(offset, 1)? != JUMP {
-                break;
-            }
-            let distance = self.read_uint(offset + 1, 4)? as u32 as i32;
-            offset = offset.wrapping_add_signed(5 + i64::from(distance));
-        }
-        Some(offset)
+        let (offset, size) =
+            (self.read_u64(symbol + 8)?.wrapping_sub(load_address), self.read_u64(symbol + 16)?);
+        let skipped = if self.read_uint(offset, 4)? == ENDBR64 { 4 } else { 0 };
+        Some(PatchSite { offset: offset + skipped, length: size.saturating_sub(skipped) })
     }
 }

@@ -7,13 +7,13 @@ use std::os::unix::fs::FileExt as _;
 
 use nix::libc;
 
-use super::alarms::{KernelTimers, TimerCallResult};
+use super::alarms::KernelTimers;
 use super::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
-use super::elf::ElfImage;
+use super::elf::{ElfImage, PatchSite};
 use super::file_names::FileNames;
 use super::memory::{Memory, read_mappings};
 use super::python_random::{Generators, random_bytes};
-use super::time::{ClockKind, NANOS_PER_SECOND, VdsoClock};
+use super::time::{ClockKind, NANOS_PER_SECOND, NANOS_PER_TICK, VdsoClock};
 use super::tracee::Tracee;
 use crate::base::rng::Stream;
 use crate::process::process_tree::{find_field, read_proc};
@@ -76,7 +76,11 @@ impl VirtualEnvironment {
         let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
             + u64::from(incarnation.node.0) * CLOCK_OFFSET_RANGE_NANOS;
         let memory = Memory::open(pid)?;
-        let clock = VdsoClock::install(pid, &memory, offset)?;
+        let mut clock = VdsoClock::install(pid, &memory, incarnation.start_date, offset)?;
+        // The time of a restart differs between runs. So its template stops at the system call with which it reads the wall clock.
+        if incarnation.restart_count == 0 {
+            clock.set_wall_offset(&memory, 0)?;
+        }
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
         let mut environment = VirtualEnvironment {
             pid,
@@ -190,24 +194,11 @@ impl VirtualEnvironment {
         call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name))
     }
 
-    /// Emulates a timer system call. Returns `None` for any other call.
-    pub(super) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<TimerCallResult> {
-        if call.number == libc::SYS_timerfd_create {
-            let target_of = |fd| std::fs::read_link(format!("/proc/{}/fd/{fd}", self.pid));
-            let is_timerfd = |fd| target_of(fd).is_ok_and(|path| path.as_os_str() == "anon_inode:[timerfd]");
-            self.timers.remove_closed_timerfds(is_timerfd);
-        }
-        let timerfd_clock = |fd| ClockKind::from_id(read_fdinfo(self.pid, fd, "clockid:", 10));
+    /// Emulates a call on an interval timer or a POSIX timer, and returns its result. Returns `None` for any other call.
+    pub(super) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<i64> {
         let call = call.to_timer_call()?;
         self.clock.charge_for_vdso_reads(&self.memory);
-        let result = self.timers.emulate(&call, &self.memory, &self.clock, timerfd_clock);
-        Some(result.unwrap_or_else(TimerCallResult::Returns))
-    }
-
-    /// Sets virtual time back by `elapsed` nanoseconds without changing what the clocks show.
-    pub(super) fn rebase(&mut self, elapsed: u64) {
-        self.clock.rebase(elapsed);
-        self.timers.rebase(elapsed);
+        Some(self.timers.emulate(&call, &self.memory, &self.clock).unwrap_or_else(|error| error))
     }
 
     /// Advances the clock to `now` (nanoseconds). The clock may already be further ahead, because reading it takes virtual time.
@@ -289,7 +280,9 @@ impl VirtualEnvironment {
         }
         if path.contains("/libstdc++.so")
             && let Ok(library) = std::fs::read(path)
-            && let Some(offset) = ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
+            && let Some(PatchSite { offset, length: room }) =
+                ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
+            && room >= GETRANDOM_STUB.len() as u64
             && (file_offset..file_offset + length).contains(&offset)
         {
             _ = self.memory.write(address + offset - file_offset, GETRANDOM_STUB);
@@ -355,8 +348,6 @@ impl VirtualEnvironment {
                 result.map(|()| seconds.cast_signed())
             }
             EnvironmentRequest::CpuTime { address } => {
-                /// Unit of times(2), in nanoseconds.
-                const NANOS_PER_TICK: u64 = 10_000_000;
                 let cpu_time = [self.clock.read(ClockKind::Cpu) / NANOS_PER_TICK, 0, 0, 0];
                 let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &cpu_time) };
                 result.map(|()| (self.clock.read(ClockKind::Monotonic) / NANOS_PER_TICK).cast_signed())

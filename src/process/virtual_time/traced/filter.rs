@@ -14,8 +14,8 @@ use seccompiler::{
 };
 
 use super::calls::{
-    ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, Condition, FILE_SIGNAL_REQUESTS, ID_TRAPS,
-    MAX_WATCHED_FD,
+    ALWAYS_TRAPPED, ATOMIC_WRITE_BYTES, CODE_PROTECTION, Condition, FILE_SIGNAL_REQUESTS, GAP_CALLS,
+    ID_TRAPS, MAX_WATCHED_FD,
 };
 use super::sockets::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS};
 use crate::process::process_tree::{find_field, read_proc};
@@ -56,6 +56,7 @@ fn install_environment_filter() -> Result<(), seccompiler::Error> {
     for (number, request) in FILE_SIGNAL_REQUESTS {
         rules.entry(*number).or_default().extend(trap_if(1, Dword, SeccompCmpOp::Eq, *request)?);
     }
+    rules.extend(GAP_CALLS.iter().map(|(number, _)| (*number, Vec::new())));
     rules.extend(ALWAYS_TRAPPED.concat().into_iter().map(|number| (number, Vec::new())));
     install_trap_filter(rules)
 }

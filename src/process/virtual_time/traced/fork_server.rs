@@ -13,6 +13,7 @@ use std::os::fd::{AsRawFd as _, OwnedFd};
 use std::path::PathBuf;
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use nix::libc;
 use rustix::process::Pid;
@@ -35,6 +36,7 @@ use crate::process::virtual_time::gap::Gap;
 use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, STARTUP_TIMEOUT};
 use crate::process::virtual_time::worker::Worker;
+use crate::scenario::Date;
 
 mod fork_point;
 mod open_file;
@@ -81,6 +83,7 @@ pub(super) type KeepAlive = Arc<()>;
 
 impl ForkServer {
     /// Starts the fork server for a program. Returns `None` if the system refuses to start a thread.
+    #[expect(clippy::disallowed_methods, reason = "the times of files are real")]
     pub(in crate::process::virtual_time) fn start(program: &Program, launch: Launch) -> Option<ForkServer> {
         let mut server = ForkServerState {
             program: program.clone(),
@@ -91,6 +94,7 @@ impl ForkServer {
             retired_templates: Vec::new(),
             replaced_templates: IndexSet::default(),
             unstable_paths: IndexSet::default(),
+            started_at: SystemTime::now(),
             request_count: 0,
         };
         Worker::start(move |incarnation| server.fork(incarnation)).ok().map(ForkServer)
@@ -102,9 +106,9 @@ impl ForkServer {
     }
 }
 
-/// Key of a template: the node, its number of earlier starts and, if the startup draws random numbers, the seed. Processes with the same
+/// Key of a template: the node, its number of earlier starts, the seed if the startup draws random numbers, and the date. Processes with the same
 /// key start in the same way.
-type TemplateKey = (NodeId, u32, Option<u64>);
+type TemplateKey = (NodeId, u32, Option<u64>, Date);
 
 struct CachedTemplate {
     /// `None` if the program cannot be forked.
@@ -127,6 +131,7 @@ struct ForkServerState {
     replaced_templates: IndexSet<TemplateKey>,
     /// Files that no further template may look at.
     unstable_paths: IndexSet<PathBuf>,
+    started_at: SystemTime,
     request_count: u64,
 }
 
@@ -136,8 +141,9 @@ impl ForkServerState {
         let _pinned = PinnedCpu::pin();
         self.request_count += 1;
         self.retired_templates.retain(ForkTemplate::has_forks);
-        let Incarnation { node, restart_count, seed } = incarnation;
-        let (shared_key, seed_key) = ((node, restart_count, None), (node, restart_count, Some(seed)));
+        let Incarnation { node, restart_count, seed, start_date } = incarnation;
+        let (shared_key, seed_key) =
+            ((node, restart_count, None, start_date), (node, restart_count, Some(seed), start_date));
         // A template starts more slowly than a plain process, and many tests of servers need only one long run.
         if self.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
             return None;
@@ -150,7 +156,7 @@ impl ForkServerState {
                 let incarnation = Incarnation { seed: 0, ..incarnation };
                 let mut process = TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?;
                 process.tracer.root_environment().generators = generators;
-                let read_files = ReadFiles::new(self.unstable_paths.clone());
+                let read_files = ReadFiles::new(self.unstable_paths.clone(), self.started_at);
                 let fork_point =
                     ForkPoint { seeds: Seeds::All, skips_first_call: false, obstacle: None, read_files };
                 ForkTemplate::start(process, fork_point)

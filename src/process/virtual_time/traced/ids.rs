@@ -174,7 +174,7 @@ mod tests {
     use crate::base::id::NodeId;
 
     fn ids(node: u32, restart_count: u32) -> Ids {
-        Ids::new(Incarnation { seed: 7, node: NodeId(node), restart_count }, 100)
+        Ids::new(Incarnation { seed: 7, restart_count, ..Incarnation::first(NodeId(node)) }, 100)
     }
 
     #[test]

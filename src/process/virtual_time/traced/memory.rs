@@ -99,6 +99,14 @@ impl Memory {
         self.write_words(address, &[nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND / unit_nanos])
     }
 
+    /// Like `read_nanos`, but fails with EFAULT or EINVAL as the kernel does.
+    pub(super) fn read_valid_nanos(&self, address: u64, unit_nanos: u64) -> Result<u64, i32> {
+        let words = self.read_words(address, 2).map_err(|_| nix::libc::EFAULT)?;
+        let is_valid = words[0].cast_signed() >= 0 && words[1] < NANOS_PER_SECOND / unit_nanos;
+        let nanos = || words[0].saturating_mul(NANOS_PER_SECOND).saturating_add(words[1] * unit_nanos);
+        is_valid.then(nanos).ok_or(nix::libc::EINVAL)
+    }
+
     /// Reads a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000), and returns it in nanoseconds.
     pub(super) fn read_nanos(&self, address: u64, unit_nanos: u64) -> Option<u64> {
         let [seconds, fraction] = self.read_words(address, 2).ok()?[..] else { return None };

@@ -6,6 +6,7 @@
 use std::fmt::Write as _;
 
 use super::ids::{INIT, Ids};
+use super::machine::{self, Times, UsageFile};
 
 /// Returns `path` with real ids in place of virtual ones, or `None` if it has none. `folder` returns where a relative path begins.
 pub(super) fn to_real_path(path: &str, folder: impl FnOnce() -> Option<String>, ids: &Ids) -> Option<String> {
@@ -30,7 +31,7 @@ pub(super) fn to_real_path(path: &str, folder: impl FnOnce() -> Option<String>, 
     has_id.then(|| names.join("/"))
 }
 
-/// A file or folder of /proc whose content has ids.
+/// A file or folder of /proc whose content has ids or measurements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ProcFile {
     /// /proc itself, or the folder `task` of a process.
@@ -39,6 +40,7 @@ pub(super) enum ProcFile {
     Stat(i32),
     Status(i32),
     Children,
+    Usage(UsageFile),
 }
 
 impl ProcFile {
@@ -50,6 +52,12 @@ impl ProcFile {
             ["", id, "stat"] | ["", _, "task", id, "stat"] => id.parse().ok().map(ProcFile::Stat),
             ["", id, "status"] | ["", _, "task", id, "status"] => id.parse().ok().map(ProcFile::Status),
             ["", _, "task", _, "children"] => Some(ProcFile::Children),
+            ["", "meminfo"] => Some(ProcFile::Usage(UsageFile::Memory)),
+            ["", "loadavg"] => Some(ProcFile::Usage(UsageFile::Load)),
+            ["", "uptime"] => Some(ProcFile::Usage(UsageFile::Uptime)),
+            ["", "stat"] => Some(ProcFile::Usage(UsageFile::Processors)),
+            ["", _, "statm"] | ["", _, "task", _, "statm"] => Some(ProcFile::Usage(UsageFile::ProcessMemory)),
+            ["", _, "io"] | ["", _, "task", _, "io"] => Some(ProcFile::Usage(UsageFile::ProcessIo)),
             _ => None,
         }
     }
@@ -59,12 +67,14 @@ impl ProcFile {
         self,
         path: &str,
         ids: &Ids,
+        times: Times,
         state_of: impl Fn(i32) -> Option<ThreadState>,
     ) -> Option<Vec<u8>> {
         let read_text = || Some(String::from_utf8_lossy(&std::fs::read(path).ok()?).into_owned());
         let text = match self {
             ProcFile::Folder => return list_folder(path, ids),
-            ProcFile::Stat(thread) => translate_stat(&read_text()?, thread, state_of(thread), ids)?,
+            ProcFile::Stat(thread) => translate_stat(&read_text()?, thread, state_of(thread), ids, times)?,
+            ProcFile::Usage(file) => file.format(&read_text()?, times),
             ProcFile::Status(thread) => translate_status(&read_text()?, thread, state_of(thread), ids),
             ProcFile::Children => {
                 let real_ids = read_text()?;
@@ -95,11 +105,21 @@ impl ThreadState {
 }
 
 /// Translates `pid (name) state ppid pgrp session ...` (proc_pid_stat(5)). The name may contain any character.
-fn translate_stat(text: &str, thread: i32, state: Option<ThreadState>, ids: &Ids) -> Option<String> {
+fn translate_stat(
+    text: &str,
+    thread: i32,
+    state: Option<ThreadState>,
+    ids: &Ids,
+    times: Times,
+) -> Option<String> {
     let (name, fields) = text.split_once(' ')?.1.rsplit_once(") ")?;
     let [real_state, parent, group, session, rest] = fields.splitn(5, ' ').collect::<Vec<_>>()[..] else {
         return None;
     };
+    let fix = |(number, field): (usize, &str)| {
+        machine::stat_field(number, times).map_or(field.to_owned(), |value| value.to_string())
+    };
+    let rest = (7..).zip(rest.split(' ')).map(fix).collect::<Vec<_>>().join(" ");
     Some(format!(
         "{} {name}) {} {} {} {} {rest}",
         ids.to_virtual(thread),
@@ -121,7 +141,7 @@ fn translate_status(text: &str, thread: i32, state: Option<ThreadState>, ids: &I
             "PPid" => ids.to_virtual_parent(ids.process_of(thread).unwrap_or(thread), id).to_string(),
             "NSsid" => ids.to_virtual_session(id).to_string(),
             "TracerPid" => "0".to_owned(),
-            _ => value.to_owned(),
+            _ => machine::status_field(key).unwrap_or_else(|| value.to_owned()),
         };
         _ = writeln!(status, "{key}:\t{value}");
     }
@@ -181,7 +201,7 @@ mod tests {
 
     #[test]
     fn only_ids_of_processes_and_threads_are_translated_in_paths() {
-        let ids = Ids::new(Incarnation { seed: 0, node: NodeId(0), restart_count: 0 }, 77);
+        let ids = Ids::new(Incarnation::first(NodeId(0)), 77);
         let translate = |path, folder: &str| to_real_path(path, || Some(folder.to_owned()), &ids);
         assert_eq!(translate("/proc/5000000/task/5000000/fd/3", "").unwrap(), "/proc/77/task/77/fd/3");
         assert_eq!(translate("//proc/./self/task/5000000/", "").unwrap(), "//proc/./self/task/77/");

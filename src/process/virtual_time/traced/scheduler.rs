@@ -313,6 +313,21 @@ impl Scheduler {
         }
     }
 
+    /// Moves the deadline of a thread's pending call by this many nanoseconds, but not into the past.
+    pub(super) fn move_deadline(&mut self, id: ThreadId, nanos: i64) {
+        let earliest = self.now + 1;
+        let thread = self.thread(id);
+        let Some(PendingCall { deadline: Some(deadline), .. }) = &mut thread.pending else { return };
+        *deadline = deadline.saturating_add_signed(nanos).max(earliest);
+        let deadline = *deadline;
+        if let Some((_, Some(wait_deadline))) = &mut thread.wait {
+            let previous = std::mem::replace(wait_deadline, deadline);
+            self.deadlines.remove(&(previous, id));
+            self.deadlines.insert((deadline, id));
+            self.original_deadlines.swap_remove(&id);
+        }
+    }
+
     /// Returns whether a thread may be waiting for a line on stdin, or polling for one.
     pub(super) fn awaits_input(&self) -> bool {
         let is_reading =

@@ -9,6 +9,7 @@ use rustix::thread::sched_getcpu;
 use super::TracedProcess;
 use super::environment::VirtualEnvironment;
 use super::fork_server::ForkedProcess;
+use super::host::SharedHost;
 use super::sockets::{SocketTable, duplicate_file, node_address};
 use super::tracer::Ptracer;
 use crate::process::Program;
@@ -17,6 +18,7 @@ use crate::process::process_tree::{ProcessTimeout, read_thread_state};
 use crate::process::virtual_time::StartError::{Exited, NotStarted, Unready};
 use crate::process::virtual_time::gap::list_gaps;
 use crate::process::virtual_time::lockstep::deterministic_env;
+use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT};
 use crate::process::virtual_time::{Incarnation, StartError};
 
@@ -135,12 +137,23 @@ impl TracedProcess {
         })
     }
 
+    /// Makes the process part of a run whose nodes share `host`. A restarted node sees the current date already while it starts.
+    pub(in crate::process::virtual_time) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
+        self.tracer.host = host;
+        if self.tracer.root_environment().incarnation.restart_count > 0 {
+            self.tracer.set_wall_offset(
+                clocks.wall_offset_nanos.saturating_add_unsigned(clocks.monotonic.as_nanos()),
+            );
+        }
+    }
+
     /// Runs the program until it waits for input or sends a packet. Sleeps are skipped, and virtual time is then reset to 0.
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
     pub(in crate::process::virtual_time) fn run_until_reading(&mut self) -> Result<(), StartError> {
         let timeout = &mut ProcessTimeout::start(STARTUP_TIMEOUT);
+        self.tracer.update_file_time();
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         for _ in 0..MAX_STARTUP_SLEEPS {
             let has_sent = self.tracer.sockets.as_ref().is_some_and(SocketTable::has_outgoing);

@@ -13,6 +13,7 @@ use super::calls::Syscall;
 use super::environment::VirtualEnvironment;
 use super::filter::sandbox_caveat;
 use super::fork_server::ForkPoint;
+use super::host::SharedHost;
 use super::ids::Ids;
 use super::scheduler::{Action, Scheduler, ThreadId};
 use super::sockets::SocketTable;
@@ -30,6 +31,7 @@ mod closed_files;
 mod deadlines;
 mod events;
 mod fifos;
+mod host_calls;
 mod ids;
 mod jobs;
 mod locks;
@@ -38,6 +40,7 @@ mod readiness;
 mod signals;
 mod socket_calls;
 mod syscalls;
+mod timerfds;
 
 /// The tracer of a node's process and its descendants.
 #[derive(Debug)]
@@ -53,6 +56,8 @@ pub(super) struct Ptracer {
     pub(super) scheduler: Scheduler,
     ids: Ids,
     jobs: jobs::Jobs,
+    timerfds: timerfds::Timerfds,
+    pub(super) host: SharedHost,
     /// The threads that wait for a mutex with priority inheritance, in the order of their arrival.
     lock_waiters: Vec<ThreadId>,
     proc_snapshot: ids::ProcSnapshot,
@@ -116,6 +121,8 @@ impl Ptracer {
             scheduler,
             ids,
             jobs: jobs::Jobs::default(),
+            timerfds: timerfds::Timerfds::default(),
+            host: SharedHost::default(),
             lock_waiters: Vec::new(),
             proc_snapshot: ids::ProcSnapshot::default(),
             awaits_own_sigcont: true,

@@ -25,11 +25,6 @@ const FIOGETOWN: i32 = 0x8903;
 const SIOCGPGRP: i32 = 0x8904;
 const SEMCTL_GETPID: i32 = 11;
 
-/// Excludes fstat(3), which passes an empty path.
-const fn has_path(flags_index: u8) -> Condition {
-    HasBits(flags_index, libc::AT_EMPTY_PATH, 0)
-}
-
 /// The calls that are trapped because of ids. An id of 0 means the caller, and needs no stop. A path may lead into /proc.
 #[rustfmt::skip]
 pub(in super::super) const ID_TRAPS: &[(i64, Condition)] = &[
@@ -57,8 +52,8 @@ pub(in super::super) const ID_TRAPS: &[(i64, Condition)] = &[
     (libc::SYS_getsockopt, Equals(2, libc::SO_PEERCRED)), (libc::SYS_semctl, Equals(2, SEMCTL_GETPID)),
     (libc::SYS_shmctl, Equals(1, libc::IPC_STAT)), (libc::SYS_msgctl, Equals(1, libc::IPC_STAT)),
     (libc::SYS_open, Always), (libc::SYS_openat, Always), (libc::SYS_openat2, Always),
-    (libc::SYS_stat, Always), (libc::SYS_lstat, Always), (libc::SYS_newfstatat, has_path(3)),
-    (libc::SYS_statx, has_path(2)), (libc::SYS_access, Always), (libc::SYS_faccessat, Always),
+    (libc::SYS_stat, Always), (libc::SYS_lstat, Always), (libc::SYS_newfstatat, Always),
+    (libc::SYS_statx, Always), (libc::SYS_access, Always), (libc::SYS_faccessat, Always),
     (libc::SYS_faccessat2, Always), (libc::SYS_readlink, Always), (libc::SYS_readlinkat, Always),
     (libc::SYS_chdir, Always), (libc::SYS_execve, Always), (libc::SYS_execveat, Always),
     (libc::SYS_getdents64, Always),

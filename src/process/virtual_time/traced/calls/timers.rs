@@ -3,20 +3,16 @@
 use nix::libc;
 
 use super::Syscall;
-use crate::process::virtual_time::traced::alarms::{KernelTimer, TimerCall};
-use crate::process::virtual_time::traced::time::ClockKind;
+use crate::process::virtual_time::traced::alarms::{KernelTimer, TimerCall, Timerfd};
+use crate::process::virtual_time::traced::time::{ClockKind, MAX_CLOCK_ID};
 
 impl Syscall {
-    /// Decodes a timer system call. Returns `None` for any other call.
+    /// Decodes a call on an interval timer or a POSIX timer. Returns `None` for any other call.
     pub(in super::super) fn to_timer_call(self) -> Option<TimerCall> {
         /// The highest timer id that setitimer(2) accepts.
         const ITIMER_PROF: u64 = 2;
-        const TIMER_ABSTIME: u64 = 1;
-        let [arg0, arg1, arg2, arg3, ..] = self.arguments;
+        let [arg0, arg1, arg2, ..] = self.arguments;
         let id = arg0 as i32;
-        let is_absolute = arg1 & TIMER_ABSTIME != 0;
-        let set =
-            |timer| TimerCall::Set { timer, is_absolute, new_spec: arg2, old_spec: arg3, unit_nanos: 1 };
         let get = |timer, unit_nanos| TimerCall::Get { timer, address: arg1, unit_nanos };
         Some(match self.number {
             libc::SYS_alarm => TimerCall::Alarm(u64::from(arg0 as u32)),
@@ -25,17 +21,32 @@ impl Syscall {
                 TimerCall::Set { timer, is_absolute: false, new_spec: arg1, old_spec: arg2, unit_nanos }
             }
             libc::SYS_getitimer if arg0 <= ITIMER_PROF => get(KernelTimer::Itimer(arg0), 1_000),
-            libc::SYS_timer_create => {
+            libc::SYS_timer_create if id <= MAX_CLOCK_ID => {
                 TimerCall::Create { clock: ClockKind::from_id(arg0), event: arg1, id: arg2 }
             }
-            libc::SYS_timer_settime => set(KernelTimer::Posix(id)),
+            libc::SYS_timer_settime => self.to_set_call(KernelTimer::Posix(id))?,
             libc::SYS_timer_gettime => get(KernelTimer::Posix(id), 1),
             libc::SYS_timer_getoverrun => TimerCall::GetOverrun(id),
             libc::SYS_timer_delete => TimerCall::Delete(id),
-            libc::SYS_timerfd_settime => set(KernelTimer::File(id)),
-            libc::SYS_timerfd_gettime => get(KernelTimer::File(id), 1),
             _ => return None,
         })
+    }
+
+    /// Decodes timerfd_settime(2) or timerfd_gettime(2) on this file. Returns `None` if the kernel would refuse the arguments.
+    pub(in super::super) fn to_timerfd_call(self, timerfd: Timerfd) -> Option<TimerCall> {
+        const KNOWN_FLAGS: i32 = libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET;
+        let timer = KernelTimer::File(timerfd);
+        if self.number == libc::SYS_timerfd_gettime {
+            return Some(TimerCall::Get { timer, address: self.arguments[1], unit_nanos: 1 });
+        }
+        self.to_set_call(timer).filter(|_| self.arguments[1] as i32 & !KNOWN_FLAGS == 0)
+    }
+
+    /// Decodes timer_settime(2) or timerfd_settime(2), unless the new setting is missing.
+    fn to_set_call(self, timer: KernelTimer) -> Option<TimerCall> {
+        let [_, flags, new_spec, old_spec, ..] = self.arguments;
+        let is_absolute = flags as i32 & libc::TIMER_ABSTIME != 0;
+        (new_spec != 0).then_some(TimerCall::Set { timer, is_absolute, new_spec, old_spec, unit_nanos: 1 })
     }
 
     /// Builds an ioctl(2) that makes a timerfd expire. `ticks_address` points to the expiration count that the program will read.
@@ -47,10 +58,5 @@ impl Syscall {
     /// Builds a call that sets a timerfd. `spec_address` is the address of a `struct itimerspec`.
     pub(in super::super) fn set_timerfd(fd: i32, spec_address: u64) -> Syscall {
         Syscall::new(libc::SYS_timerfd_settime, &[fd as u64, 0, spec_address])
-    }
-
-    /// Returns a copy of this timerfd_settime(2) call that only disarms the timer. `zeros_address` is an address of 32 zero bytes.
-    pub(in super::super) fn to_disarm_call(self, zeros_address: u64) -> Syscall {
-        self.with_argument(2, zeros_address).with_argument(3, 0)
     }
 }

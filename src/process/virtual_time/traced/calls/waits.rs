@@ -6,7 +6,7 @@ use nix::libc;
 use rustix::event::PollFlags;
 
 use super::super::memory::Memory;
-use super::super::time::NANOS_PER_SECOND;
+use super::super::time::MAX_CLOCK_ID;
 use super::Syscall;
 
 /// Maximum number of descriptors in a poll(2) or select(2) call that are decoded. Copying more costs more than a retry of the call.
@@ -171,10 +171,18 @@ impl Syscall {
 
     /// Returns whether the kernel accepts the call's timeout, if it has one.
     pub(in super::super) fn has_valid_timeout(&self, memory: &Memory) -> bool {
-        let Some((address, unit_nanos)) = self.timeout_address() else { return true };
-        let is_valid =
-            |words: Vec<u64>| words[0].cast_signed() >= 0 && words[1] < NANOS_PER_SECOND / unit_nanos;
-        memory.read_words(address, 2).is_ok_and(is_valid)
+        self.timeout_error(memory).is_none()
+    }
+
+    /// Returns the errno with which the kernel refuses the call's timeout.
+    pub(in super::super) fn timeout_error(&self, memory: &Memory) -> Option<i32> {
+        if self.number == libc::SYS_clock_nanosleep && self.arguments[0] as i32 > MAX_CLOCK_ID {
+            return Some(libc::EINVAL);
+        }
+        let Some((address, unit_nanos)) = self.timeout_address() else {
+            return self.is_sleep().then_some(libc::EFAULT);
+        };
+        memory.read_valid_nanos(address, unit_nanos).err()
     }
 
     /// Returns the descriptors that the call closes, or `None` if it is not a call that closes any.

@@ -5,6 +5,7 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use super::super::host::changed_at;
 use crate::base::hash::{IndexMap, IndexSet};
 
 /// Time after a change of a file within which another change may leave the file's times as they are. It exceeds a tick of the kernel.
@@ -34,16 +35,18 @@ enum Finding {
     Stream,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct ReadFiles {
     findings: IndexMap<(PathBuf, Access), Finding>,
     /// Files that keep changing. A template stops before it looks at one.
     unstable_paths: IndexSet<PathBuf>,
+    /// A file that is newer than this may come from a run, and has virtual times there. A template stops before it, too.
+    first_run_at: SystemTime,
 }
 
 impl ReadFiles {
-    pub(super) fn new(unstable_paths: IndexSet<PathBuf>) -> ReadFiles {
-        ReadFiles { findings: IndexMap::default(), unstable_paths }
+    pub(super) fn new(unstable_paths: IndexSet<PathBuf>, first_run_at: SystemTime) -> ReadFiles {
+        ReadFiles { findings: IndexMap::default(), unstable_paths, first_run_at }
     }
 
     /// Records the state of a file before the template looks at it. Returns `None` if the template must not do so.
@@ -55,7 +58,7 @@ impl ReadFiles {
             return (!path.iter().any(|name| name == "net")).then_some(());
         }
         let finding = look_at(&path, access);
-        if finding == Finding::Stream || self.unstable_paths.contains(&path) {
+        if finding == Finding::Stream || self.unstable_paths.contains(&path) || self.is_new(&path) {
             return None;
         }
         if let Finding::File { changed_at: Some(changed_at), .. } = finding
@@ -65,6 +68,12 @@ impl ReadFiles {
         }
         self.findings.entry((path, access)).or_insert(finding);
         Some(())
+    }
+
+    fn is_new(&self, path: &Path) -> bool {
+        let Ok(metadata) = std::fs::metadata(path) else { return false };
+        let time = if metadata.is_file() { Some(changed_at(&metadata)) } else { metadata.created().ok() };
+        time.is_some_and(|time| time >= self.first_run_at)
     }
 
     /// Returns the files that have changed since the template looked at them.
@@ -83,8 +92,7 @@ fn look_at(path: &Path, access: Access) -> Finding {
     if metadata.file_type().is_fifo() || metadata.file_type().is_socket() {
         return Finding::Stream;
     }
-    let since_epoch = Duration::new(metadata.ctime().max(0).cast_unsigned(), metadata.ctime_nsec() as u32);
     let has_content = metadata.is_file() || (metadata.is_dir() && access == Access::Content);
-    let changed_at = has_content.then(|| SystemTime::UNIX_EPOCH + since_epoch);
+    let changed_at = has_content.then(|| changed_at(&metadata));
     Finding::File { inode: metadata.ino(), mode: metadata.mode(), changed_at }
 }

@@ -1,23 +1,49 @@
 //! The passing of virtual time: timers of processes expire, and waits of threads end.
 
-use std::time::Duration;
-
 use super::super::alarms::{Expiry, KernelTimer};
-use super::super::calls::Syscall;
-use super::super::environment::read_fdinfo;
-use super::super::scheduler::{Action, WaitKind};
+use super::super::calls::{Syscall, SyscallTimeout};
+use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
 use super::super::signals::Recipient;
 use super::super::sockets::SocketTable;
+use super::super::time::ClockKind;
 use super::Ptracer;
 
-/// Real time to wait for the kernel to fire a timerfd that was set to 1 ns.
-const KERNEL_TIMER_DELAY: Duration = Duration::from_millis(1);
-
 impl Ptracer {
-    /// Advances the clocks of all processes. The clocks never go back, even if a fault has set the node's clock back.
+    /// Advances the clocks of all processes. They never go back.
     pub(in super::super) fn advance_to(&mut self, now: u64) {
         self.scheduler.now = self.scheduler.now.max(now);
         self.processes.values_mut().for_each(|process| process.advance_to(now));
+        self.update_file_time();
+    }
+
+    /// Gives the files that change from now on the time of the node's wall clock.
+    pub(in super::super) fn update_file_time(&self) {
+        if let Some(process) = self.processes.get(&self.root_pid) {
+            self.host.lock().files.set_time(process.clock.read_at(ClockKind::Wall, self.scheduler.now));
+        }
+    }
+
+    /// Lets the wall clock jump, so that it is this far ahead of the monotonic clock. Waits until a wall time move with it.
+    pub(in super::super) fn set_wall_offset(&mut self, nanos: i64) {
+        let Some(previous) = self.processes.get(&self.root_pid).map(|root| root.clock.wall_offset_nanos())
+        else {
+            return;
+        };
+        if previous == Some(nanos) {
+            return;
+        }
+        for process in self.processes.values_mut() {
+            // This fails only if the process has ended.
+            _ = process.clock.set_wall_offset(&process.memory, nanos);
+        }
+        let awaits_wall_time = |thread: &Thread| {
+            let timeout =
+                thread.pending.map(|pending| pending.call.timeout(&self.processes[&thread.pid].memory));
+            matches!(timeout, Some(SyscallTimeout::At(ClockKind::Wall, _)))
+        };
+        for id in self.scheduler.find_threads(awaits_wall_time) {
+            self.scheduler.move_deadline(id, previous.unwrap_or(0).saturating_sub(nanos));
+        }
     }
 
     /// Resets virtual time to 0 without setting the program's clocks back.
@@ -27,7 +53,7 @@ impl Ptracer {
     pub(in super::super) fn reset_time(&mut self) {
         const GRANULARITY_NANOS: u64 = 100_000_000;
         self.advance_to((self.scheduler.now + 1).next_multiple_of(GRANULARITY_NANOS));
-        self.processes.values_mut().for_each(|process| process.rebase(self.scheduler.now));
+        self.processes.values_mut().for_each(|process| process.clock.rebase(self.scheduler.now));
         self.scheduler.reset_time();
         self.sockets.iter_mut().for_each(SocketTable::reset_time);
     }
@@ -43,7 +69,7 @@ impl Ptracer {
     /// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`. The process index breaks ties.
     fn first_timer(&self) -> Option<(u64, u64, i32, KernelTimer)> {
         let timers = self.processes.values().filter_map(|process| {
-            let (deadline, timer) = process.timers.first_deadline()?;
+            let (deadline, timer) = process.timers.first_deadline(&process.clock)?;
             Some((deadline, process.process_index, process.pid, timer))
         });
         timers.min()
@@ -64,35 +90,27 @@ impl Ptracer {
     /// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.
     fn fire_timer(&mut self, pid: i32, timer: KernelTimer) {
         let Some(process) = self.processes.get_mut(&pid) else { return };
-        let expiry = process.timers.expire(timer);
-        // Any thread of the process can run the injected call, except one that waits in vfork(2) or is exiting.
-        let threads = self.scheduler.find_threads(|thread| {
-            thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
-        });
-        let Some(&id) = threads.first() else { return };
-        // Errors of the injected system calls mean that the thread has ended or the file is closed.
-        match expiry {
+        match process.timers.expire(timer, &process.clock) {
             Expiry::Nothing => {}
             Expiry::Signal { signal, recipient, info } => {
+                let Some(id) = self.find_thread_for_injection(pid) else { return };
                 let recipient = match recipient {
                     Recipient::Process => recipient,
                     Recipient::Thread(virtual_id) => Recipient::Thread(self.ids.to_real(virtual_id)),
                 };
+                // This fails only if the thread has ended.
                 _ = self.inject(id, &info, &|info| Syscall::queue_signal(pid, recipient, signal, info));
                 self.may_have_signals = true;
             }
-            Expiry::File(fd) => {
-                let ticks = (read_fdinfo(pid, fd, "ticks:", 10) + 1).to_le_bytes();
-                if self.inject(id, &ticks, &|ticks| Syscall::expire_timerfd(fd, ticks)).is_err() {
-                    // Kernels without CONFIG_CHECKPOINT_RESTORE refuse this call. Let the timer expire in real time instead.
-                    // An `itimerspec`: no interval, and a first expiry after 0 s and 1 ns.
-                    let one_nanosecond = [0, 0, 0, 1].map(u64::to_le_bytes).concat();
-                    if self.inject(id, &one_nanosecond, &|time| Syscall::set_timerfd(fd, time)).is_ok() {
-                        std::thread::sleep(KERNEL_TIMER_DELAY);
-                    }
-                }
-            }
+            Expiry::File(timerfd, count) => self.expire_timerfd(timerfd, count),
         }
         self.scheduler.retry_blocked();
+    }
+
+    /// Returns a thread of a process that can run an injected call: any that does not wait in vfork(2) and is not exiting.
+    pub(super) fn find_thread_for_injection(&self, pid: i32) -> Option<ThreadId> {
+        let is_usable =
+            |thread: &Thread| thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)));
+        self.scheduler.find_threads(is_usable).first().copied()
     }
 }

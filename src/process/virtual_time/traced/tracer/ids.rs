@@ -8,10 +8,12 @@ use nix::libc::{self, EFAULT, EINVAL};
 
 use super::super::calls::{IdInput, IdKind, IdOutput, PathArgument, SIGNAL_CALLS, Syscall, find_credentials};
 use super::super::ids::NO_SUCH_ID;
+use super::super::machine::Times;
 use super::super::proc_files::{ProcFile, ThreadState, count_whole_entries, to_real_path};
 use super::super::scheduler::{Action, ThreadId};
 use super::super::signals::SignalInfo;
 use super::super::sockets::duplicate_file;
+use super::super::time::ClockKind;
 use super::super::tracee::is_at_entry;
 use super::Ptracer;
 
@@ -269,7 +271,16 @@ impl Ptracer {
                 _ if real_id == thread.tracee.0 => Some(ThreadState::Running),
                 _ => Some(ThreadState::Sleeping),
             };
-            let content = kind.read(path, &self.ids, state_of)?;
+            let reader = &self.processes[&thread.pid];
+            let described =
+                if let ProcFile::Stat(thread) = kind { self.ids.process_of(thread) } else { None };
+            let described = described.and_then(|pid| self.processes.get(&pid));
+            let times = Times {
+                start_date: reader.incarnation.start_date,
+                uptime_nanos: reader.clock.read(ClockKind::Monotonic),
+                cpu_nanos: described.map_or(0, |process| process.clock.read(ClockKind::Cpu)),
+            };
+            let content = kind.read(path, &self.ids, times, state_of)?;
             self.proc_snapshot = ProcSnapshot { path: path.to_owned(), content };
         }
         let memory = &self.processes[&thread.pid].memory;

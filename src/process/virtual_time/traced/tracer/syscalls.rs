@@ -2,13 +2,13 @@
 
 use nix::libc::{self, EAGAIN, EFAULT};
 
-use super::super::alarms::TimerCallResult;
 use super::super::calls::{Syscall, SyscallTimeout};
 use super::super::futex::{Futex, Futex2Op, FutexOp, MATCH_ANY};
 use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::Ptracer;
 use crate::process::virtual_time::caveat::Caveat;
+use crate::process::virtual_time::gap::Gap;
 
 /// Number of trapped system calls after which other threads get a turn.
 const MAX_CALLS_IN_TURN: u32 = 1_000;
@@ -36,6 +36,9 @@ impl Ptracer {
         if let Some(action) = self.handle_descriptor_call(id, &call) {
             return action;
         }
+        if let Some(name) = call.gap_name() {
+            self.add_gap(Gap::Named(name));
+        }
         if let Some((futex, operation)) = FutexOp::decode(pid, &call) {
             return self.handle_futex(id, call, futex, operation);
         }
@@ -48,12 +51,14 @@ impl Ptracer {
             return action;
         }
         if call.is_sleep() {
-            // A sleep has no deadline only if its duration cannot be read from the program's memory.
-            let has_deadline = self.begin_call(id, call).deadline.is_some();
-            if !has_deadline {
-                return return_errno(EFAULT);
+            if let Some(errno) = call.timeout_error(&self.environment(id).memory) {
+                return return_errno(errno);
             }
+            self.begin_call(id, call);
             return self.scheduler.wait_in_call(id, WaitKind::Parked);
+        }
+        if !is_retry && let Some(action) = self.handle_host_call(id, call) {
+            return action;
         }
         if let Some(action) = self.handle_socket_call(id, call).or_else(|| self.handle_id_call(id, call)) {
             return action;
@@ -94,17 +99,13 @@ impl Ptracer {
 
     /// Answers a call that concerns the time, timers or random numbers.
     fn emulate_environment_call(&mut self, id: ThreadId, call: &Syscall) -> Action {
+        if let Some(action) = self.handle_timerfd_call(id, call) {
+            return action;
+        }
         let tracee = self.scheduler.thread(id).tracee;
         let environment = self.environment(id);
-        match environment.emulate_timer_call(call) {
-            Some(TimerCallResult::Returns(result)) => return Action::Return(result),
-            Some(TimerCallResult::DisarmTimerfd) => {
-                return match self.inject(id, &[0; 32], &|zeros_address| call.to_disarm_call(zeros_address)) {
-                    Ok(result) => Action::Return(result),
-                    Err(error) => return_errno(error.raw_os_error().unwrap_or(EFAULT)),
-                };
-            }
-            None => {}
+        if let Some(result) = environment.emulate_timer_call(call) {
+            return Action::Return(result);
         }
         let Some(result) = environment.emulate(call) else { return Action::Continue };
         // A thread that spins on the clock sleeps until the node's time has caught up with the process's clock.
@@ -113,7 +114,7 @@ impl Ptracer {
         self.scheduler.wait(id, WaitKind::Throttled, Some(deadline))
     }
 
-    /// Emulates a read of /dev/urandom, /dev/random or a file of /proc with ids. Returns `None` for other files. Records a caveat for other random sources.
+    /// Emulates a read of /dev/urandom, /dev/random or a file of /proc with ids or measurements. Returns `None` for other files. Records a caveat for other random sources.
     fn read_special_file(&mut self, id: ThreadId, call: &Syscall) -> Option<Action> {
         let environment = self.environment(id);
         match environment.file_name(call.arguments[0])?.as_str() {
@@ -137,6 +138,11 @@ impl Ptracer {
     /// Emulates a futex operation on the scheduler's wait queues.
     fn handle_futex(&mut self, id: ThreadId, call: Syscall, futex: Futex, operation: FutexOp) -> Action {
         let memory = &self.environment(id).memory;
+        if matches!(operation, FutexOp::Wait { .. })
+            && let Some(errno) = call.timeout_error(memory)
+        {
+            return return_errno(errno);
+        }
         let woken_count = match operation {
             FutexOp::Wait { value, .. } | FutexOp::Requeue { expected: Some(value), .. }
                 if memory.read_u32(futex.address) != Some(value) =>
@@ -172,6 +178,9 @@ impl Ptracer {
 
     /// Emulates futex_waitv(2).
     fn wait_at_futexes(&mut self, id: ThreadId, call: Syscall, futexes: &[(Futex, u32)]) -> Action {
+        if let Some(errno) = call.timeout_error(&self.environment(id).memory) {
+            return return_errno(errno);
+        }
         for (futex, value) in futexes {
             match self.environment(id).memory.read_u32(futex.address) {
                 None => return return_errno(EFAULT),

@@ -1,0 +1,113 @@
+//! The date and time of day at which the clocks of external programs begin. Dates are in UTC, without leap seconds, as in POSIX.
+
+use std::borrow::Cow;
+use std::fmt;
+use std::ops::Range;
+use std::str::FromStr;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+
+const SECONDS_PER_DAY: u64 = 86_400;
+
+/// The years of a date. Programs keep nanoseconds since 1970 in 63 bits, which last until 2262.
+const YEARS: Range<u64> = 1970..2200;
+
+/// An instant in whole seconds, written as "2030-05-17" or "2030-05-17T08:30:00Z".
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Date(u64);
+
+impl Date {
+    /// The date of a scenario without one: 2037-01-01.
+    pub const DEFAULT: Date = Date(2_114_380_800);
+
+    /// Returns the first midnight after this many seconds since 1970.
+    pub fn midnight_after(unix_seconds: u64) -> Date {
+        Date((unix_seconds + 1).next_multiple_of(SECONDS_PER_DAY))
+    }
+
+    /// Returns the seconds since 1970.
+    pub fn as_unix_seconds(self) -> u64 {
+        self.0
+    }
+}
+
+/// Returns each month since 1970 as its year, its number from 1, and its days counted from 1970-01-01.
+fn months() -> impl Iterator<Item = (u64, u64, Range<u64>)> {
+    let mut end = 0;
+    YEARS.flat_map(|year| (1..=12).map(move |month| (year, month))).map(move |(year, month)| {
+        let is_leap_year = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
+        let start = end;
+        end += match month {
+            2 => 28 + u64::from(is_leap_year),
+            4 | 6 | 9 | 11 => 30,
+            _ => 31,
+        };
+        (year, month, start..end)
+    })
+}
+
+fn parse_three(text: &str, separator: char) -> Option<[u64; 3]> {
+    let numbers: Option<Vec<u64>> = text.split(separator).map(|part| part.parse().ok()).collect();
+    numbers?.try_into().ok()
+}
+
+fn parse(text: &str) -> Option<Date> {
+    let (day, time) = text.split_once('T').unwrap_or((text, "0:0:0"));
+    let [year, month, day] = parse_three(day, '-')?;
+    let [hour, minute, second] = parse_three(time.strip_suffix('Z').unwrap_or(time), ':')?;
+    let (_, _, mut days) = months().find(|each| (each.0, each.1) == (year, month))?;
+    let day = days.nth(usize::try_from(day).ok()?.checked_sub(1)?)?;
+    (hour < 24 && minute < 60 && second < 60)
+        .then(|| Date(day * SECONDS_PER_DAY + hour * 3_600 + minute * 60 + second))
+}
+
+impl FromStr for Date {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Date, String> {
+        let (first, last) = (YEARS.start, YEARS.end - 1);
+        parse(text).ok_or_else(|| {
+            format!("write a date in UTC from {first} to {last}, such as 2030-05-17 or 2030-05-17T08:30:00Z")
+        })
+    }
+}
+
+impl fmt::Display for Date {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (day, seconds) = (self.0 / SECONDS_PER_DAY, self.0 % SECONDS_PER_DAY);
+        let (year, month, days) =
+            months().take_while(|(.., days)| days.start <= day).last().ok_or(fmt::Error)?;
+        write!(f, "{year}-{month:02}-{:02}", day - days.start + 1)?;
+        if seconds > 0 {
+            write!(f, "T{:02}:{:02}:{:02}Z", seconds / 3_600, seconds / 60 % 60, seconds % 60)?;
+        }
+        Ok(())
+    }
+}
+
+impl Serialize for Date {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.to_string())
+    }
+}
+
+impl<'de> Deserialize<'de> for Date {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Date, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+    }
+}
+
+impl JsonSchema for Date {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> Cow<'static, str> {
+        "Date".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": "string" })
+    }
+}
