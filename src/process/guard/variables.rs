@@ -9,14 +9,16 @@ use std::process::Command;
 use crate::base::hash::IndexMap;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
-const SESSION_VARIABLES: &str = "_ SHLVL PWD OLDPWD SHELL PS1 PS2 PS4 PROMPT_COMMAND HISTSIZE HISTFILE HISTFILESIZE HISTCONTROL MAIL \
+const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTSIZE HISTFILE HISTFILESIZE HISTCONTROL MAIL \
     MOTD_SHOWN EDITOR VISUAL PAGER LESS LESSOPEN LESSCLOSE LS_COLORS LSCOLORS ZSH STARSHIP_* ATUIN_* DIRENV_* \
-    TERM TERM_PROGRAM TERM_PROGRAM_VERSION TERM_SESSION_ID TERMCAP COLORTERM COLORFGBG COLUMNS LINES GPG_TTY TMUX TMUX_PANE STY WINDOWID \
+    TERM_PROGRAM TERM_PROGRAM_VERSION TERM_SESSION_ID TERMCAP COLORTERM COLORFGBG COLUMNS LINES GPG_TTY TMUX TMUX_PANE STY WINDOWID \
     VTE_VERSION GNOME_* KDE_* KONSOLE_* KITTY_* ALACRITTY_* WEZTERM_* GHOSTTY_* ITERM_* ZELLIJ* WT_SESSION WT_PROFILE_ID WSL_* VSCODE_* \
     DISPLAY WAYLAND_DISPLAY XAUTHORITY SESSION_MANAGER DESKTOP_SESSION DBUS_SESSION_BUS_ADDRESS XDG_SESSION_* XDG_SEAT* XDG_VTNR \
-    XDG_RUNTIME_DIR XDG_CURRENT_DESKTOP XDG_MENU_PREFIX INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID \
-    SSH_AGENT_PID SSH_AUTH_SOCK SSH_CLIENT SSH_CONNECTION SSH_TTY SUDO_COMMAND SUDO_USER SUDO_UID SUDO_GID SUDO_HOME \
-    LANGUAGE LC_*";
+    XDG_CURRENT_DESKTOP XDG_MENU_PREFIX INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID \
+    SSH_AGENT_PID SSH_AUTH_SOCK SSH_CLIENT SSH_CONNECTION SSH_TTY SUDO_COMMAND SUDO_USER SUDO_UID SUDO_GID SUDO_HOME LC_TERMINAL*";
+
+/// Variables of the session that scripts expect to exist, and the values that they always have.
+const FIXED_VARIABLES: [(&str, &str); 2] = [("SHELL", "/bin/sh"), ("TERM", "dumb")];
 
 fn describes_session(name: &OsStr) -> bool {
     SESSION_VARIABLES.split(' ').any(|pattern| match pattern.strip_suffix('*') {
@@ -35,6 +37,7 @@ pub(super) fn normalize(node: &mut Command) {
     const ALIGNMENT: usize = 1 << 16;
     let mut variables: IndexMap<OsString, OsString> =
         std::env::vars_os().filter(|(name, _)| !describes_session(name)).collect();
+    variables.extend(FIXED_VARIABLES.map(|(name, value)| (name.into(), value.into())));
     variables.extend(node.get_envs().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned()))));
     variables.swap_remove(OsStr::new(PADDING));
     // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.
