@@ -175,7 +175,7 @@ pub(super) fn explore(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
-    let protocols = &*args.run.external.apply_to(protocols)?;
+    let protocols = &*args.run.external.storing_runs_in(args.out.as_deref()).apply_to(protocols)?;
     let loaded = args.run.load(protocols)?;
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());

@@ -23,7 +23,7 @@ use crate::process::{Guard, Launch, Logs, Program, ProgramPool, StartError, Wire
 use crate::registry::Protocols;
 use crate::scenario::Date;
 
-#[derive(Default, clap::Args)]
+#[derive(Clone, Default, clap::Args)]
 #[cfg(unix)]
 pub(super) struct ExternalProgramArgs {
     /// Run this program as every node instead of the scenario's protocol. This needs --virtual. Arguments for the program come
@@ -35,15 +35,16 @@ pub(super) struct ExternalProgramArgs {
     #[arg(id = "in_virtual_time", long = "virtual", requires = "bin", help_heading = super::PROGRAM)]
     in_virtual_time: bool,
     #[command(flatten)]
-    sockets: SocketArgs,
+    sockets: MachineArgs,
     /// Arguments for --bin PROGRAM.
     #[arg(last = true, value_name = "ARGUMENTS", requires = "bin", help_heading = super::PROGRAM)]
     args: Vec<String>,
 }
 
+// The options for the simulated machine of a node. A doc comment here would become the text of a command.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 #[cfg(unix)]
-pub(super) struct SocketArgs {
+pub(super) struct MachineArgs {
     /// Send the program's UDP and TCP packets through the simulated network. Node n3 has the host name n3 and the address 10.0.3.1.
     /// This needs --virtual, on x86-64 Linux.
     #[arg(long = "sockets", requires = "in_virtual_time", help_heading = super::PROGRAM)]
@@ -52,6 +53,9 @@ pub(super) struct SocketArgs {
     /// scenario; else 2037-01-01, or with --sockets the coming midnight, so that certificates are valid). This needs --virtual.
     #[arg(long, value_name = "DATE", requires = "in_virtual_time", help_heading = super::PROGRAM)]
     start_date: Option<Date>,
+    /// Whether the runs are stored. They are continued, merged and compared on other days, so their date must not depend on the day.
+    #[arg(skip)]
+    are_runs_stored: bool,
 }
 
 /// No options: programs can only be run on Unix.
@@ -63,6 +67,10 @@ pub(super) struct ExternalProgramArgs {}
 impl ExternalProgramArgs {
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         Ok(Cow::Borrowed(protocols))
+    }
+
+    pub(super) fn storing_runs_in(&self, _folder: Option<&std::path::Path>) -> ExternalProgramArgs {
+        ExternalProgramArgs {}
     }
 
     pub(super) fn to_command_line(&self) -> Vec<OsString> {
@@ -82,6 +90,12 @@ impl ExternalProgramArgs {
         replace_protocols(protocols, program, self.sockets).map(Cow::Owned)
     }
 
+    /// Returns the options for a command that stores its runs in `folder`, if there is one.
+    pub(super) fn storing_runs_in(&self, folder: Option<&Path>) -> ExternalProgramArgs {
+        let sockets = MachineArgs { are_runs_stored: folder.is_some(), ..self.sockets };
+        ExternalProgramArgs { sockets, ..self.clone() }
+    }
+
     /// Returns the arguments that pass these options to another process.
     pub(super) fn to_command_line(&self) -> Vec<OsString> {
         let Some(path) = &self.bin else { return Vec::new() };
@@ -98,7 +112,7 @@ impl ExternalProgramArgs {
 pub(super) fn replace_protocols(
     protocols: &Protocols,
     program: Program,
-    sockets: SocketArgs,
+    sockets: MachineArgs,
 ) -> Result<Protocols, Failure> {
     let path = program.path.clone();
     let mut options = SavedProgram::new(from_os(path.as_os_str()));
@@ -108,7 +122,9 @@ pub(super) fn replace_protocols(
     let failure = |exit, reason| Failure { exit, text: format!("--virtual: {} {reason}", path.display()) };
     let choice = match sockets.start_date {
         Some(date) => Some(StartDate::Given(date)),
-        None => sockets.are_simulated.then(|| StartDate::Default(coming_midnight())),
+        None => {
+            (sockets.are_simulated && !sockets.are_runs_stored).then(|| StartDate::Default(coming_midnight()))
+        }
     };
     let probe_date = choice.map_or(Date::DEFAULT, |(StartDate::Given(date) | StartDate::Default(date))| date);
     _ = START_DATE.set(choice);

@@ -15,6 +15,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
         &[" at line ", "key must be", "unknown field `type`", "a sequence", "a map", "struct "],
     ),
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
+    ("names that Linux gives to open files", &["socket:"]),
     ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby"]),
     ("grammar and layout of a text that is only shown", &["links", "messages", " under ", "large"]),
 ];

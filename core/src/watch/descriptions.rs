@@ -15,7 +15,7 @@ use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
-    if packet_kind(&body).is_some() {
+    if is_packet(&body) {
         // For a socket packet, show only the data: the decoded content, or else the raw text.
         fields.retain(|(key, _)| key == "content" || key == "text");
         fields.truncate(1);
@@ -30,27 +30,9 @@ pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> Strin
     truncate_chars(&printable(&text), max_chars).into_owned()
 }
 
-/// The kind of a packet on a simulated socket, by how much can be known about the values in it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum PacketKind {
-    /// A TCP control packet: acknowledgement, accept or close.
-    TcpControl,
-    /// A packet without data, or with data in an unknown encoding.
-    Opaque,
-    /// A packet whose data was decoded, so the values in it are known.
-    Decoded,
-}
-
-/// Classifies a socket packet by its JSON body. Returns `None` for other messages.
-pub(super) fn packet_kind(body: &str) -> Option<PacketKind> {
-    let fields: Fields<'_> = serde_json::from_str(body).ok()?;
-    fields.get("packet_header")?;
-    // The part of the type before its colon names the kind of packet.
-    Some(match fields.get("type")?.get().trim_matches('"').split_once(':')?.0 {
-        "tcp_ack" | "tcp_keepalive" | "tcp_accept" | "tcp_close" => PacketKind::TcpControl,
-        _ if fields.contains_key("content") => PacketKind::Decoded,
-        _ => PacketKind::Opaque,
-    })
+/// Returns whether a JSON body is that of a packet on a simulated socket.
+fn is_packet(body: &str) -> bool {
+    serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| fields.contains_key("packet_header"))
 }
 
 /// Returns a payload's type, or "message" if it has none.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::cli::Failure;
-use crate::cli::program::{SocketArgs, check_program, replace_protocols};
+use crate::cli::program::{MachineArgs, check_program, replace_protocols};
 use crate::process::{Guard, Logs, Program, Wire};
 use crate::registry::Protocols;
 
@@ -21,7 +21,7 @@ pub(super) struct Bin {
     #[arg(id = "in_virtual_time", long = "virtual", requires = "bin", help_heading = crate::cli::PROGRAM)]
     in_virtual_time: bool,
     #[command(flatten)]
-    sockets: SocketArgs,
+    sockets: MachineArgs,
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
