@@ -2,11 +2,7 @@
 //!
 //! `cargo bench --bench stops [tiny] [ROW...]`. With `tiny`, each test is short and runs once, which only shows that the benchmark works.
 //! A row is skipped if its programs are not installed. It needs Linux on x86-64.
-#![expect(
-    clippy::print_stdout,
-    clippy::disallowed_methods,
-    reason = "a benchmark runs programs and prints a table"
-)]
+#![expect(clippy::print_stdout, reason = "a benchmark runs programs and prints a table")]
 
 use std::error::Error;
 use std::path::Path;

@@ -378,7 +378,7 @@ impl ProgramPool {
         if let (SteppedProcess::Lockstep(process), Some(StepMode::Lockstep { can_reset })) =
             (process, self.mode.get())
         {
-            self.return_to_pool(process, *can_reset);
+            self.return_to_pool(*process, *can_reset);
         }
     }
 

@@ -264,7 +264,7 @@ impl ProgramRunState {
         let StepMode::Traced { launch, fork_server, .. } = self.pool.mode(&self.members)? else {
             let mut lockstep = self.pool.acquire_lockstep()?;
             lockstep.process.stderr_log.assign_to(log);
-            return Ok(SteppedProcess::Lockstep(lockstep));
+            return Ok(SteppedProcess::Lockstep(Box::new(lockstep)));
         };
         let fork = fork_server.as_ref().filter(|_| self.may_fork).and_then(|server| server.fork(incarnation));
         let mut traced_process =

@@ -49,7 +49,7 @@ const MEMORY_CHECK_PERIOD: u32 = 64;
 #[derive(Debug)]
 pub(in crate::process) enum SteppedProcess {
     /// The program speaks the lockstep protocol.
-    Lockstep(Lockstep),
+    Lockstep(Box<Lockstep>),
     /// The program is traced.
     Traced(Box<TracedProcess>),
 }

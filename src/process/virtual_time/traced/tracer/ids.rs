@@ -69,7 +69,7 @@ impl Ptracer {
         if let Some(action) = self.interrupt_lock_wait(id, &call) {
             return action;
         }
-        let real = self.to_real_call(id, &call);
+        let real = self.translate_call(id, &call);
         self.attempt_in_place_of(id, &call, &real)
     }
 
@@ -120,7 +120,7 @@ impl Ptracer {
     }
 
     /// Returns a call with real ids in its arguments. Ids that the call takes from memory are replaced there.
-    fn to_real_call(&mut self, id: ThreadId, call: &Syscall) -> RealCall {
+    fn translate_call(&mut self, id: ThreadId, call: &Syscall) -> RealCall {
         let memory = &self.processes[&self.scheduler.threads[&id].pid].memory;
         let mut real = RealCall { call: *call, replaced_words: Vec::new() };
         for input in call.id_inputs(memory) {
@@ -145,9 +145,9 @@ impl Ptracer {
         real
     }
 
-    /// Like `to_real_call`, for a call whose ids are all in its arguments.
+    /// Like `translate_call`, for a call whose ids are all in its arguments.
     pub(super) fn with_real_ids(&mut self, id: ThreadId, call: &Syscall) -> Syscall {
-        self.to_real_call(id, call).call
+        self.translate_call(id, call).call
     }
 
     fn to_real_id(&self, id: i32, kind: IdKind) -> i32 {
