@@ -77,6 +77,11 @@ fn python_starts_signals_and_awaits_children() {
 }
 
 #[test]
+fn a_file_is_the_same_under_all_its_names() {
+    assert_like_linux("file_names.py", WITH_AND_WITHOUT_SOCKETS);
+}
+
+#[test]
 fn tcp_connects_closes_and_resets() {
     for on_purpose in assert_like_linux("tcp.py", &["--sockets"]) {
         assert_eq!(on_purpose, ["unconnected ['OUT'] 1", "data after SHUT_RD b''"]);

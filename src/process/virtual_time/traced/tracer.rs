@@ -65,8 +65,7 @@ pub(super) struct Ptracer {
     awaits_own_sigcont: bool,
     /// The thread whose turn it is.
     current_turn: Option<(ThreadId, Action)>,
-    /// Number of system calls since the last switch between threads.
-    calls_in_turn: u32,
+    calls_in_turn: syscalls::CallCounts,
     /// CPU time of the current thread when the watchdog first found it computing.
     compute_started_at: Option<Duration>,
     /// Whether a signal may be pending for a waiting thread.
@@ -127,7 +126,7 @@ impl Ptracer {
             proc_snapshot: ids::ProcSnapshot::default(),
             awaits_own_sigcont: true,
             current_turn: None,
-            calls_in_turn: 0,
+            calls_in_turn: syscalls::CallCounts::default(),
             compute_started_at: None,
             may_have_signals: false,
             watch_limits: readiness::WatchLimits::default(),
@@ -184,7 +183,7 @@ impl Ptracer {
 
     /// Picks the next thread to run, with its action. Returns `None` if no thread can continue.
     fn next_turn(&mut self) -> Option<(ThreadId, Action)> {
-        (self.calls_in_turn, self.compute_started_at) = (0, None);
+        (self.calls_in_turn, self.compute_started_at) = (syscalls::CallCounts::default(), None);
         self.stops_at_progress = self.watchdog.wait_count;
         self.note_signals();
         if self.may_have_signals && !self.scheduler.has_ready() {

@@ -60,6 +60,7 @@ pub(in super::super) enum HostCall {
         flags: i32,
     },
     MakeFolder(FileName),
+    ListFolder(FileName, u64),
     SetTimes {
         file: FileName,
         accessed: NewTime,
@@ -117,6 +118,7 @@ impl Syscall {
             libc::SYS_creat => open(plain(0), libc::O_CREAT | libc::O_WRONLY | libc::O_TRUNC)?,
             libc::SYS_openat => open(at(0), arg2 as i32)?,
             libc::SYS_openat2 => open(at(0), memory.read_u32(arg2)?.cast_signed())?,
+            libc::SYS_getdents64 => HostCall::ListFolder(name(arg0 as i32, 0, 0), arg1),
             libc::SYS_mkdir => HostCall::MakeFolder(plain(0)),
             libc::SYS_mkdirat => HostCall::MakeFolder(at(0)),
             libc::SYS_utime | libc::SYS_utimes => set_times(plain(0), arg1),

@@ -23,6 +23,9 @@ const FIOSETOWN: i32 = 0x8901;
 const SIOCSPGRP: i32 = 0x8902;
 const FIOGETOWN: i32 = 0x8903;
 const SIOCGPGRP: i32 = 0x8904;
+const TIOCGPGRP: i32 = 0x540f;
+const TIOCSPGRP: i32 = 0x5410;
+const TIOCGSID: i32 = 0x5429;
 const SEMCTL_GETPID: i32 = 11;
 
 /// The calls that are trapped because of ids. An id of 0 means the caller, and needs no stop. A path may lead into /proc.
@@ -49,6 +52,8 @@ pub(in super::super) const ID_TRAPS: &[(i64, Condition)] = &[
     (libc::SYS_fcntl, Equals(1, libc::F_GETLK)), (libc::SYS_fcntl, Equals(1, libc::F_OFD_GETLK)),
     (libc::SYS_ioctl, Equals(1, FIOSETOWN)), (libc::SYS_ioctl, Equals(1, SIOCSPGRP)),
     (libc::SYS_ioctl, Equals(1, FIOGETOWN)), (libc::SYS_ioctl, Equals(1, SIOCGPGRP)),
+    (libc::SYS_ioctl, Equals(1, TIOCGPGRP)), (libc::SYS_ioctl, Equals(1, TIOCSPGRP)),
+    (libc::SYS_ioctl, Equals(1, TIOCGSID)),
     (libc::SYS_getsockopt, Equals(2, libc::SO_PEERCRED)), (libc::SYS_semctl, Equals(2, SEMCTL_GETPID)),
     (libc::SYS_shmctl, Equals(1, libc::IPC_STAT)), (libc::SYS_msgctl, Equals(1, libc::IPC_STAT)),
     (libc::SYS_open, Always), (libc::SYS_openat, Always), (libc::SYS_openat2, Always),
@@ -56,7 +61,8 @@ pub(in super::super) const ID_TRAPS: &[(i64, Condition)] = &[
     (libc::SYS_statx, Always), (libc::SYS_access, Always), (libc::SYS_faccessat, Always),
     (libc::SYS_faccessat2, Always), (libc::SYS_readlink, Always), (libc::SYS_readlinkat, Always),
     (libc::SYS_chdir, Always), (libc::SYS_execve, Always), (libc::SYS_execveat, Always),
-    (libc::SYS_getdents64, Always),
+    (libc::SYS_getdents64, Always), (libc::SYS_getxattr, Always), (libc::SYS_lgetxattr, Always),
+    (libc::SYS_listxattr, Always), (libc::SYS_llistxattr, Always),
 ];
 
 impl Condition {
@@ -172,6 +178,7 @@ impl Syscall {
                 vec![Word(address2.wrapping_add(4), kind)]
             }
             (libc::SYS_ioctl, _, FIOSETOWN | SIOCSPGRP) => vec![Word(address2, Signed)],
+            (libc::SYS_ioctl, _, TIOCSPGRP) => vec![Word(address2, Group)],
             (libc::SYS_sendmsg, ..) => {
                 find_credentials(memory, address1).map(|address| Word(address, Task)).into_iter().collect()
             }
@@ -199,7 +206,7 @@ impl Syscall {
             (libc::SYS_rt_sigtimedwait, ..) => vec![SignalInfo(address1)],
             (libc::SYS_fcntl, F_GETOWN_EX, _) => words_at(&[4]),
             (libc::SYS_fcntl, libc::F_GETLK | libc::F_OFD_GETLK, _) => vec![Lock(address2)],
-            (libc::SYS_ioctl, FIOGETOWN | SIOCGPGRP, _) => vec![Word(address2)],
+            (libc::SYS_ioctl, FIOGETOWN | SIOCGPGRP | TIOCGPGRP | TIOCGSID, _) => vec![Word(address2)],
             (libc::SYS_getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => vec![Word(address3)],
             // The creator and the last user in `struct shmid_ds`; the last sender and receiver in `struct msqid_ds`.
             (libc::SYS_shmctl, libc::IPC_STAT, _) => words_at(&[80, 84]),
@@ -217,6 +224,10 @@ impl Syscall {
             | libc::SYS_lstat
             | libc::SYS_access
             | libc::SYS_readlink
+            | libc::SYS_getxattr
+            | libc::SYS_lgetxattr
+            | libc::SYS_listxattr
+            | libc::SYS_llistxattr
             | libc::SYS_chdir
             | libc::SYS_execve => Some(PathArgument { index: 0, folder: libc::AT_FDCWD }),
             libc::SYS_openat

@@ -186,6 +186,31 @@ impl Files {
         has_changed.then(|| *self.watch(path, metadata, Origin::Existing))
     }
 
+    pub(in super::super) fn has_created_files(&self) -> bool {
+        self.created_count > 0
+    }
+
+    /// Replaces the inode numbers of new files in the entries that getdents64(2) has returned for a folder.
+    pub(in super::super) fn translate_entries(
+        &mut self,
+        folder: &Metadata,
+        mut entries: &mut [u8],
+    ) -> Option<()> {
+        self.read_changes();
+        while !entries.is_empty() {
+            // A `struct linux_dirent64` begins with the inode, and has its length at byte 16.
+            let length = u16::from_le_bytes(*entries.get(16..)?.first_chunk()?);
+            let (entry, rest) = std::mem::take(&mut entries).split_at_mut_checked(length.into())?;
+            let inode: &mut [u8; 8] = entry.first_chunk_mut()?;
+            let file = FileId { device: folder.dev(), inode: u64::from_le_bytes(*inode) };
+            if let Some(virtual_inode) = self.records.get(&file).and_then(|record| record.inode) {
+                *inode = virtual_inode.to_le_bytes();
+            }
+            entries = rest;
+        }
+        Some(())
+    }
+
     /// Returns whether this is a file, folder or link of an ordinary file system.
     pub(in super::super) fn is_stored(path: &Path, metadata: &Metadata) -> bool {
         let place = if metadata.is_symlink() { path.parent().unwrap_or(path) } else { path };

@@ -14,6 +14,7 @@ use super::super::scheduler::{Action, Thread, ThreadId, WaitKind};
 use super::super::signals::Signals;
 use super::super::tracee::{TraceStop, Tracee, is_at_entry};
 use super::Ptracer;
+use super::syscalls::CallCounts;
 use crate::process::process_tree::read_cpu_time_and_wait;
 use crate::process::virtual_time::caveat::Caveat;
 use crate::process::virtual_time::child_exit::ChildExit;
@@ -106,7 +107,7 @@ impl Ptracer {
     /// Registers a new thread or process, and returns its virtual id. The kernel traces it, and stops it before its first instruction.
     fn add_child(&mut self, parent: ThreadId, child: Tracee) -> i32 {
         child.wait();
-        self.calls_in_turn = 0;
+        self.calls_in_turn = CallCounts::default();
         let thread = &self.scheduler.threads[&parent];
         let (parent_pid, memory) = (thread.pid, &self.processes[&thread.pid].memory);
         let call = thread.tracee.registers().map(|registers| Syscall::from_registers(&registers));

@@ -11,11 +11,22 @@ use super::super::calls::{FileName, HostCall, NewTime, StatLayout, Syscall};
 use super::super::host::{FileId, FileRecord, Files, Leftovers, Origin};
 use super::super::machine;
 use super::super::memory::Memory;
+use super::super::proc_files::to_real_path;
 use super::super::scheduler::{Action, ThreadId};
 use super::super::time::{ClockKind, NANOS_PER_SECOND};
 use super::super::tracee::TraceStop;
 use super::Ptracer;
 use crate::process::virtual_time::gap::Gap;
+
+/// The links that lead elsewhere in each process, with their targets in that process's folder of /proc.
+const OWN_PATHS: [(&str, &str); 6] = [
+    ("/proc/self", ""),
+    ("/proc/thread-self", ""),
+    ("/dev/fd", "fd"),
+    ("/dev/stdin", "fd/0"),
+    ("/dev/stdout", "fd/1"),
+    ("/dev/stderr", "fd/2"),
+];
 
 /// A file that a call names, with a path that is valid in this process.
 struct NamedFile {
@@ -74,6 +85,7 @@ impl Ptracer {
                     Some(())
                 })
             }
+            HostCall::ListFolder(name, address) => self.list_folder(id, name, address),
             HostCall::SetTimes { file, accessed, modified } => self.set_times(id, file, accessed, modified),
         }
     }
@@ -85,10 +97,18 @@ impl Ptracer {
         finish: impl FnOnce(&mut Ptracer, i64) -> Option<()>,
     ) -> Option<Action> {
         let tracee = self.scheduler.thread(id).tracee;
+        let call = Syscall::from_registers(&tracee.registers()?);
+        let replacement = self.with_real_path(id, &call);
+        if let Some(replacement) = &replacement {
+            tracee.replace_arguments(replacement);
+        }
         tracee.resume_until_call(0);
         let stop = self.watchdog.wait(tracee);
         if stop != TraceStop::Syscall {
             return Some(self.handle_stop(id, stop));
+        }
+        if replacement.is_some() {
+            tracee.replace_arguments(&call);
         }
         if let Some(result @ 0..) = tracee.registers().map(|registers| registers.rax.cast_signed()) {
             finish(self, result);
@@ -99,15 +119,20 @@ impl Ptracer {
         Some(Action::Continue)
     }
 
-    /// Returns the file that a call names. Returns `None` for a path that means something else in each process.
-    fn resolve(&mut self, id: ThreadId, name: FileName) -> Option<NamedFile> {
-        let thread = self.scheduler.thread(id).tracee.0;
-        let text =
-            if name.path == 0 { Vec::new() } else { self.environment(id).memory.read_string(name.path)? };
-        let path = Path::new(OsStr::from_bytes(&text));
-        if path.starts_with("/proc") || path.starts_with("/dev/fd") || text.starts_with(b"/dev/std") {
-            return None;
-        }
+    /// Returns the file that a call names.
+    fn resolve(&self, id: ThreadId, name: FileName) -> Option<NamedFile> {
+        let thread = &self.scheduler.threads[&id];
+        let (thread, environment) = (thread.tracee.0, &self.processes[&thread.pid]);
+        let text = if name.path == 0 { Vec::new() } else { environment.memory.read_string(name.path)? };
+        let real_text = str::from_utf8(&text)
+            .ok()
+            .and_then(|text| to_real_path(text, || environment.folder_name(name.fd), &self.ids));
+        let path = Path::new(OsStr::from_bytes(real_text.as_ref().map_or(&text[..], String::as_bytes)));
+        let own_path = OWN_PATHS.iter().find_map(|(link, target)| {
+            let rest = path.strip_prefix(link).ok()?;
+            Some(Path::new(&format!("/proc/{thread}/{target}")).iter().chain(rest).collect::<PathBuf>())
+        });
+        let path = own_path.as_deref().unwrap_or(path);
         let start = PathBuf::from(match name.fd {
             libc::AT_FDCWD => format!("/proc/{thread}/cwd"),
             fd => format!("/proc/{thread}/fd/{fd}"),
@@ -115,6 +140,20 @@ impl Ptracer {
         Some(match text[..] {
             [] => NamedFile { path: start, follows_link: true },
             _ => NamedFile { path: start.join(path), follows_link: name.follows_link },
+        })
+    }
+
+    /// Gives the entries of a folder the inode numbers that stat(2) reports.
+    fn list_folder(&mut self, id: ThreadId, name: FileName, address: u64) -> Option<Action> {
+        if !self.host.lock().files.has_created_files() {
+            return None;
+        }
+        let folder = self.resolve(id, name)?;
+        let metadata = folder.metadata().filter(|metadata| Files::is_stored(&folder.path, metadata))?;
+        self.run_then(id, |tracer, length| {
+            let mut entries = tracer.environment(id).memory.read(address, length as usize).ok()?;
+            tracer.host.lock().files.translate_entries(&metadata, &mut entries)?;
+            tracer.environment(id).memory.write(address, &entries).ok()
         })
     }
 

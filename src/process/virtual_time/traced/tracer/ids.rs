@@ -240,20 +240,40 @@ impl Ptracer {
                 return Action::Return(written.map_or((-EFAULT).into(), |()| target.len() as i64));
             }
         }
-        let Some(real_path) = to_real_path(&path, || environment.folder_name(argument.folder), &self.ids)
-        else {
+        let Some(replacement) = self.replace_path(id, &call, argument, &path) else {
             // A retry, such as that of opening a FIFO, must not sleep in the kernel again.
             let has_blocked = thread.pending.is_some() || thread.has_blocked_in_kernel;
             return if has_blocked { self.begin_attempt(id, call) } else { Action::Continue };
         };
-        let address = tracee.scratch_address(real_path.len() + 1);
-        _ = environment.memory.write(address, format!("{real_path}\0").as_bytes());
-        let replacement = call.with_argument(argument.index, address);
         if matches!(call.number, libc::SYS_execve | libc::SYS_execveat) {
             tracee.replace_call(&replacement);
             return Action::Continue;
         }
         self.attempt_replacement(id, call, replacement)
+    }
+
+    /// Returns a call whose path has real ids in place of virtual ones, or `None` if it has no path with ids.
+    pub(super) fn with_real_path(&self, id: ThreadId, call: &Syscall) -> Option<Syscall> {
+        let argument = call.path_argument()?;
+        let memory = &self.processes[&self.scheduler.threads[&id].pid].memory;
+        let path = String::from_utf8(memory.read_string(call.arguments[argument.index])?).ok()?;
+        self.replace_path(id, call, argument, &path)
+    }
+
+    /// Like `with_real_path`, for a path that has been read already. The new path is on the thread's stack.
+    fn replace_path(
+        &self,
+        id: ThreadId,
+        call: &Syscall,
+        argument: PathArgument,
+        path: &str,
+    ) -> Option<Syscall> {
+        let thread = &self.scheduler.threads[&id];
+        let environment = &self.processes[&thread.pid];
+        let real_path = to_real_path(path, || environment.folder_name(argument.folder), &self.ids)?;
+        let address = thread.tracee.scratch_address(real_path.len() + 1);
+        _ = environment.memory.write(address, format!("{real_path}\0").as_bytes());
+        Some(call.with_argument(argument.index, address))
     }
 
     /// Emulates a read of the open file at `path`, if that is a file or folder of /proc with ids.

@@ -6,23 +6,42 @@ use super::super::calls::{Syscall, SyscallTimeout};
 use super::super::futex::{Futex, Futex2Op, FutexOp, MATCH_ANY};
 use super::super::polling::THROTTLE_NANOS;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
+use super::super::tracee::RESTART_ALWAYS;
 use super::Ptracer;
 use crate::process::virtual_time::caveat::Caveat;
 use crate::process::virtual_time::gap::Gap;
 
-/// Number of trapped system calls after which other threads get a turn.
-const MAX_CALLS_IN_TURN: u32 = 1_000;
+/// Number of emulated or attempted calls after which other threads get a turn.
+const MAX_HANDLED_CALLS: u32 = 1_000;
+
+/// The same limit for calls that are passed to the kernel, such as stat(2). A program makes thousands of them while it starts.
+const MAX_PASSED_CALLS: u32 = 5_000;
+
+/// The trapped system calls since the last switch between threads. The watchdog does not preempt a thread that makes any.
+#[derive(Debug, Default)]
+pub(super) struct CallCounts {
+    handled: u32,
+    passed: u32,
+}
 
 impl Ptracer {
     /// Handles a thread that is stopped at the entry of a system call.
     pub(super) fn handle_call(&mut self, id: ThreadId, call: Syscall) -> Action {
         self.compute_started_at = None;
+        let thread = self.scheduler.thread(id);
+        let is_first_try = thread.pending.is_none() && !thread.has_blocked_in_kernel;
+        if is_first_try && self.calls_in_turn.passed >= MAX_PASSED_CALLS {
+            // The call begins again later: other threads may change its files, and the tracer must see them as the kernel does.
+            thread.tracee.postpone_call(RESTART_ALWAYS);
+            return self.scheduler.yield_to_others(id, Action::Continue);
+        }
         let action = self.dispatch_call(id, call);
         if !matches!(action, Action::Return(_) | Action::Attempt) {
+            self.calls_in_turn.passed += u32::from(is_first_try && action == Action::Continue);
             return action;
         }
-        self.calls_in_turn += 1;
-        let is_turn_over = self.calls_in_turn > MAX_CALLS_IN_TURN;
+        self.calls_in_turn.handled += 1;
+        let is_turn_over = self.calls_in_turn.handled > MAX_HANDLED_CALLS;
         if is_turn_over { self.scheduler.yield_to_others(id, action) } else { action }
     }
 
