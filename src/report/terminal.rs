@@ -64,11 +64,22 @@ impl Terminal {
 
     /// Draws the events that explain the first problem of a run, in about this many lines.
     pub(crate) fn draw_diagram(self, timeline: &Timeline, summary: &Summary, lines: usize) -> String {
+        let quoted = summary.programs.failures.first().map_or(&[][..], |failure| &failure.stderr);
+        self.draw_diagram_without(quoted, timeline, summary, lines)
+    }
+
+    /// Like [`draw_diagram`](Terminal::draw_diagram), without the log lines that the report quotes.
+    pub(crate) fn draw_diagram_without(
+        self,
+        quoted: &[String],
+        timeline: &Timeline,
+        summary: &Summary,
+        lines: usize,
+    ) -> String {
         let colour = match self.colours {
             ColourMode::Colour => Colour::Ansi,
             ColourMode::Plain => Colour::Plain,
         };
-        let quoted = summary.programs.failures.first().map_or(&[][..], |failure| &failure.stderr);
         let focus = Focus::new(summary.evidence(), &summary.problems).without_lines(quoted);
         draw_diagram(timeline, &focus, DiagramStyle { width: self.width, lines, colour })
     }

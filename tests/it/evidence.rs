@@ -73,7 +73,7 @@ fn the_proof_for_a_long_history_is_short_and_has_the_old_write() {
     let summary = judge(&history);
     assert_eq!(
         summary.problems[0].text,
-        "n0 answered at 20.00 s that key 7 is 1, but 2 had been written at 10.00 s"
+        "a read of key 7 via n0 returned 1 at 20.00 s, but 2 had been written at 10.00 s"
     );
     let evidence = summary.evidence().unwrap();
     assert_eq!(evidence.operations.iter().map(|cited| cited.index).collect::<Vec<_>>(), [0, 1_000, 1_001]);

@@ -9,6 +9,7 @@ use crate::support::{few_or_many, root};
 const LOSSY: &str = "test -w broadcast -p gossip:anti_entropy=null --loss 0.1 --time-limit 2";
 
 /// A node for `echo` that logs each request. With the argument `wrong` it answers wrongly, and with `crash` it raises an exception.
+/// With `survives` it logs a traceback and then answers wrongly.
 const NODE: &str = r#"
 import json, sys
 for line in sys.stdin:
@@ -19,6 +20,9 @@ for line in sys.stdin:
         print("using the cache", file=sys.stderr, flush=True)
         if sys.argv[1] == "crash":
             sys.exit("Traceback:\n  in handle\nKeyError: \x1b[2J" + message["dest"])
+        if sys.argv[1] == "survives":
+            print("Traceback (most recent call last):\n  in handle\nKeyError: 7", file=sys.stderr, flush=True)
+            body["echo"] = "cached"
         if sys.argv[1] == "prints":
             print("got one", flush=True)
         reply["echo"] = "cached" if sys.argv[1] == "wrong" else body["echo"]
@@ -276,6 +280,8 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
           rerun  rumormill test -w echo --node-count 3 --time-limit 2 --virtual --bin python3 --seed 0 -- node.py crash
           next   add --log-stderr for all that the nodes write, or --shrink for the smallest such run
     "#]].assert_eq(&text(&run(&workspace, &format!("{test} crash"))));
+    let survived = run(&workspace, &format!("{test} survives"));
+    assert_eq!(survived.stdout.matches("KeyError").count(), 1, "{survived:?}");
     let stray = run(&workspace, &format!("{test} prints"));
     assert!(stray.stdout.starts_with("FAIL  stray output") && line_count(&stray) <= 25, "{stray:?}");
 }

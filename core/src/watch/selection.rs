@@ -17,10 +17,10 @@ mod analysis;
 mod causes;
 mod choice;
 mod fault_words;
+mod identifiers;
 mod labels;
 mod log_lines;
 mod mentions;
-
 mod repeats;
 mod rows;
 mod scores;

@@ -45,6 +45,7 @@ pub mod membership;
 pub(crate) mod problem_kind;
 mod problem_titles;
 pub(crate) mod remarks;
+pub(crate) mod request_texts;
 mod run_context;
 mod set;
 #[doc(hidden)]

@@ -91,7 +91,8 @@ impl Report<'_> {
             // The diagram has the same height in every terminal. One line stands for it while the rest is measured.
             let other_lines = self.lay_out(Terminal::PIPE, findings, "|", &excerpt).lines().count() - 1;
             let total = if is_small { SMALL_RUN_LINES } else { LARGE_RUN_LINES };
-            terminal.draw_diagram(
+            terminal.draw_diagram_without(
+                &self.quoted_lines(),
                 timeline,
                 self.summary,
                 total.saturating_sub(other_lines).max(MIN_DIAGRAM_LINES),

@@ -2,7 +2,7 @@
 //!
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
-use rumormill_core::internal::{ProcessEnd, ProgramFailure, looks_like_error};
+use rumormill_core::internal::{ProcessEnd, ProgramError, ProgramFailure, looks_like_error};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -31,7 +31,6 @@ impl Report<'_> {
     /// Quotes the first process that has ended, or else the first error that came before the violation. Returns "" if there is neither.
     pub(super) fn quote_program(&self, terminal: Terminal) -> String {
         let programs = &self.summary.programs;
-        let certain_at = self.summary.evidence().map(|evidence| evidence.certain_at);
         let mut screen = Screen::new(terminal);
         if let Some(failure @ ProgramFailure { node, at, stderr, last_input, .. }) = programs.failures.first()
         {
@@ -47,14 +46,31 @@ impl Report<'_> {
                 screen.paragraph(2, "Its stderr ends with:");
                 screen.verbatim(&quote_lines(terminal, stderr, MAX_FATAL_LINES));
             }
-        } else if let Some(error) =
-            programs.errors.iter().find(|error| error.at.zip(certain_at).is_none_or(|(at, end)| at <= end))
-        {
+        } else if let Some(error) = self.first_survived_error() {
             let time = error.at.map_or_else(String::new, |at| format!(" at {}", format_time(at)));
             screen.paragraph(2, &format!("{} wrote to stderr{time}, and went on:", error.node));
             screen.verbatim(&quote_lines(terminal, &error.stderr, MAX_SURVIVED_LINES));
         }
         screen.finish()
+    }
+
+    fn first_survived_error(&self) -> Option<&ProgramError> {
+        let certain_at = self.summary.evidence().map(|evidence| evidence.certain_at);
+        self.summary
+            .programs
+            .errors
+            .iter()
+            .find(|error| error.at.zip(certain_at).is_none_or(|(at, end)| at <= end))
+    }
+
+    /// Returns the lines of stderr that the diagram need not repeat: those of the quoted error, and of processes that ended alike.
+    pub(super) fn quoted_lines(&self) -> Vec<String> {
+        let Some((first, others)) = self.summary.programs.failures.split_first() else {
+            return self.first_survived_error().map_or_else(Vec::new, |error| error.stderr.clone());
+        };
+        let alike = others.iter().filter(|other| is_alike(first, other));
+        let errors = alike.filter_map(|other| other.stderr.get(find_error(&other.stderr)?));
+        first.stderr.iter().chain(errors).cloned().collect()
     }
 
     /// Returns the sentence for the verdict if the first problem is the end of the quoted process: "All 5 nodes exited with this error."

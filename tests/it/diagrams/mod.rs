@@ -88,7 +88,9 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
     let output =
         workspace.run(["view", "s.json", "--svg", "s.svg", "--bin", node.to_str().unwrap(), "--virtual"]);
     let svg = workspace.read("s.svg");
-    let rows: Vec<&str> = svg.lines().filter(|line| line.contains("data-at")).collect();
+    let all_rows: Vec<&str> = svg.lines().filter(|line| line.contains("data-at")).collect();
+    // The rows of the proof follow those of the diagram.
+    let rows = all_rows.split_inclusive(|row| row.contains("offending")).next().unwrap_or_default();
     let describe = |row: &&str| {
         let between = |start: &str, end: &str| row.split_once(start).unwrap().1.split_once(end).unwrap().0;
         format!(
@@ -119,5 +121,5 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
     );
     workspace.run(["view", "s.jsonl", "--svg", "trace.svg"]);
     let of_trace = workspace.read("trace.svg");
-    assert_eq!(of_trace.lines().filter(|line| line.contains("data-at")).collect::<Vec<_>>(), rows);
+    assert_eq!(of_trace.lines().filter(|line| line.contains("data-at")).collect::<Vec<_>>(), all_rows);
 }

@@ -206,12 +206,11 @@ fn a_narrow_terminal_gets_a_list() {
                    n1 → n0, n2: append commit 0,
                      entries [{key 0, value 4}],
                      term 2  (dropped to n0)
-                   n2 → n1: ack term 2
                    n1 ● write key 0 = 4 → ok
           14.10 s  n0 ● read key 0
                    n0 ▪ lease is valid, reading locally
                    n0 ● read key 0 → null  ✗
-                   not shown: 218 messages, 109 log
+                   not shown: 219 messages, 109 log
                    lines
     "#]]
     .assert_eq(&script.draw(&focus, 48, 16));
@@ -321,4 +320,74 @@ fn a_message_to_its_own_sender_has_no_arrow() {
     let mut script = Script::default();
     script.deliver(0, 0, &json!({ "type": "note", "message": 3 }));
     assert!(script.draw(&Focus::with_values(None, [Value::from(3)]), 100, 12).contains("↺  note 3"));
+}
+
+#[test]
+fn a_packet_is_without_a_value_only_if_none_of_its_records_has_it() {
+    let draw = |elements: std::ops::Range<u32>| {
+        let mut script = Script::default();
+        let text: String =
+            elements.map(|element| format!("{}\n", json!({ "op": "insert", "element": element }))).collect();
+        script.at(1).ask(0, &json!({ "type": "add", "element": 79 }), ["add 79", "ok"]).answer(0);
+        script.at(100).deliver(0, 1, &json!({ "type": "tcp:80", "text": text, "packet_header": "" }));
+        // A label shows only the start of a long string.
+        script.at(50_000).deliver(
+            0,
+            2,
+            &json!({ "type": "dump", "data": format!("{} 79", "x".repeat(100)) }),
+        );
+        script.draw(&Focus::with_values(None, [Value::from(79)]), 200, 50)
+    };
+    let (with, without) = (draw(60..90), draw(60..79));
+    assert!(with.contains("insert 79, part 20 of 30") && !with.contains("without 79"), "{with}");
+    assert!(without.contains("dump") && without.matches("without 79").count() == 1, "{without}");
+}
+
+#[test]
+fn an_identifier_ties_events_to_their_request() {
+    let mut script = Script::default();
+    let other = JsonBody::new(json!({ "type": "write", "key": 9, "value": 9 }).to_string());
+    for operation in 10..20 {
+        script.at(operation as u64).see(TraceEvent::Invoke(
+            operation,
+            ClientId(1),
+            NodeId(2),
+            &other,
+            ReadOrWrite::Changes,
+        ));
+        script
+            .see(TraceEvent::Request(operation, ClientId(1), NodeId(2)))
+            .log(2, &format!("n2.{operation} begins"));
+    }
+    script.at(1_000).write(0).deliver(0, 1, &json!({ "type": "prepare", "id": "n0.40" })).answer(0);
+    script.at(1_500).log(1, "forgetting n0.40").at(1_600).log(1, "WARN n2.14 timed out");
+    script.at(2_000).read(1).log(1, "kv: got read key=0 from c0").answer(1);
+    let text = script.draw(&script.focus(), 100, 4);
+    assert!(text.contains("forgetting n0.40") && !text.contains("n2.14"), "{text}");
+    let text = script.draw(&script.focus(), 100, 6);
+    assert!(!text.contains("got read"), "{text}");
+}
+
+#[test]
+fn the_repeat_that_causes_a_rare_line_has_its_own_row() {
+    let mut script = Script::default();
+    script.at(1).write(0).answer(0);
+    for term in 1..10 {
+        script.at(term * 100).deliver(1, 0, &json!({ "type": "elect", "term": term }));
+    }
+    script.log(0, "granted the vote").at(1_000).read(1).answer(1);
+    let text = script.draw(&script.focus(), 100, 5);
+    assert!(text.contains("elect term 9") && text.contains("granted"), "{text}");
+}
+
+#[test]
+fn requests_that_are_not_cited_have_the_same_wording() {
+    let mut script = Script::default();
+    let body = |value: u32| json!({ "type": "write", "key": 0, "value": value });
+    let other = JsonBody::new(body(3).to_string());
+    script.see(TraceEvent::Invoke(9, ClientId(0), NodeId(0), &other, ReadOrWrite::Changes));
+    script.at(1).write(0).answer(0).at(2).read(1).answer(1);
+    script.cited[0]["request"] = body(4);
+    let text = script.draw(&script.focus(), 100, 10);
+    assert!(text.contains("write key 0 = 3"), "{text}");
 }

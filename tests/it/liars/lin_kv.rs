@@ -152,8 +152,7 @@ impl Node for FaultyKv {
     }
 }
 
-const NO_ORDER: &[&str] =
-    &["had been written at", "had already returned", "but no order of the operations allows that"];
+const NO_ORDER: &[&str] = &["had been written at", "had already returned", "but that fits no order"];
 
 impl Liar for FaultyKv {
     const MISTAKES: &'static [Mistake] = &[

@@ -1,11 +1,12 @@
 //! What is known about the events of a run up to its violation, before any of them is chosen.
 
 use super::causes::{Origin, find_origins, find_past};
+use super::identifiers::find_owners;
 use super::labels::{Content, Labeller, words};
-use super::mentions::{Written, find_mentions};
+use super::mentions::{Written, find_mentions, may_contain};
 use super::repeats::{Series, find_series};
 use super::texts::{Texts, has_digit, split};
-use super::timeline::{Entry, Event, Fate, Life, Outcome, Timeline};
+use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
 use super::{Focus, LaneState, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
@@ -19,6 +20,8 @@ use crate::workload::ReadOrWrite;
 const FEW_WRITES: usize = 6;
 /// An event further than this many causes from a request no longer counts as its effect.
 const MAX_DEPTH: u32 = 12;
+/// A log line is rare if its node writes at most this many with the same template.
+const FEW_LINES: usize = 3;
 
 /// A request with its outcome. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
@@ -83,6 +86,8 @@ pub(super) struct Analysis<'a> {
     pub(super) total: Tally,
     /// For the chains of events that begin or answer a request that matters: its index in `requests`.
     chains: IndexMap<usize, usize>,
+    /// For each identifier of a request: the position of that request.
+    owners: IndexMap<u64, usize>,
     /// For each node, the position of the first request or message that gave it a followed value.
     holders: IndexMap<NodeId, usize>,
 }
@@ -126,14 +131,16 @@ impl<'a> Analysis<'a> {
             usual_latency: usual_latency(entries),
             total: timeline.discarded,
             holders: IndexMap::default(),
+            owners: find_owners(entries, &texts, &origins),
             values,
             requests,
             texts,
             origins,
             chains,
         };
+        let triggers = find_triggers(entries, &analysis.texts, &analysis.origins);
         analysis.series =
-            find_series(entries, &analysis.texts, &|position| analysis.request_behind(position));
+            find_series(entries, &analysis.texts, &triggers, &|position| analysis.request_behind(position));
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -154,6 +161,21 @@ impl<'a> Analysis<'a> {
 
     /// Returns the index of the request that an event serves, if that request matters.
     pub(super) fn request_behind(&self, position: usize) -> Option<usize> {
+        match self.named_request(position) {
+            Some(index) => (self.requests[index].role > Role::Other).then_some(index),
+            None => self.request_of_chain(position),
+        }
+    }
+
+    /// Returns the index of the request whose identifier an event has. Of several, it is the one that matters most.
+    pub(super) fn named_request(&self, position: usize) -> Option<usize> {
+        let invokes = self.texts.at(position).identifiers.iter().filter_map(|id| self.owners.get(id));
+        let find = |invoke: &usize| self.requests.binary_search_by_key(invoke, |request| request.invoke).ok();
+        invokes.filter_map(find).max_by_key(|index| self.requests[*index].role)
+    }
+
+    /// Returns the index of the request that an event follows from or leads to, if that request matters.
+    pub(super) fn request_of_chain(&self, position: usize) -> Option<usize> {
         let Origin { chain, depth, .. } = self.origins[position];
         let index = *self.chains.get(&chain)?;
         let Request { invoke, end, .. } = self.requests[index];
@@ -174,6 +196,20 @@ impl<'a> Analysis<'a> {
             && self.texts.at(position).content == Content::Readable
             && has_value(envelope.src, envelope.sent)
             && !has_value(envelope.dst, Time::MAX)
+            && !self.focus.values.iter().any(|value| may_contain(&self.entries[position].body, value))
+    }
+
+    /// Returns whether each message of a series [withholds](Analysis::withholds_value) the followed values.
+    pub(super) fn always_withholds_value(&self, series: &Series) -> bool {
+        let stream = |position: usize| match self.entries[position].event {
+            Event::Message(envelope, Fate::Delivered) => {
+                Some((envelope.src, envelope.dst, self.texts.at(position).template))
+            }
+            _ => None,
+        };
+        let first = stream(series.position);
+        let mut members = (series.position..=series.last).filter(|position| stream(*position) == first);
+        members.all(|position| self.withholds_value(position))
     }
 
     /// Returns the followed values that the successful response at `position` lacks.
@@ -331,6 +367,17 @@ fn find_followed(requests: &[Request], texts: &Texts, values: &[String]) -> Vec<
         })
     };
     values.iter().filter_map(find_write).collect()
+}
+
+/// Returns the positions of the inputs that cause rare log lines.
+fn find_triggers(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexSet<usize> {
+    let mut inputs: IndexMap<(NodeId, u64), Vec<Option<usize>>> = IndexMap::default();
+    for (position, entry) in entries.iter().enumerate() {
+        if let Event::Note(node, Note::Log) = entry.event {
+            inputs.entry((node, texts.at(position).template)).or_default().push(origins[position].input);
+        }
+    }
+    inputs.into_values().filter(|inputs| inputs.len() <= FEW_LINES).flatten().flatten().collect()
 }
 
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {

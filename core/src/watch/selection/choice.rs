@@ -87,7 +87,10 @@ fn influence(analysis: &Analysis<'_>, chosen: &Candidate, other: &Candidate) -> 
             -1 - crowding - points_if(is_same_template, 12 + points_if(is_same_node, 4))
         }
         (Subject::Note(..), Subject::Messages(copies)) => {
-            points_if(is_input_of(copies, chosen), 14) - crowding / 2
+            // A line that a timer caused announces what the same timer sends.
+            let is_announced =
+                is_same_node && origin(chosen).input.is_none() && origin(chosen).chain == origin(other).chain;
+            points_if(is_input_of(copies, chosen), 30) + points_if(is_announced, 20) - crowding / 2
         }
         (Subject::Messages(copies), Subject::Note(..)) => {
             points_if(is_input_of(copies, other), 4) - crowding / 2

@@ -13,7 +13,7 @@ use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
 
 /// Keys that match a reply with its request.
-const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
+pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
 /// Keys that repeat what the arrow shows, if they hold the name of a node.
 const ADDRESS_KEYS: [&str; 6] = ["src", "from", "sender", "dest", "dst", "to"];
 /// Keys under which programs put the type of a message, in order of preference.
@@ -24,6 +24,8 @@ const CONTENT_KEYS: [&str; 7] = ["value", "message", "messages", "echo", "delta"
 const MAX_LIST_ITEMS: usize = 6;
 /// Of a list of objects that is longer than this, in bytes of JSON, only one is shown.
 const MAX_RECORDS_BYTES: usize = 100;
+/// Of a packet with more JSON documents than this, only one is shown.
+const MAX_DOCUMENTS: usize = 3;
 const MAX_STRING_CHARS: usize = 60;
 const MAX_FIELD_CHARS: usize = 300;
 const MAX_FIELDS: usize = 24;
@@ -58,7 +60,7 @@ impl fmt::Display for Label {
 /// How much a label says about the data behind it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Content {
-    /// Text or JSON: a value that the label lacks is not in the data.
+    /// Text or JSON. The label of long data shows only a part.
     Readable,
     /// Bytes in an unknown encoding, whose numbers mean nothing.
     Opaque,
@@ -101,6 +103,12 @@ impl Labeller<'_> {
             let value = self.field(value.get(), depth + 1);
             if tag.is_some() && shown.len() == 1 && CONTENT_KEYS.contains(&key.as_str()) {
                 texts.push(value);
+            } else if key.is_empty()
+                || key.starts_with(|c: char| c.is_ascii_digit() || c == '-')
+                || key.contains(' ')
+            {
+                // Without quotes, the key "0" would look like a number.
+                texts.push(format!("\"{}\": {value}", short_text(key)));
             } else {
                 texts.push(format!("{} {value}", short_text(key)));
             }
@@ -138,15 +146,19 @@ impl Labeller<'_> {
 
     /// Shows one of several records, such as the entries of a log: the last that has the followed values, or else the last.
     fn records(self, items: &[&RawValue], depth: usize) -> String {
-        let is_followed = |text: &str| {
-            let found = self.followed.iter().filter(|value| words(text).any(|word| word == *value));
-            found.count() >= self.followed.len().clamp(1, 2)
-        };
-        let index = items.iter().rposition(|item| is_followed(item.get())).unwrap_or(items.len() - 1);
+        let index = self.find_followed(items).unwrap_or(items.len() - 1);
         let others = |count: usize| (count > 0).then(|| format!("{count} more"));
         let parts =
             [others(index), Some(self.field(items[index].get(), depth + 1)), others(items.len() - index - 1)];
         format!("[{}]", parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+    }
+
+    /// Returns the index of the last item that has the followed values.
+    fn find_followed(self, items: &[&RawValue]) -> Option<usize> {
+        items.iter().rposition(|item| {
+            let found = self.followed.iter().filter(|value| words(item.get()).any(|word| word == *value));
+            found.count() >= self.followed.len().clamp(1, 2)
+        })
     }
 
     fn list(self, items: &[&RawValue], depth: usize) -> String {
@@ -211,18 +223,53 @@ impl Labeller<'_> {
         (Label { head: name, fields }, Content::Opaque)
     }
 
-    /// Labels the JSON objects at the start of `data`. Returns `None` if there is none.
+    /// Labels the JSON documents at the start of `data`. Returns `None` if there is none.
     fn label_documents(self, data: &[u8]) -> Option<Label> {
-        let documents = serde_json::Deserializer::from_slice(data).into_iter::<Fields<'_>>();
-        let mut labels = documents.map_while(Result::ok).take(MAX_LIST_ITEMS).map(|fields| {
-            // Some programs send whole lines of the Maelstrom protocol.
-            let body = fields.get("body").filter(|_| fields.contains_key("src") && fields.len() <= 4);
-            let body = body.and_then(|body| serde_json::from_str::<Fields<'_>>(body.get()).ok());
-            self.label_object(body.as_ref().unwrap_or(&fields), 0)
-        });
+        let stream = serde_json::Deserializer::from_slice(data).into_iter::<&RawValue>();
+        let mut documents: Vec<&RawValue> =
+            stream.map_while(Result::ok).take_while(|json| json.get().starts_with(['{', '['])).collect();
+        if let [only] = documents[..]
+            && let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(only.get())
+            && items.iter().all(|item| item.get().starts_with('{'))
+        {
+            documents = items;
+        }
+        if documents.len() > MAX_DOCUMENTS {
+            let index = self.find_followed(&documents).unwrap_or(0);
+            let mut label = self.label_document(documents[index])?;
+            label.fields.push(format!("part {} of {} in this packet", index + 1, documents.len()));
+            return Some(label);
+        }
+        let mut labels = documents.into_iter().map_while(|document| self.label_document(document));
         let mut first = labels.next()?;
         first.fields.extend(labels.map(|label| format!("then {label}")));
         Some(first)
+    }
+
+    /// Labels an object, or a list that begins with the type of the message or with its addresses.
+    fn label_document(self, document: &RawValue) -> Option<Label> {
+        if let Ok(fields) = serde_json::from_str::<Fields<'_>>(document.get()) {
+            // Some programs send whole lines of the Maelstrom protocol.
+            let body = fields.get("body").filter(|_| fields.contains_key("src") && fields.len() <= 4);
+            let body = body.and_then(|body| serde_json::from_str::<Fields<'_>>(body.get()).ok());
+            return Some(self.label_object(body.as_ref().unwrap_or(&fields), 0));
+        }
+        let items: Vec<&RawValue> = serde_json::from_str(document.get()).ok()?;
+        let addresses = items.iter().take_while(|item| is_node_name(item.get())).count();
+        let (first, others) = items[addresses..].split_first()?;
+        let mut label = match (as_string(first.get()), serde_json::from_str::<Fields<'_>>(first.get())) {
+            (Some(tag), _) => Label::plain(short_text(&tag)),
+            (None, Ok(fields)) => self.label_object(&fields, 0),
+            (None, Err(_)) if items.iter().any(|item| item.get().starts_with('{')) => {
+                return Some(Label { head: String::new(), fields: vec![self.field(document.get(), 0)] });
+            }
+            (None, Err(_)) => return None,
+        };
+        label.fields.extend(others.iter().take(MAX_FIELDS).map(|item| self.field(item.get(), 1)));
+        label
+            .fields
+            .extend((others.len() > MAX_FIELDS).then(|| format!("{} more", others.len() - MAX_FIELDS)));
+        Some(label)
     }
 
     /// Labels the text of a packet, without HTTP's headers and the length prefixes of Redis' protocol (RESP).
@@ -242,6 +289,15 @@ impl Labeller<'_> {
         let json = text.trim_start_matches(|c: char| c.is_ascii_digit() || c.is_whitespace() || c == ':');
         if let Some(label) = self.label_documents(json.as_bytes()) {
             return label;
+        }
+        // So may a command, as in `APPEND {"term": 2}`.
+        if let Some(start) = text.find('{')
+            && let command = text[..start].trim()
+            && words(command).eq([command])
+            && let Ok(fields) = serde_json::from_str::<Fields<'_>>(&text[start..])
+        {
+            let Label { head, fields } = self.label_object(&fields, 0);
+            return Label { head: format!("{} {head}", short_text(command)).trim_end().to_owned(), fields };
         }
         let is_length = |line: &str| line.strip_prefix(['*', '$']).is_some_and(|n| n.parse::<i64>().is_ok());
         let separator = if text.lines().any(is_length) { " " } else { "; " };
@@ -326,6 +382,10 @@ mod tests {
             packet("text", "{\"t\": \"ack\", \"z\": 1, \"a\": 2}\n{\"t\": \"bye\"}\n"),
             "ack z 1, a 2, then bye"
         );
+        assert_eq!(packet("text", r#"["n1", {"type": "ack", "slots": {"0": 2}}]"#), r#"ack slots {"0": 2}"#);
+        assert_eq!(packet("text", r#"["vote", 3, {"last": 2}]"#), "vote 3, {last 2}");
+        assert_eq!(packet("text", r#"VOTE {"term": 3}"#), "VOTE term 3");
+        assert_eq!(packet("text", "[1] hello"), "tcp:80 [1] hello");
         assert_eq!(packet("text", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n4\r\n"), "SET k 4");
         assert_eq!(packet("text", "PUT /k HTTP/1.1\r\nHost: n1\r\n\r\n{\"v\": 4}"), "PUT /k v 4");
         assert_eq!(

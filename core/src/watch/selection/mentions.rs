@@ -3,10 +3,12 @@
 //! Workloads write small numbers, and so do protocols: "term 2" does not carry the value 2. So a number counts only after it was written,
 //! and only under a name that requests use, or under which nothing but written numbers has ever appeared.
 
-use super::labels::Content;
+use super::labels::{Content, ENVELOPE_KEYS};
 use super::texts::{Number, Texts};
 use super::timeline::{Entry, Event};
 use crate::base::hash::IndexSet;
+use crate::base::value::Value;
+use crate::watch::descriptions::Fields;
 use crate::workload::ReadOrWrite;
 
 /// The numbers of a written value, or of a whole request with its key.
@@ -18,6 +20,31 @@ pub(super) struct Written {
     pub(super) values: Vec<u64>,
     /// The value as it appears in labels, if it has no numbers.
     pub(super) text: Option<String>,
+}
+
+/// Returns false only if a readable body certainly lacks the value. It searches the whole body, because a label shows only a part.
+pub(super) fn may_contain(body: &str, value: &Value) -> bool {
+    let data = match serde_json::from_str::<Fields<'_>>(body) {
+        Ok(packet) if packet.contains_key("packet_header") => match packet.get("text") {
+            Some(text) => serde_json::from_str(text.get()).unwrap_or_default(),
+            None => packet.get("content").map_or_else(String::new, |content| content.get().to_owned()),
+        },
+        Ok(fields) => {
+            let data = fields.iter().filter(|(key, _)| !ENVELOPE_KEYS.contains(&key.as_str()));
+            data.flat_map(|(key, value)| [key, " ", value.get(), " "]).collect()
+        }
+        Err(_) => body.to_owned(),
+    };
+    let value = value.text();
+    // An escape sequence can stand for any character.
+    if value.contains('\\') || data.contains("\\u") {
+        return true;
+    }
+    let is_separator = |c: char| !c.is_ascii_digit();
+    value
+        .split(is_separator)
+        .all(|digits| digits.is_empty() || data.split(is_separator).any(|other| other == digits))
+        && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
 
 /// Returns for each entry whether it carries one of `followed`: its only number, or two of its numbers.

@@ -6,7 +6,7 @@
 use super::labels::Content;
 use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life};
-use crate::base::hash::IndexMap;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
@@ -42,9 +42,11 @@ struct Stream {
 }
 
 /// Returns all series in order of position. `request_behind` returns the request that an event serves: such an event begins a series.
+/// So does each of `triggers`, the positions of events with an unusual effect.
 pub(super) fn find_series(
     entries: &[Entry],
     texts: &Texts,
+    triggers: &IndexSet<usize>,
     request_behind: &dyn Fn(usize) -> Option<usize>,
 ) -> Vec<Series> {
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
@@ -69,7 +71,7 @@ pub(super) fn find_series(
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
         let phase =
             |position| (restarts.partition_point(|restart| *restart < position), request_behind(position));
-        split_stream(entries, texts, positions, &phase, &mut all);
+        split_stream(entries, texts, positions, triggers, &phase, &mut all);
     }
     all.sort_by_key(|series| series.position);
     all
@@ -80,6 +82,7 @@ fn split_stream(
     entries: &[Entry],
     texts: &Texts,
     positions: &[usize],
+    triggers: &IndexSet<usize>,
     phase: &dyn Fn(usize) -> (usize, Option<usize>),
     all: &mut Vec<Series>,
 ) {
@@ -107,6 +110,7 @@ fn split_stream(
         let [(old_restarts, old_request), (restarts, request)] = [pair[0], pair[1]].map(phase);
         let is_equal = changed(pair).next().is_none();
         let is_own_story = match (old_request, request) {
+            _ if triggers.contains(&pair[1]) => true,
             _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
             (None, None) => false,
             (Some(_), None) => !is_equal,

@@ -14,15 +14,17 @@ use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::IndexSet;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rounded::{TimeFormat, format_span};
-use crate::base::text::{format_count, format_thousands};
+use crate::base::text::{format_count, format_thousands, printable, truncate_chars};
 use crate::base::time::{Span, Time};
-
 use crate::sim::{Cause, Envelope};
+use crate::workload::request_texts::{DescribeRequest, find_wording};
 
 /// Minimum time between two rows that is worth a row of its own. It must also be a third of the whole diagram's time.
 const MIN_GAP: Span = Span::from_secs(2);
 /// The row of an outcome repeats a request up to this length, in characters, and otherwise only its type.
 const MAX_REPEATED_CHARS: usize = 32;
+/// Maximum length of a request that is not cited, in characters.
+const MAX_REQUEST_CHARS: usize = 200;
 
 /// A chosen event. A request gives two, if it has an outcome.
 #[derive(Clone, Copy)]
@@ -160,6 +162,8 @@ struct RowWriter<'a> {
     positions: IndexSet<usize>,
     /// Whether rows name the client of a request.
     names_clients: bool,
+    /// How the cited requests are put into words.
+    wording: Option<DescribeRequest>,
     shown: Tally,
 }
 
@@ -190,6 +194,7 @@ impl<'a> RowWriter<'a> {
             format: TimeFormat::telling_apart(times.iter().map(to_millis)),
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
             names_clients: clients.len() > 1 && analysis.values.is_empty(),
+            wording: find_wording(&analysis.focus.cited),
             shown: Tally::default(),
         }
     }
@@ -254,7 +259,13 @@ impl<'a> RowWriter<'a> {
         let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
         let cited = request.cited.map(|position| &focus.cited[position]);
         let label = &texts.at(request.invoke).label;
-        let mut text = cited.map_or_else(|| label.to_string(), |cited| cited.request_text.clone());
+        let mut text = match cited {
+            Some(cited) => cited.request_text.clone(),
+            None => match self.wording.and_then(|describe| describe(&entries[request.invoke].body)) {
+                Some(text) => printable(&truncate_chars(&text, MAX_REQUEST_CHARS)),
+                None => label.to_string(),
+            },
+        };
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
             text.clone_from(&label.head);
         }
@@ -428,6 +439,7 @@ impl<'a> RowWriter<'a> {
         // The copies to nodes without a lane.
         let (mut others, mut others_dropped) = (0, 0);
         let mut longest: Option<Series> = None;
+        let mut lacks_values = analysis.withholds_value(position);
         for item in items {
             let Subject::Messages(copies) = &item.candidate.subject else { continue };
             for copy in copies {
@@ -438,13 +450,15 @@ impl<'a> RowWriter<'a> {
                     others_dropped += u64::from(fate != Fate::Delivered);
                     continue;
                 }
+                lacks_values =
+                    lacks_values && (fate != Fate::Delivered || analysis.always_withholds_value(copy));
                 arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
                 drops.extend(describe_fate(fate, dst).map(|text| (dst, text)));
                 longest = longest.filter(|longest| longest.count >= copy.count).or(Some(*copy));
             }
         }
         let mut remarks = Vec::new();
-        if analysis.withholds_value(position) {
+        if lacks_values {
             remarks.push(format!("without {}", analysis.values.join(", ")));
         }
         match &drops[..] {

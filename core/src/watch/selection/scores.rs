@@ -5,6 +5,7 @@
 
 use super::analysis::{Analysis, Request, Role};
 use super::fault_words::{describe_beginning, describe_deviation};
+use super::identifiers::HANDLER_DEPTH;
 use super::labels::{Content, words};
 use super::log_lines::Tone;
 use super::repeats::Series;
@@ -31,6 +32,11 @@ const MIN_SENIORITY: Span = Span::from_secs(1);
 const LONG_LABEL_CHARS: usize = 70;
 /// Only this many of the last requests are searched for reads that lack a value.
 const MAX_SEARCHED_READS: usize = 100;
+/// The words that a log line adds to a request when it only reports its arrival.
+const ARRIVAL_WORDS: [&str; 14] = [
+    "client", "from", "got", "handle", "handling", "incoming", "key", "new", "received", "recv", "req",
+    "request", "type", "value",
+];
 
 /// An event that could be shown.
 #[derive(Clone, Debug)]
@@ -97,6 +103,8 @@ struct Scorer<'a> {
     first_cited: usize,
     /// The position of the first fault or request. What happens before it is the start of the cluster, which any run has.
     first_disturbance: usize,
+    /// The position of the last of several faults that begin before the cited requests, or 0. What happens before it is long ago.
+    last_fault: usize,
     /// For each request and outcome of a cited operation, and for the end of the run: the number of series before it.
     anchors: Vec<usize>,
     /// How each template is used.
@@ -146,8 +154,12 @@ impl<'a> Scorer<'a> {
             matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_) | Event::Invoke { .. })
         };
         let first_disturbance = analysis.entries.iter().position(is_disturbance).unwrap_or(0);
+        let begins =
+            analysis.faults.values().map(|period| period.begin).filter(|begin| *begin < positions[0]);
+        let last_fault = begins.skip(1).last().filter(|_| !analysis.focus.cited.is_empty()).unwrap_or(0);
         Scorer {
             analysis,
+            last_fault,
             first_cited: positions[0],
             first_disturbance,
             anchors,
@@ -326,6 +338,11 @@ impl<'a> Scorer<'a> {
         score += points_if(focus.cited.is_empty() && focus.until.is_some() && distance <= 2, 30);
         score += points_if(position >= self.first_cited || focus.cited.is_empty(), 12);
         score -= points_if(!is_past[position], 10) + points_if(position < self.first_disturbance, 14);
+        score -= points_if(position < self.last_fault, 24);
+        // What names only other requests belongs to another story, however alarming it sounds.
+        let is_foreign = self.analysis.named_request(position).is_some()
+            && self.analysis.request_behind(position).is_none();
+        score -= points_if(is_foreign && !focus.cited.is_empty(), 30);
         let (origin, is_note) = (origins[position], matches!(entries[position].event, Event::Note(..)));
         score
             + match (self.role_behind(&series[index]), &entries[origin.chain].event) {
@@ -370,6 +387,7 @@ impl<'a> Scorer<'a> {
         let Analysis { texts, mentions, focus, cluster, .. } = self.analysis;
         let text = texts.at(series.position);
         let mut score = match note {
+            Note::Log if self.is_echo(series.position) => 0,
             Note::Log => 50 + self.score_wording(series.position),
             Note::Emits if focus.cited.is_empty() && !focus.nodes.is_empty() => {
                 let label = text.label.to_string();
@@ -389,10 +407,51 @@ impl<'a> Scorer<'a> {
         // What every node says is routine. A rare line that no request explains marks a change of state, and is the likeliest clue.
         let Usage { nodes, count, .. } = self.usages[&text.template];
         score += points_if(nodes == 1 && count <= 2, 8) - points_if(nodes == cluster.len() && nodes > 1, 4);
-        if note == Note::Log && self.role_behind(series) == Role::Other && !series.is_on_schedule {
+        if note == Note::Log
+            && self.analysis.request_of_chain(series.position).is_none()
+            && !series.is_on_schedule
+        {
             score += (24 - per_doubling(count, 6)).max(0);
         }
         score + points_if(mentions[series.position], 12) + points_if(self.is_offender(node), 8)
+    }
+
+    /// Returns whether a log line only repeats the request that its node is handling, as "got read key=1 from c0" does.
+    fn is_echo(&self, position: usize) -> bool {
+        let Analysis { entries, texts, origins, .. } = self.analysis;
+        let origin = origins[position];
+        let Event::Invoke { client, .. } = entries[origin.chain].event else { return false };
+        if origin.depth != HANDLER_DEPTH {
+            return false;
+        }
+        let (request, client) = (&texts.at(origin.chain).label, client.to_string());
+        let (request, line) =
+            (request.to_string().to_lowercase(), texts.at(position).label.head.to_lowercase());
+        // The name of a logger may come first.
+        let line =
+            line.split_once(": ").filter(|(name, _)| !name.contains(' ')).map_or(&*line, |(_, rest)| rest);
+        let is_known =
+            |word: &str| ARRIVAL_WORDS.contains(&word) || words(&request).any(|other| other == word);
+        line.split(' ').all(|part| words(part).next() == Some(&*client) || words(part).all(is_known))
+    }
+
+    /// Returns the points for a delivered message from which the answer to a cited request is made.
+    fn score_source(&self, dst: NodeId, series: &Series) -> i32 {
+        let Analysis { requests, texts, origins, .. } = self.analysis;
+        let Some(request) = self.analysis.request_behind(series.position).map(|index| &requests[index])
+        else {
+            return 0;
+        };
+        let Some(end) = request.end.filter(|end| request.role >= Role::Cited && series.position < *end)
+        else {
+            return 0;
+        };
+        let is_trigger = origins[end].input == Some(series.position);
+        // A result that comes back from another node repeats a part of the request.
+        let [asked, told] = [request.invoke, series.position].map(|position| &texts.at(position).numbers);
+        let is_result = dst == request.node && told.iter().any(|number| asked.contains(number));
+        let points = points_if(is_trigger, 10) + points_if(is_result, 24);
+        if request.role == Role::Offending { points } else { points / 2 }
     }
 
     /// Returns the points for the words of a log line. People write a sentence for what is special, and a few numbers for routine.
@@ -447,7 +506,7 @@ impl<'a> Scorer<'a> {
         score -= points_if(text.content == Content::Opaque, 4)
             + 8 * (text.length / LONG_LABEL_CHARS).min(3) as i32;
         match fate {
-            Fate::Delivered => score,
+            Fate::Delivered => score + self.score_source(dst, series),
             _ if self.lost_on_purpose.contains(&(src, dst, sent)) => score.max(0) + 125,
             _ if has_value || role >= Role::Cited => score + 16 + points_if(self.is_offender(dst), 10),
             Fate::Dropped(Cause::Loss) | Fate::Unsent(_) => score + 6,

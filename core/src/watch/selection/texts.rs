@@ -3,6 +3,7 @@
 //! "voted for n2 in term 3" has the template "voted for # in term #". Messages and log lines are treated alike: those with the same
 //! template say the same kind of thing.
 
+use super::identifiers::find_identifiers;
 use super::labels::{Content, Label, Labeller, words};
 use super::log_lines::{Tone, tone, without_prefix};
 use super::timeline::{Entry, Event, Note, Outcome};
@@ -28,6 +29,8 @@ pub(super) struct Text {
     /// The hash of the template of the label's head: for a message, of its type.
     pub(super) kind: u64,
     pub(super) numbers: Vec<Number>,
+    /// The hashes of tokens such as "n0.40".
+    pub(super) identifiers: Vec<u64>,
     /// The length of the label, in characters.
     pub(super) length: usize,
 }
@@ -102,6 +105,7 @@ impl Text {
         let kind = if label.fields.is_empty() { template } else { split(&label.head).0 };
         Text {
             hash: hash_of(&text),
+            identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
             length: text.chars().count(),
             label,
             content,

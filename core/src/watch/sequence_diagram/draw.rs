@@ -91,16 +91,16 @@ impl<'a> Layout<'a> {
             has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
                 && (!has_one_arrow(row) || row.label.to_string().is_ascii())
         };
-        let labelled = on_arrows + 6;
+        let narrowest = (name_width + 1).max(4);
+        let labelled = (on_arrows + 6).max(narrowest);
         let labels_arrows = on_arrows > 0
             && labelled <= MAX_LABELLED_LANE
             && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
             && rows.iter().all(is_plain);
         let needed = widest(&|row| label_width(row) + width_of(&row.suffix()));
-        let narrowest = (name_width + 1).max(4);
         let pitch =
             match (narrowest..=WIDE_LANE.max(narrowest)).rev().find(|pitch| text_width(*pitch) >= needed) {
-                _ if labels_arrows => labelled.max(narrowest),
+                _ if labels_arrows => labelled,
                 Some(pitch) => pitch,
                 None => narrowest,
             };

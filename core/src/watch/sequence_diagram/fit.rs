@@ -38,7 +38,14 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
         if lines.len() + 1 >= max_lines {
             let start = if lines.is_empty() { &rest[..fitting_start(rest, width / 2)] } else { "" };
             let end = fitting_end(rest, width.saturating_sub(width_of(start) + 2));
-            lines.push(format!("{start}..{}", &rest[end..]));
+            // Whole words are kept, unless that wastes half of the room.
+            let start = start
+                .rfind(' ')
+                .filter(|space| 2 * space > start.len())
+                .map_or(start, |space| &start[..=space]);
+            let end = &rest[end..];
+            let end = end.find(' ').filter(|space| 2 * space < end.len()).map_or(end, |space| &end[space..]);
+            lines.push(format!("{start}..{end}"));
             return lines;
         }
         let limit = fitting_start(rest, width);
@@ -53,14 +60,19 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     lines
 }
 
+/// Returns the most characters that a line takes. Without a limit, a run of characters without width would cost quadratic time.
+fn max_chars(width: usize) -> usize {
+    width.saturating_mul(4)
+}
+
 /// Returns the length in bytes of the longest start of a text that fits.
 fn fitting_start(text: &str, width: usize) -> usize {
-    let ends = text.char_indices().map(|(offset, c)| offset + c.len_utf8());
+    let ends = text.char_indices().map(|(offset, c)| offset + c.len_utf8()).take(max_chars(width));
     ends.take_while(|end| width_of(&text[..*end]) <= width).last().unwrap_or(0)
 }
 
 /// Returns the offset of the longest end of a text that fits.
 fn fitting_end(text: &str, width: usize) -> usize {
-    let starts = text.char_indices().rev().map(|(offset, _)| offset);
+    let starts = text.char_indices().rev().map(|(offset, _)| offset).take(max_chars(width));
     starts.take_while(|start| width_of(&text[*start..]) <= width).last().unwrap_or(text.len())
 }

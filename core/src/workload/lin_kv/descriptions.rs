@@ -1,4 +1,6 @@
 //! Describes why a key is not linearizable: the impossible response, and what contradicts it.
+//!
+//! A history knows the node to which a request was sent, but another node may have answered it. So the texts say "via n0".
 
 use super::counterexample::{minimal_conflict, was_ever_written};
 use super::keys::{KeyHistory, is_missing_key_error, is_refused_cas};
@@ -48,7 +50,9 @@ fn describe_invention<'a>(
     let response = describe_response(history, failing_op, &format_time(entry.completed.at));
     let value = observed.to_short_text();
     let text = match rejected_write {
-        Some(write) => format!("{response}, but {} had refused to write {value} there", write.node),
+        Some(write) => {
+            format!("{response}, but a request via {} to write {value} there had been refused", write.node)
+        }
         None if matches!(action, RegisterAction::Read(_)) && is_default(observed) => format!(
             "{response}, but no client had tried to write {value} there; for a key that was never written, answer with error 20 \
              (key-does-not-exist)"
@@ -83,9 +87,9 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
         return if ops[last].action.written_value().is_some() {
             format!("{response}, but {value} had been written at {time}")
         } else if is_missing_key_error(&history.entries[last].outcome) {
-            format!("{response}, but {node} had found no such key at {time}")
+            format!("{response}, but a request via {node} had found no such key at {time}")
         } else {
-            format!("{response}, but {node} had already returned {value} at {time}")
+            format!("{response}, but a read via {node} had already returned {value} at {time}")
         };
     }
     let listed = &others[others.len().saturating_sub(MAX_LISTED_OPS)..];
@@ -98,9 +102,9 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
         lines.push(format!("and {} more", others.len() - listed.len()));
     }
     if lines.is_empty() {
-        return format!("{response}, but no order of the operations allows that");
+        return format!("{response}, but that fits no order of the operations");
     }
-    format!("{response}, but no order of the operations allows that: {}", lines.join("; "))
+    format!("{response}, but that fits no order with these operations: {}", lines.join("; "))
 }
 
 /// Describes what the response to an operation says about the key.
@@ -110,37 +114,42 @@ fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String 
     let text = |id| history.value(id).to_short_text();
     match history.ops[op].action {
         RegisterAction::Read(_) if is_refused_cas(entry) => {
-            format!("{node} refused a cas at {time} as if key {key} did not exist (error 20)")
+            format!("a cas via {node} was refused at {time} as if key {key} did not exist (error 20)")
         }
         RegisterAction::Read(_) if is_missing_key_error(&entry.outcome) => {
-            format!("{node} answered at {time} that key {key} does not exist")
+            format!("a read via {node} found no key {key} at {time}")
         }
-        RegisterAction::Read(value) => format!("{node} answered at {time} that key {key} is {}", text(value)),
+        RegisterAction::Read(value) => {
+            format!("a read of key {key} via {node} returned {} at {time}", text(value))
+        }
         RegisterAction::Cas(from, to) => {
-            format!("{node} replaced {} with {} in key {key} at {time}", text(from), text(to))
+            format!("a cas of key {key} from {} to {} via {node} succeeded at {time}", text(from), text(to))
         }
         RegisterAction::Differs(from) => {
-            format!("{node} refused a cas at {time} as if key {key} did not hold {} (error 22)", text(from))
+            format!(
+                "a cas via {node} was refused at {time} as if key {key} did not hold {} (error 22)",
+                text(from)
+            )
         }
-        RegisterAction::Write(value) => format!("{node} wrote {} to key {key} at {time}", text(value)),
+        RegisterAction::Write(value) => {
+            format!("a write of {} to key {key} via {node} succeeded at {time}", text(value))
+        }
     }
 }
 
 fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
     let text = Value::to_short_text;
-    let action = match (&entry.request, &entry.outcome) {
+    let request = match &entry.request {
+        Request::Read { .. } => "a read".to_owned(),
+        Request::Write { value, .. } => format!("a write of {}", text(value)),
+        Request::Cas { from, to, .. } => format!("a cas from {} to {}", text(from), text(to)),
+    };
+    let outcome = match (&entry.request, &entry.outcome) {
         (_, Outcome::Ok(Response::ReadOk { value })) => format!("returned {}", text(value)),
         (_, outcome) if is_missing_key_error(outcome) => "found no such key".to_owned(),
-        (Request::Read { .. }, _) => "was asked to read".to_owned(),
-        (Request::Write { value, .. }, Outcome::Ok(_)) => format!("wrote {}", text(value)),
-        (Request::Write { value, .. }, _) => format!("was asked to write {}", text(value)),
-        (Request::Cas { from, to, .. }, Outcome::Ok(_)) => {
-            format!("replaced {} with {}", text(from), text(to))
-        }
-        (Request::Cas { from, .. }, Outcome::Fail(_)) => format!("found another value than {}", text(from)),
-        (Request::Cas { from, to, .. }, _) => {
-            format!("was asked to replace {} with {}", text(from), text(to))
-        }
+        (Request::Write { .. } | Request::Cas { .. }, Outcome::Ok(_)) => "succeeded".to_owned(),
+        (Request::Cas { .. }, Outcome::Fail(_)) => "found another value".to_owned(),
+        _ => "was sent".to_owned(),
     };
-    format!("{} {action} at {time}", entry.node)
+    format!("{request} via {} {outcome} at {time}", entry.node)
 }

@@ -141,9 +141,9 @@ fn a_refused_cas_is_an_observation_for_the_strict_verdict() {
         problems += &problem_texts(&text);
     }
     expect![[r#"
-        no order: n1 refused a cas at 0.004 s as if key 7 did not hold 1 (error 22), but 1 had been written at 0.002 s
-        no order: n1 refused a cas at 0.004 s as if key 7 did not exist (error 20), but 1 had been written at 0.002 s
-        no order: n0 answered at 5.000 s that key 7 is 1, but no order of the operations allows that: n0 wrote 1 at 0.002 s; n2 found another value than 1 at 3.000 s
+        no order: a cas via n1 was refused at 0.004 s as if key 7 did not hold 1 (error 22), but 1 had been written at 0.002 s
+        no order: a cas via n1 was refused at 0.004 s as if key 7 did not exist (error 20), but 1 had been written at 0.002 s
+        no order: a read of key 7 via n0 returned 1 at 5.000 s, but that fits no order with these operations: a write of 1 via n0 succeeded at 0.002 s; a cas from 1 to 2 via n2 found another value at 3.000 s
     "#]].assert_eq(&problems);
 }
 
@@ -178,29 +178,29 @@ fn a_failure_lists_a_minimal_set_of_operations() {
     let earlier = "1ms 2ms n0 write 3\n 3ms 4ms n1 write 1\n 5ms 6ms n2 write 4\n 7ms 8ms n2 read 4\n 9ms 10ms n1 write 1\n";
     let text = |rest: &str| problem_texts(&format!("{earlier}{rest}"));
     expect![[r#"
-        no order: n2 answered at 0.016 s that key 7 is 1, but 2 had been written at 0.014 s
+        no order: a read of key 7 via n2 returned 1 at 0.016 s, but 2 had been written at 0.014 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 read 1\n 13ms 14ms n0 write 2\n 15ms 16ms n2 read 1"));
     expect![[r#"
-        no order: n2 answered at 0.016 s that key 7 is 1, but no order of the operations allows that: n1 wrote 1 at 0.010 s; n0 wrote 2 at 0.030 s; n1 returned 2 at 0.014 s
+        no order: a read of key 7 via n2 returned 1 at 0.016 s, but that fits no order with these operations: a write of 1 via n1 succeeded at 0.010 s; a write of 2 via n0 succeeded at 0.030 s; a read via n1 returned 2 at 0.014 s
     "#]].assert_eq(&text("11ms 30ms n0 write 2\n 13ms 14ms n1 read 2\n 15ms 16ms n2 read 1"));
     expect![[r#"
-        no order: n2 replaced 1 with 3 in key 7 at 0.021 s, but no order of the operations allows that: n1 wrote 1 at 0.010 s; n1 replaced 1 with 2 at 0.020 s
+        no order: a cas of key 7 from 1 to 3 via n2 succeeded at 0.021 s, but that fits no order with these operations: a write of 1 via n1 succeeded at 0.010 s; a cas from 1 to 2 via n1 succeeded at 0.020 s
     "#]].assert_eq(&text("11ms 20ms n1 cas 1 2\n 12ms 21ms n2 cas 1 3"));
     expect![[r#"
-        invented: n1 answered at 0.012 s that key 7 is 9, but no client had tried to write 9 there
+        invented: a read of key 7 via n1 returned 9 at 0.012 s, but no client had tried to write 9 there
     "#]]
     .assert_eq(&text("11ms 12ms n1 read 9"));
     expect![[r#"
-        no order: n1 answered at 0.012 s that key 7 is null, but 1 had been written at 0.010 s
+        no order: a read of key 7 via n1 returned null at 0.012 s, but 1 had been written at 0.010 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 read null"));
     expect![[r#"
-        no order: n1 answered at 0.012 s that key 7 does not exist, but 1 had been written at 0.010 s
+        no order: a read via n1 found no key 7 at 0.012 s, but 1 had been written at 0.010 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 gone"));
     expect![[r#"
-        no order: n0 answered at 9.00 s that key 7 is 1, but n1 had already returned 2 at 7.00 s
+        no order: a read of key 7 via n0 returned 1 at 9.00 s, but a read via n1 had already returned 2 at 7.00 s
     "#]]
     .assert_eq(&text("11ms 5s n1 write 2 ?\n 6s 7s n1 read 2\n 8s 9s n0 read 1"));
 }
