@@ -25,6 +25,7 @@ class Raft:
         self.majority = len(nodes) // 2 + 1
         self.role = "follower"
         self.term = 0
+        self.leader: str | None = None
         self.voted_for: str | None = None
         self.votes: set[str] = set()
         self.log: list[Body] = [{"term": 0}]
@@ -50,7 +51,7 @@ class Raft:
         if self.role == "leader":
             self.replicate()
             return
-        self.role, self.term = "candidate", self.term + 1
+        self.role, self.term, self.leader = "candidate", self.term + 1, None
         self.voted_for, self.votes = self.name, set()
         self.postpone_election()
         self.say("no word from a leader, asking for votes")
@@ -63,11 +64,11 @@ class Raft:
             if self.role == "leader":
                 self.say(f"stepping down, {sender} is in term {body['term']}")
                 self.postpone_election()
-            self.role, self.term, self.voted_for = "follower", body["term"], None
+            self.role, self.term, self.leader, self.voted_for = "follower", body["term"], None, None
         is_current = body.get("term") == self.term
         match body["type"]:
             case "read" | "write" | "cas":
-                self.on_request(body | {"client": sender})
+                self.on_request({"client": sender} | body)
             case "ask_vote":
                 is_up_to_date = body["last"] >= [self.log[-1]["term"], len(self.log)]
                 if is_current and is_up_to_date and self.voted_for in (None, sender):
@@ -89,7 +90,10 @@ class Raft:
 
     def on_request(self, request: Body) -> None:
         if self.role != "leader":
-            self.reply(request, type="error", code=11, text="not the leader")
+            if self.leader:
+                self.send(self.leader, **request)
+            else:
+                self.reply(request, type="error", code=11, text="no leader is known")
             return
         if request["type"] == "read":  # A shortcut: reads change nothing, so they skip the log.
             self.say(f"reading key {request['key']} from the local store")
@@ -100,7 +104,7 @@ class Raft:
         self.commit_replicated()
 
     def on_append(self, leader: str, body: Body) -> None:
-        self.role = "follower"
+        self.role, self.leader = "follower", leader
         self.postpone_election()
         after = body["after"]
         if after >= len(self.log) or self.log[after]["term"] != body["after_term"]:

@@ -35,7 +35,7 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 const MAIN_OPTIONS: [(&str, &str); 10] = [
     (
         "test",
-        "workload bin virtual sockets node-count time-limit latency nemesis seeds shrink log-stderr html json verbose",
+        "workload bin virtual sockets node-count time-limit latency nemesis seeds shrink log-stderr html verbose",
     ),
     ("run", "bin virtual sockets seed set log-stderr trace html json verbose"),
     ("replay", "bin virtual sockets seed set from until node against"),

@@ -144,7 +144,7 @@ fn shorten_problem(text: &str) -> String {
 }
 
 /// Capitalizes the first word, unless it is a name such as n0.
-pub(super) fn as_sentence_start(text: &str) -> String {
+pub(crate) fn as_sentence_start(text: &str) -> String {
     let is_word = text.chars().take_while(|c| *c != ' ').all(char::is_alphabetic);
     if is_word { capitalized(text) } else { text.to_owned() }
 }

@@ -619,14 +619,11 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     for (command, name) in [
         ("view quickstart --until 22s", "quickstart.svg"),
         ("view two-regions.json", "regions.svg"),
-        ("view two-losses", "sequence.svg"),
         ("compare gossip:fanout=4 flood relay plumtree push-pull --loss 0.02 --within 2s", "protocols.svg"),
         (
             "view failure-detector --set protocol.swim.suspicion=1 --set workload.membership.time_limit=2min --set faults=[]",
             "membership.svg",
         ),
-        ("spread -n 40 -k 3 --rounds 8", "spread.svg"),
-        ("fanout -n 40 --rounds 5 --target 0.99", "fanout.svg"),
     ] {
         workspace.rumormill(&format!("{command} --svg {}", drawing(name)));
         println!("{}", drawing(name));

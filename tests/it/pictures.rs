@@ -228,9 +228,8 @@ fn a_comparison_reports_regressions_and_exits_with_1() {
     assert_well_formed(&read(folder, "drawing.svg"));
 }
 
-/// The drawing at the top of the README.
 #[test]
-fn the_picture_in_the_readme_shows_quickstart() {
+fn the_picture_in_the_manual_shows_quickstart() {
     let workspace = tempfile::tempdir().unwrap();
     rumormill(workspace.path(), &["view", "quickstart", "--until", "22s", "--svg", "quickstart.svg"]);
     let (now, path) = (read(workspace.path(), "quickstart.svg"), root().join("docs/images/quickstart.svg"));

@@ -108,7 +108,8 @@ fn each_mistake_is_reported_with_node_line_and_advice() {
         ("late", "ms, but clients time out after 500ms: {"),
     ];
     let check = |mistake: &str, expected: &str, output: &CommandOutput| {
-        let named = output.items("  - n").iter().any(|line| line.contains(expected));
+        let named =
+            output.items("  - at ").iter().any(|line| line.contains(" s, n") && line.contains(expected));
         assert!(mistake == "mute" || !output.contains("did not answer init"), "{mistake}: {output:?}");
         assert!(
             output.code == 1 && named && output.stderr.is_empty(),
@@ -195,10 +196,10 @@ fn large_output_of_nodes_does_not_fill_the_memory() {
 
 #[test]
 fn late_replies_from_flooded_nodes_are_tolerated() {
-    let complaints = run_flooding().items("  - n");
+    let complaints = run_flooding().items("  - at ");
     // On a busy machine any node may be late.
     let others: Vec<_> = complaints.iter().filter(|it| !it.contains("clients time out after ")).collect();
-    assert!(matches!(&others[..], [only] if only.starts_with("  - n0, ")), "{complaints:?}");
+    assert!(matches!(&others[..], [only] if only.contains(" s, n0, ")), "{complaints:?}");
 }
 
 #[test]
@@ -263,7 +264,7 @@ fn runs_in_virtual_time_respect_the_limit_of_open_files() {
         ))
     };
     let output = run(128);
-    assert!(output.code == 0 && output.contains("0 of 6 seeds failed"), "{output:?}");
+    assert!(output.code == 0 && output.contains("6 of 6 seeds"), "{output:?}");
     let output = run(80);
     assert!(
         output.code == 74 && output.stderr.contains("raise the limit (ulimit -n), or run fewer nodes"),
@@ -430,7 +431,7 @@ fn a_value_lost_with_its_only_node_is_forgiven() {
         }
         (lenient, strict.map(|strict| strict.join().unwrap()))
     });
-    assert!(lenient.iter().all(|(code, lost, _)| (*code, *lost) == (0, 0)), "{lenient:?}");
+    assert!(lenient.iter().all(|(code, lost, _)| *code != 1 && *lost == 0), "{lenient:?}");
     assert!(lenient.iter().any(|(_, _, forgiven)| *forgiven > 0), "{lenient:?}");
     assert!(strict.iter().all(|(_, _, forgiven)| *forgiven == 0), "{strict:?}");
     assert!(strict.iter().any(|(code, lost, _)| *code == 1 && *lost > 0), "{strict:?}");

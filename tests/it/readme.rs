@@ -55,7 +55,11 @@ fn commands_in_the_readme_print_the_output_shown() {
 
 #[test]
 fn commands_in_the_tutorial_print_the_output_shown() {
-    check_commands("docs/tutorial.md", 8);
+    let workspace = check_commands("docs/tutorial.md", 8);
+    // The README shows the picture that the tutorial draws. There is none if the commands were skipped.
+    if let Ok(picture) = std::fs::read_to_string(workspace.path().join("raft.svg")) {
+        expect_test::expect_file![root().join("docs/images/raft.svg")].assert_eq(&picture);
+    }
 }
 
 #[test]
@@ -91,7 +95,8 @@ fn commands_in_the_worked_examples_print_the_output_shown() {
     check_commands("docs/measurements/choosing.md", 4);
 }
 
-fn check_commands(page: &str, least: usize) {
+/// Returns the folder in which the commands have run.
+fn check_commands(page: &str, least: usize) -> tempfile::TempDir {
     let path = root().join(page);
     let readme = std::fs::read_to_string(&path).unwrap();
     // The commands of a page share a folder, because they write files.
@@ -134,6 +139,7 @@ fn check_commands(page: &str, least: usize) {
             "{page} is out of step: run the tests with UPDATE_EXPECT=1 and look at the difference"
         );
     }
+    workspace
 }
 
 /// Splits a line of shell into words, up to a pipe, a redirection, the end of the command or a comment. Returns `None` if a quote is open.

@@ -100,7 +100,7 @@ fn time_to_all_is_measured_from_messages_and_reads() {
     let sweep =
         ["sweep", "scenario.json", "--seeds", "0..2", "--virtual", "--bin", "python3", "--", "node.py"];
     workspace.write("scenario.json", one_value_scenario(3, "]"));
-    let output = workspace.run(sweep);
+    let output = workspace.run_verbose(sweep);
     assert!(output.code == 0 && output.contains("time_to_all_max (ms)"), "{output:?}");
     // Values that a node receives but does not keep do not count, as a read at 1 s shows.
     let again =
@@ -375,7 +375,7 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
     );
     workspace.write(
         "node.js",
-        "require('./gossip_node').run_verbose(node => {\n  node.on('echo', msg => node.reply(msg, { type: 'echo_ok', echo: msg.body.echo }));\n  \
+        "require('./gossip_node').run(node => {\n  node.on('echo', msg => node.reply(msg, { type: 'echo_ok', echo: msg.body.echo }));\n  \
          node.every(300, () => node.send('n1', { type: 'hello', time: +new Date(), chance: Math.random() }));\n});\n",
     );
     for (program, second) in [("python3", 2_114_380_800.3), ("node", 2_114_380_800_300.0)] {

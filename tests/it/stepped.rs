@@ -335,7 +335,7 @@ fn runs_wait_until_enough_files_can_be_opened() {
     let test = "test -w echo --node-count 12 --time-limit 1 --settle 0 --seeds 0..6 --jobs 6 --virtual";
     let run = |limit: u32| workspace.shell(&format!("ulimit -n {limit}; $RUMORMILL {test} --bin sh node.sh"));
     let output = run(128);
-    assert!(output.code == 0 && output.contains("0 of 6 seeds failed"), "{output:?}");
+    assert!(output.code == 0 && output.contains("6 of 6 seeds"), "{output:?}");
     let output = run(80);
     assert!(
         output.code == 74 && output.stderr.contains("raise the limit (ulimit -n), or run fewer nodes"),

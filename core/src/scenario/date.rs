@@ -15,6 +15,7 @@ const YEARS: Range<u64> = 1970..2200;
 
 /// An instant in whole seconds, written as "2030-05-17" or "2030-05-17T08:30:00Z".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
 pub struct Date(u64);
 
 impl Date {

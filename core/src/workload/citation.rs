@@ -21,6 +21,7 @@ pub(crate) const MAX_CITATIONS_PER_KIND: usize = 100;
 /// An operation is named by [`Entry::invoked`](super::Entry::invoked). The problem counts as certain when the last of them has ended.
 #[derive(Clone, Debug, Default)]
 #[must_use]
+#[non_exhaustive]
 pub struct Citation {
     pub(crate) references: Vec<Reference>,
     pub(crate) earliest: Time,

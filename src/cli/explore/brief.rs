@@ -4,6 +4,7 @@ use super::ExploreScope;
 use super::left_out::{self, Omission};
 use super::report::{BreakingRun, Wording, format_conclusion, verdict};
 use crate::base::text::{capitalized, format_count, format_thousands};
+use crate::report::sentence::as_sentence_start;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::explore::{Class, ExploreResults, LeftOut, Level};
 use crate::scenario::Scenario;
@@ -54,7 +55,8 @@ pub(super) fn format_report(
     screen.blank();
     screen.verbatim(&run.diagram);
     screen.blank();
-    let problem = run.problems.first().map_or(String::new(), |problem| format!(" {}.", capitalized(problem)));
+    let problem =
+        run.problems.first().map_or(String::new(), |problem| format!(" {}.", as_sentence_start(problem)));
     screen.verdict(verdict(scope, results), &(conclusion + &problem));
     screen.blank();
     match &run.saved {

@@ -73,7 +73,7 @@ fn mistakes_that_maelstrom_ignores_are_warnings() {
         ("no-reply-to", "without in_reply_to: {"),
     ] {
         let output = run_faulty(mistake, &[]);
-        let named = output.items("  WARN n").into_iter().find(|line| line.contains(expected));
+        let named = output.items("  WARN at ").into_iter().find(|line| line.contains(expected));
         assert!(
             named.is_some_and(|line| line.ends_with("Maelstrom ignores such a message")),
             "{mistake}: {output:?}"
