@@ -45,7 +45,7 @@ const MAIN_OPTIONS: [(&str, &str); 10] = [
     ("explore", "bin virtual sockets deviations kinds seeds budget set out html json verbose"),
     ("sweep", "seeds vary set within figures bin virtual sockets out html export-csv json verbose"),
     ("merge", "out within figures html export-csv json verbose"),
-    ("compare", "scenario nodes latency loss size seeds within figures worse-than html json verbose"),
+    ("compare", "scenario nodes latency loss size seeds within worse-than html verbose"),
 ];
 
 /// Width of the page of `-h`, in columns.

@@ -199,7 +199,7 @@ fn late_replies_from_flooded_nodes_are_tolerated() {
     let complaints = run_flooding().items("  - at ");
     // On a busy machine any node may be late.
     let others: Vec<_> = complaints.iter().filter(|it| !it.contains("clients time out after ")).collect();
-    assert!(matches!(&others[..], [only] if only.contains(" s, n0, ")), "{complaints:?}");
+    assert!(matches!(&others[..], [only] if only.contains(" s, n0 floods")), "{complaints:?}");
 }
 
 #[test]
