@@ -71,7 +71,7 @@ pub(super) fn is_short_form_requested(args: &[OsString]) -> bool {
     args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "-h")
 }
 
-/// Shortens the help page of each command: its main options, each on one line, and its first examples.
+/// Shortens the help page of each command: its main options, each on one line, and two examples.
 pub(super) fn shorten_pages(mut command: Command) -> Command {
     // This copies the options of all commands into each one.
     command.build();
@@ -79,11 +79,12 @@ pub(super) fn shorten_pages(mut command: Command) -> Command {
         let name = command.get_name().to_owned();
         let main_options = MAIN_OPTIONS.iter().find(|(command, _)| *command == name);
         let examples = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        let examples = examples.split("\n\n").next().unwrap_or_default().lines().take(3);
+        let start = format!("  rumormill {name} ");
+        let examples = examples.lines().filter(|line| line.starts_with(&start)).take(2);
         let examples: String = examples.map(|line| format!("{line}\n")).collect();
         command
             .mut_args(|arg| shorten_option(arg, main_options.map(|(_, options)| *options)))
-            .after_help(format!("{examples}`rumormill {name} --help` explains all options."))
+            .after_help(format!("{examples}\n`rumormill {name} --help` explains all options."))
             .help_template("{about}\n{usage-heading} {usage}\n{positionals}\n{options}{after-help}")
             .term_width(SHORT_PAGE_WIDTH)
     })
