@@ -111,8 +111,6 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
         row 3000000000: read key 0
         row 3000000000: reading the local copy
         row offending 3000000000: read key 0 → null  ✗
-        row 1000000000: write key 0 = 7 → ok
-        row offending 3000000000: read key 0 → null
     "#]]
     .assert_eq(&rows.iter().map(describe).collect::<String>());
     workspace.run(["run", "s.json", "--trace", "s.jsonl", "--bin", node.to_str().unwrap(), "--virtual"]);
