@@ -13,6 +13,7 @@ use super::page::{Html, RunPage};
 use super::progress::now;
 use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::RunArgs;
+use super::tested_program::environment::describe_difference;
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, determinism, format_row, print};
 use crate::base::text::file_names::to_os;
@@ -107,6 +108,9 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             report.failure_text(terminal, &findings)
         };
         print(out, &text)?;
+    }
+    if let Some(note) = describe_difference(&loaded, &summary) {
+        super::print_note(&format!("note: {note}"));
     }
     let page_result = recording.map_or(Ok(()), |recording| {
         RunPage::new(&loaded.scenario, &recording, &report.to_summary()).write(&args.html)

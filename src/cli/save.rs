@@ -8,6 +8,7 @@ use rumormill_core::internal::SavedProgram;
 
 use super::Failure;
 use super::program::in_virtual_time;
+use super::tested_program::environment::{is_same_apart_from_variables, with_variables};
 use super::tested_program::with_program;
 use crate::atomic_file;
 use crate::run::{Protocol, explicit};
@@ -49,8 +50,8 @@ pub(super) fn save_failure_of_program(
         1 => folder.join(format!("{name}.json")),
         _ => folder.join(format!("{name}-{number}.json")),
     };
-    let is_taken =
-        |path: &PathBuf| path.exists() && std::fs::read(path).ok().as_deref() != Some(text.as_bytes());
+    let is_same = |old: Vec<u8>| is_same_apart_from_variables(&old, text.as_bytes());
+    let is_taken = |path: &PathBuf| path.exists() && !std::fs::read(path).is_ok_and(is_same);
     let path = (1..).map(numbered_path).find(|path| !is_taken(path)).expect("not every numbered file exists");
     if !path.exists() {
         atomic_file::write(&path, text.as_bytes()).map_err(to_failure)?;
@@ -63,7 +64,8 @@ fn explicit_json(
     scenario: &Scenario,
     program: Option<&SavedProgram>,
 ) -> Result<String, Failure> {
-    Ok(with_program(to_document(&explicit(protocol, scenario))?, program).root().pretty())
+    let program = program.map(with_variables);
+    Ok(with_program(to_document(&explicit(protocol, scenario))?, program.as_ref()).root().pretty())
 }
 
 pub(super) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {

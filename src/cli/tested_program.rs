@@ -15,6 +15,7 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::sim::WhenBusy;
 
+pub(super) mod environment;
 mod migration;
 
 pub(super) use migration::migrate_about;
@@ -112,7 +113,7 @@ pub(super) fn with_program(mut document: Document, program: Option<&SavedProgram
 /// Formats the JSON of a scenario for a file, with the program that this command runs as its nodes.
 pub(super) fn with_running_program(json: &str) -> String {
     let document = Document::parse("the scenario", json).expect("a serialized scenario is valid JSON");
-    with_program(document, in_virtual_time()).root().pretty()
+    with_program(document, in_virtual_time().map(environment::with_variables).as_ref()).root().pretty()
 }
 
 /// Stands for a program whose options are not known.

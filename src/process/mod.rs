@@ -66,6 +66,8 @@ pub use erased_workload::{ErasedWorkload, erase_workload, with_stories};
 pub use external_node::{Body, ExternalNode};
 pub(crate) use guard::Launch;
 #[cfg(target_os = "linux")]
+pub(crate) use guard::inherited_variable_names;
+#[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
 pub(crate) use violations::is_caused_by_slowness;

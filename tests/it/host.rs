@@ -101,6 +101,27 @@ fn neither_the_session_nor_the_state_of_the_machine_reaches_a_node() {
 }
 
 #[test]
+fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
+    let node = "import json, os, sys\nfor line in sys.stdin:\n    m = json.loads(line)\n    \
+        body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id']}\n    \
+        if 'echo' in m['body']: body['echo'] = os.environ.get('NEW', 'wrong')\n    \
+        print(json.dumps({'src': m['dest'], 'dest': m['src'], 'body': body}), flush=True)\n";
+    let Some(workspace) = workspace() else { return };
+    workspace.write("echo.py", node);
+    let program = "--virtual --bin python3 -- echo.py";
+    let large = workspace.shell(&format!("UNUSED=1 {TEST} {program}")).row("saved").to_owned();
+    let saved = workspace.shell(&format!("OLD=secret {TEST} --shrink {program}")).row("saved").to_owned();
+    assert_eq!(saved, large.replace(".json", ".small.json"), "other variables make no other failure");
+    assert!(!workspace.read(&saved).contains("secret"));
+    let rerun = |variables: &str| {
+        workspace.shell(&format!("{variables} \"$RUMORMILL\" run {saved} {program}")).stderr
+    };
+    assert_eq!(rerun("UNUSED=1"), "");
+    let note = rerun("NEW=other");
+    assert!(note.contains("`env -u NEW`") && note.contains("also had OLD"), "{note}");
+}
+
+#[test]
 fn a_run_removes_the_shared_objects_that_its_nodes_have_created_and_no_others() {
     let Some(workspace) = workspace().filter(|_| !skip_without(&["ipcmk"])) else { return };
     let list = |table: &str| -> Vec<(String, String)> {

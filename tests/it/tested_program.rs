@@ -131,7 +131,8 @@ fn every_saved_scenario_has_its_program_as_data() {
     run(&workspace, &format!("shrink {saved} --budget 1s --out small.json {LAZY} it's;"));
     workspace.write("checked.json", run(&workspace, &format!("check {saved}")).stdout);
     for file in [saved, "small.json", "checked.json"] {
-        let scenario: Value = serde_json::from_str(&workspace.read(file)).unwrap();
+        let mut scenario: Value = serde_json::from_str(&workspace.read(file)).unwrap();
+        scenario["tested_program"].as_object_mut().unwrap().remove("variables");
         assert_eq!(
             scenario["tested_program"],
             json!({ "bin": "python3", "arguments": ["node.py", "lazy", "it's;"] })

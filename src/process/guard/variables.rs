@@ -3,6 +3,7 @@
 //! Runtimes copy all variables to their heap, so each one shifts addresses and the moment of a garbage collection. A program gets the
 //! user's variables, on which it may rely, but none that only describes the shell, the terminal or the session.
 
+use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::process::Command;
 
@@ -25,6 +26,14 @@ fn describes_session(name: &OsStr) -> bool {
         Some(prefix) => name.as_encoded_bytes().starts_with(prefix.as_bytes()),
         None => name == pattern,
     })
+}
+
+/// Returns the names of the variables that a traced program inherits from this process.
+pub(crate) fn inherited_variable_names() -> BTreeSet<String> {
+    let is_fixed = |name: &OsStr| FIXED_VARIABLES.iter().any(|(fixed, _)| name == *fixed);
+    let names =
+        std::env::vars_os().map(|(name, _)| name).filter(|name| !describes_session(name) && !is_fixed(name));
+    names.map(|name| name.to_string_lossy().into_owned()).collect()
 }
 
 /// Gives a command its own variables and the inherited ones that do not describe the session, sorted by name.
