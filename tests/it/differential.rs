@@ -118,7 +118,7 @@ fn blocking_calls_end_for_the_same_reasons() {
 #[test]
 fn ids_are_consistent_and_the_same_in_every_run() {
     for ids in assert_like_linux("processes.c", WITH_AND_WITHOUT_SOCKETS) {
-        assert_eq!(ids, ["4999999 5000000 5000006 5000007"]);
+        assert_eq!(ids, ["4999999 8388608 12000005 12000006"]);
     }
 }
 

@@ -9,17 +9,25 @@ use crate::base::hash::IndexMap;
 use crate::process::process_tree::read_proc;
 use crate::process::virtual_time::Incarnation;
 
-/// The first id of n0. It exceeds every real id (PID_MAX_LIMIT is 2^22), so a virtual id never names a process of the machine.
-const FIRST_ID: i32 = 5_000_000;
+/// The id of the first process of n0. Programs rely on how it continues: the low 10 bits count the restarts of a node.
+const FIRST_ROOT_ID: i32 = 1 << 23;
+
+/// Number of ids that the first process of a node has in turn, one for each start.
+const ROOT_IDS_PER_NODE: u32 = 1 << 10;
+
+/// The first id of the other threads and processes of n0. It exceeds the id of every first process.
+const FIRST_ID: i32 = 12_000_000;
 
 /// The parent of a node's first process, and the leader of its session.
-pub(super) const LAUNCHER: i32 = FIRST_ID - 1;
+pub(super) const LAUNCHER: i32 = 4_999_999;
 
 /// The parent of a process whose parent has ended.
 pub(super) const INIT: i32 = 1;
 
 /// An id that no process has. The kernel gets it in place of an unknown id, and answers with the error that fits the call.
-pub(super) const NO_SUCH_ID: i32 = FIRST_ID - 2;
+///
+/// It is the lowest virtual id, and exceeds every real id (PID_MAX_LIMIT is 2^22), so a virtual id never names a process of the machine.
+pub(super) const NO_SUCH_ID: i32 = LAUNCHER - 1;
 
 /// Number of ids of a node, after which they are used again. It is prime, so that the low digits and bits differ between nodes, too.
 const IDS_PER_NODE: i32 = 100_003;
@@ -56,7 +64,9 @@ impl Ids {
             process_by_thread: IndexMap::default(),
             root,
         };
-        ids.add(root, root);
+        let offset = incarnation.node.0 % NODE_RANGES * ROOT_IDS_PER_NODE
+            + incarnation.restart_count % ROOT_IDS_PER_NODE;
+        ids.insert(FIRST_ROOT_ID + offset as i32, root, root);
         ids
     }
 
@@ -73,10 +83,14 @@ impl Ids {
             }
             break id;
         };
+        self.insert(id, thread, process);
+        id
+    }
+
+    fn insert(&mut self, id: i32, thread: i32, process: i32) {
         self.real_by_virtual.insert(id, thread);
         self.virtual_by_real.insert(thread, id);
         self.process_by_thread.insert(thread, process);
-        id
     }
 
     /// Forgets a thread other than a main thread, which has ended.
@@ -180,18 +194,21 @@ mod tests {
     #[test]
     fn nodes_and_their_starts_have_different_ids() {
         let first_ids = [ids(0, 0), ids(0, 1), ids(1, 0)].map(|ids| ids.to_virtual(100));
-        assert_eq!(first_ids, [5_000_000, 5_001_009, 5_100_003]);
+        assert_eq!(first_ids, [8_388_608, 8_388_609, 8_389_632]);
+        let second_ids = [ids(0, 0), ids(0, 1), ids(1, 0)].map(|mut ids| ids.add(101, 100));
+        assert_eq!(second_ids, [12_000_000, 12_001_009, 12_100_003]);
     }
 
     #[test]
     fn ids_are_used_again_unless_their_thread_lives() {
         let mut ids = ids(0, 0);
+        ids.add(103, 100);
         for _ in 1..IDS_PER_NODE {
             ids.add(101, 100);
             ids.forget(101);
         }
         assert_eq!(ids.add(102, 100), FIRST_ID + 1);
-        assert_eq!([FIRST_ID, FIRST_ID + 1, FIRST_ID + 2].map(|id| ids.to_real(id)), [100, 102, NO_SUCH_ID]);
+        assert_eq!([FIRST_ID, FIRST_ID + 1, FIRST_ID + 2].map(|id| ids.to_real(id)), [103, 102, NO_SUCH_ID]);
     }
 
     #[test]

@@ -140,7 +140,8 @@ fn translate_status(text: &str, thread: i32, state: Option<ThreadState>, ids: &I
             "Pid" | "Tgid" | "Ngid" | "NSpid" | "NStgid" | "NSpgid" => ids.to_virtual(id).to_string(),
             "PPid" => ids.to_virtual_parent(ids.process_of(thread).unwrap_or(thread), id).to_string(),
             "NSsid" => ids.to_virtual_session(id).to_string(),
-            "TracerPid" => "0".to_owned(),
+            // Programs use it to tell runs apart that are made side by side. Its width is fixed, so that it changes no other program's run.
+            "TracerPid" => format!("{value:>7}"),
             _ => machine::status_field(key).unwrap_or_else(|| value.to_owned()),
         };
         _ = writeln!(status, "{key}:\t{value}");
@@ -203,11 +204,11 @@ mod tests {
     fn only_ids_of_processes_and_threads_are_translated_in_paths() {
         let ids = Ids::new(Incarnation::first(NodeId(0)), 77);
         let translate = |path, folder: &str| to_real_path(path, || Some(folder.to_owned()), &ids);
-        assert_eq!(translate("/proc/5000000/task/5000000/fd/3", "").unwrap(), "/proc/77/task/77/fd/3");
-        assert_eq!(translate("//proc/./self/task/5000000/", "").unwrap(), "//proc/./self/task/77/");
-        assert_eq!(translate("5000000/stat", "/proc").unwrap(), "77/stat");
+        assert_eq!(translate("/proc/8388608/task/8388608/fd/3", "").unwrap(), "/proc/77/task/77/fd/3");
+        assert_eq!(translate("//proc/./self/task/8388608/", "").unwrap(), "//proc/./self/task/77/");
+        assert_eq!(translate("8388608/stat", "/proc").unwrap(), "77/stat");
         assert_eq!(translate("/proc/77/stat", "").unwrap(), "/proc/4999998/stat");
-        for path in ["/proc/1/cgroup", "/proc/self/fd/5000000", "/data/5000000", "proc/5000000"] {
+        for path in ["/proc/1/cgroup", "/proc/self/fd/8388608", "/data/8388608", "proc/8388608"] {
             assert_eq!(translate(path, "/data"), None, "{path}");
         }
     }
