@@ -12,7 +12,7 @@ const MAX_NAMED_GAPS: usize = 8;
 /// A call, option or flag that is accepted, but not simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(
-    not(all(target_os = "linux", target_arch = "x86_64")),
+    not(any(test, all(target_os = "linux", target_arch = "x86_64"))),
     expect(dead_code, reason = "only the calls of traced programs are seen")
 )]
 pub(super) enum Gap {
