@@ -605,8 +605,8 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     std::fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/raft.py"), workspace.file("raft.py"))
         .unwrap();
     workspace.rumormill(
-        "test -w lin-kv --bin ./raft.py --virtual --node-count 3 --time-limit 15 --rate 20 --nemesis partition --nemesis-interval 4 \
-         --seed 4 --html raft.html",
+        "test -w lin-kv --bin ./raft.py --virtual --node-count 3 --time-limit 10 --rate 20 --nemesis partition --nemesis-interval 3 \
+         --seed 2 --shrink --html raft.html",
     );
     take("raft.html", "seeing-failure.png", 900);
     workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --within 400ms --html sweep.html --out before");
