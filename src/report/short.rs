@@ -63,7 +63,7 @@ fn describe_cost(terminal: Terminal, elapsed: Duration) -> String {
 }
 
 /// Formats the value of a figure with three significant digits. Durations are in nanoseconds, and infinite if they never ended.
-fn format_figure(unit: Unit, value: f64) -> String {
+pub(crate) fn format_figure(unit: Unit, value: f64) -> String {
     match unit {
         _ if value.is_infinite() => "never".to_owned(),
         Unit::Span => format_span(Span::from_nanos(value as u64)),

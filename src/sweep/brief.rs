@@ -11,10 +11,10 @@ use super::manifest::format_seeds;
 use super::survey::Row;
 use super::table::{Cell, Table};
 use super::vary::{Point, label};
-use crate::base::figure::{NEVER, Unit};
+use crate::base::figure::Unit;
 use crate::base::text::{format_bytes, format_count, printable};
-use crate::report::sentence::format_duration;
-use crate::report::terminal::{Screen, Style, Terminal, format_number, format_percent, join_facts};
+use crate::report::short::format_figure;
+use crate::report::terminal::{Screen, Style, Terminal, join_facts};
 use crate::scenario::expect::valid_bounds;
 use crate::sim::ENGINE;
 use crate::workload::Verdict;
@@ -125,7 +125,7 @@ impl Findings<'_> {
     fn write_distributions(&self, screen: &mut Screen, row: &Row, columns: &[&Column]) {
         for column in columns {
             let Some(Quantiles { p50, worst, .. }) = self.quantiles(row, &column.name) else { continue };
-            let [median, worst] = [p50, worst].map(|value| format_figure(column, value));
+            let [median, worst] = [p50, worst].map(|value| format_cell(column, value));
             let text = if median == worst {
                 median
             } else {
@@ -163,7 +163,7 @@ impl Findings<'_> {
                 let quantiles = self.quantiles(row, &column.name);
                 let value =
                     quantiles.map(|stats| if self.shows_worst_run(column) { stats.worst } else { stats.p50 });
-                cells.push(value.map_or("-".to_owned(), |value| format_figure(column, value)));
+                cells.push(value.map_or("-".to_owned(), |value| format_cell(column, value)));
             }
             cells.into_iter().map(Cell::number).collect()
         };
@@ -294,13 +294,11 @@ fn figure_title(column: &Column) -> String {
     title.to_owned()
 }
 
-/// Formats a value of a figure with three significant digits and its unit.
-fn format_figure(column: &Column, value: f64) -> String {
-    match column.unit {
-        _ if value.is_infinite() => NEVER.to_owned(),
-        _ if column.name == BYTES_COST => format_bytes(value),
-        Unit::Span => format_duration(value),
-        Unit::Share | Unit::Within => format_percent(value),
-        Unit::Count | Unit::Gain | Unit::Number => format_number(value),
+/// Formats a value of a figure with its unit.
+fn format_cell(column: &Column, value: f64) -> String {
+    if column.name == BYTES_COST && value.is_finite() {
+        format_bytes(value)
+    } else {
+        format_figure(column.unit, value)
     }
 }

@@ -3,8 +3,8 @@
 use super::{TranscriptExcerpt, WhyAnalysis};
 use crate::base::text::{capitalized, printable, wrapped};
 use crate::base::time::Time;
-use crate::cli::load::{LoadedScenario, program_path};
-use crate::cli::{format_row, shell_words};
+use crate::cli::format_row;
+use crate::cli::load::LoadedScenario;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::why::{Point, PointOfNoReturn};
 use crate::scenario::Scenario;
@@ -13,19 +13,10 @@ use crate::workload::Verdict;
 /// Width of the bar for a probability of 1, in characters.
 const BAR_WIDTH: usize = 40;
 
-/// Returns a command for the same run, with further `options`.
-fn format_command(loaded: &LoadedScenario<'_>, command: &str, options: &str) -> String {
-    let (scenario, program) = (shell_words(&loaded.arguments), loaded.protocol().arguments());
-    format!("{} {command} {scenario}{options}{program}", program_path())
-}
-
 impl TranscriptExcerpt {
     fn replay_command(&self, loaded: &LoadedScenario<'_>) -> String {
-        format_command(
-            loaded,
-            "replay",
-            &format!(" --from {} --until {}", self.window.from, self.window.until),
-        )
+        let [from, until] = [self.window.from, self.window.until].map(|time| time.to_string());
+        loaded.command("replay", &["--from", &from, "--until", &until])
     }
 }
 
@@ -45,7 +36,7 @@ impl WhyAnalysis {
             screen.blank();
             screen.command("events", &excerpt.replay_command(loaded));
         }
-        screen.command("next", &format_command(loaded, "shrink", ""));
+        screen.command("next", &loaded.command("shrink", &[]));
         screen.finish()
     }
 
