@@ -51,7 +51,7 @@ pub(super) struct Trials<'a> {
     is_connected: bool,
     /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to settle.
     short_settle: Option<Span>,
-    /// For each candidate that was tried, what its run has shown if it failed in the same way.
+    /// The result of each candidate that was run, by its key. `None` if it did not reproduce the failure.
     outcomes: IndexMap<u64, Option<Failed>>,
 }
 

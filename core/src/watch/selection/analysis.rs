@@ -18,7 +18,7 @@ use crate::workload::ReadOrWrite;
 
 /// In a run with at most this many writes, each of them probably matters: shrinking has removed the others.
 const FEW_WRITES: usize = 6;
-/// An event further than this many causes from a request no longer counts as its effect.
+/// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;
 /// A log line is rare if its node writes at most this many with the same template.
 const FEW_LINES: usize = 3;

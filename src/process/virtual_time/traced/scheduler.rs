@@ -29,7 +29,7 @@ pub(super) struct Scheduler {
     deadlines: BTreeSet<(u64, ThreadId)>,
     /// Threads that wait with [`WaitKind::Blocked`], with the epoch of their last attempt.
     blocked: BTreeMap<ThreadId, u64>,
-    /// Like `blocked`, for watched threads. They are kept apart, so that picking the next thread takes no longer with many of them.
+    /// Blocked threads whose files the tracer polls. They are not in `blocked`, so the scheduler does not scan idle threads.
     set_aside: BTreeMap<ThreadId, u64>,
     /// The epoch in which the watched files were last polled.
     polled_epoch: u64,

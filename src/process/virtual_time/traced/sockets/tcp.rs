@@ -55,7 +55,7 @@ pub(super) struct Connection {
     pub(super) socket: Option<SocketId>,
     /// `None` until the program accepts the connection, and after it has closed its socket.
     pub(super) simulator_end: Option<SimulatorEnd>,
-    /// Whether the program has closed its socket, or can no longer use it in either direction.
+    /// Whether the connection is an orphan: the program has closed its socket, or has shut down both directions.
     pub(super) is_orphan: bool,
     timers: Timers,
     /// When [`exchange`](Connection::exchange) has to be called at the latest.
