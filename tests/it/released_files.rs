@@ -78,7 +78,8 @@ fn files_of_every_release_give_the_same_results() {
     assert!(releases.len() >= 2);
     for release in &releases {
         for (command, code, expected) in &release.commands {
-            if command.contains("--virtual") && skip_without(&[TRACING, "python3"]) {
+            let has_program = command.contains("--virtual") || command.contains("--client");
+            if has_program && skip_without(&[TRACING, "python3"]) {
                 continue;
             }
             let output = release.run(command);
@@ -107,6 +108,24 @@ fn files_of_every_release_give_the_same_results() {
 /// Returns the release with this name.
 fn release_named(name: &str) -> Release {
     release(&root().join("tests/released").join(name))
+}
+
+#[test]
+fn saved_failures_of_programs_still_fail() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+    let release = release_named("83125b11");
+    for (arguments, problem) in [
+        ("saved/server.json --server ./server.sh --client ./client.sh", "value lost"),
+        ("saved/disk.json --bin ./store.py --virtual --disk -- node", "value lost"),
+        ("saved/command.json --server ./server.sh --client ./check.sh", "command failed"),
+        ("saved/stall.json --bin ./store.py --virtual -- counter", "id not unique"),
+    ] {
+        let output = release.run(&format!("regress {arguments}"));
+        let report = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.code() == Some(1) && report.contains(problem), "{arguments}: {output:?}");
+    }
 }
 
 #[test]

@@ -121,7 +121,10 @@ fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
             "scenario" => scenarios.refusal(text),
             "figure" => {
                 let names: Vec<&str> = text.split(' ').collect();
-                runs.push(runs::figure(names[1], names[2]));
+                // This workload runs only with a traced client.
+                if names[1] != "command" {
+                    runs.push(runs::figure(names[1], names[2]));
+                }
                 scenarios.refusal_of_figure(names[0], names[1], names[2])
             }
             "run" => {

@@ -8,11 +8,12 @@ trap 'echo "${BASH_SOURCE[0]}, line $LINENO: \`$BASH_COMMAND\` failed" >&2' ERR
 program=$(realpath "$1")
 disk_program=$(realpath "$2")
 udp_node=$(realpath "$(dirname "$0")/udp_node.py")
+store=$(realpath "$(dirname "$0")/store.py")
 files=$(realpath -m "$3")/files
 [ ! -e "$files" ] || { echo "$files exists: files of a release are written once" >&2; exit 1; }
 mkdir -p "$files" && cd "$files"
-# Some of these runs fail on purpose.
-run() { "$program" "$@" > /dev/null 2>&1 || [ $? -le 2 ]; }
+# Some of these runs fail on purpose. Saved failures must not describe the environment of this shell.
+run() { env -i PATH="$PATH" "$program" "$@" > /dev/null 2>&1 || [ $? -le 2 ]; }
 
 cat > lossy.json << 'END'
 {
@@ -88,6 +89,49 @@ cp "$udp_node" udp_node.py
 sockets="--bin ./udp_node.py --virtual --sockets"
 run test -w broadcast --node-count 2 --rate 2 --time-limit 2 --settle 1 --loss 0.5 --shrink $sockets
 mkdir saved && mv failures/*.small.json saved/sockets.json
+# Saved failures of a server, a disk, a command and a stall. The options have no spaces, so each program is a script.
+cp "$store" store.py
+for name in server client check; do printf '#!/bin/sh\nexec ./store.py %s\n' $name > $name.sh && chmod +x $name.sh; done
+declare -A options=(
+  [server]="--server ./server.sh --client ./client.sh"
+  [disk]="--bin ./store.py --virtual --disk -- node"
+  [command]="--server ./server.sh --client ./check.sh"
+  [stall]="--bin ./store.py --virtual -- counter"
+)
+save() { # NAME OPTION...
+  rm -rf failures
+  run test --node-count 1 --time-limit 2 --seeds 0..20 --fail-fast --shrink "${@:2}" ${options[$1]}
+  mv failures/*.small.json "saved/$1.json"
+}
+crashes="--nemesis crash --nemesis-interval 0.5 --nemesis-delay 0.5"
+save server -w g-set --settle 1 $crashes
+save disk -w g-set --settle 1 $crashes
+save command -w command $crashes
+save stall -w unique-ids --concurrency 4 --rate 100 --nemesis stall
+# A graph and a matrix: as files beside their scenarios, and copied into saved ones.
+printf 'source,target,latency_ms\nOslo,Rome,21\nRome,Lima,105\nLima,Apia,80\n' > links.csv
+printf 'round trip (ms),east,west\neast,2,70\nwest,72,3\n' > round-trips.csv
+cat > graph.json << 'END'
+{
+  "format": 1, "name": "graph", "seed": 1, "edges": "links.csv",
+  "protocol": { "gossip": { "fanout": 1, "anti_entropy": null } },
+  "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } },
+  "faults": [{ "at": "500ms", "for": "1s", "fault": { "pause": ["Rome"] } }],
+  "settle": "1s"
+}
+END
+cat > matrix.json << 'END'
+{
+  "format": 1, "name": "matrix", "seed": 1, "nodes": 4, "regions": { "round_trips": "round-trips.csv" },
+  "protocol": { "gossip": { "fanout": 1, "anti_entropy": null } },
+  "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } },
+  "settle": "1s"
+}
+END
+for name in graph matrix; do
+  run sweep $name.json --seeds 0..2 --out $name
+  mv failures/$name-seed-0.json saved/$name.json
+done
 # Traces.
 run run mesh.json --trace mesh.jsonl
 program=$disk_program run run disks.json --set 'protocol={"my-node":{}}' --trace disks.jsonl
@@ -109,7 +153,7 @@ rm -rf failures
 
 open() { # COMMAND...
   local code=0
-  "$program" "$@" > "$scratch/out" 2> /dev/null || code=$?
+  "$program" --verbose "$@" > "$scratch/out" 2> /dev/null || code=$?
   local digest
   digest=$(sed -n 's/^digest  *\([0-9a-f]\{16\}\).*/\1/p' "$scratch/out")
   printf '%s\t%s\t%s\n' "$*" "$code" "${digest:--}" >> "$files/../opened.tsv"
@@ -122,6 +166,11 @@ scratch=$(mktemp -d)
 cp -r . "$scratch/files" && cd "$scratch/files"
 for scenario in *.json; do open run "$scenario"; done
 open run saved/sockets.json $sockets
+for name in server disk command stall; do open run saved/$name.json ${options[$name]}; done
+for name in graph matrix; do
+  open run saved/$name.json
+  open sweep $name.json --seeds 0..2 --out $name
+done
 open why lossy.json --samples 3 --grid 3
 open shrink lossy.json --out smaller.json
 open check storm.json

@@ -28,6 +28,9 @@ mod inference_f3a9ab5;
 mod api_45521674;
 #[path = "../../../45521674/without_path.rs"]
 mod without_path_45521674;
+#[cfg(target_os = "linux")]
+#[path = "../../../83125b11/api.rs"]
+mod api_83125b11;
 mod node;
 mod own_workload;
 
