@@ -12,7 +12,7 @@ const CRASHES: &str = "--virtual --node-count 1 --time-limit 1 --rate 100 --time
                        --bin python3 -- -S";
 
 /// Returns a workspace with the nodes, or `None` if the test is skipped.
-fn workspace() -> Option<Workspace> {
+pub(crate) fn workspace() -> Option<Workspace> {
     if skip_without(&["python3", TRACING]) {
         return None;
     }
@@ -26,7 +26,7 @@ fn test(workspace: &Workspace, options: &str) -> CommandOutput {
 }
 
 /// Returns the command that runs a shell script at each start of n0, in a run with these faults.
-fn script_command(workspace: &Workspace, script: &str, faults: &[Value], options: &str) -> String {
+pub(crate) fn script_command(workspace: &Workspace, script: &str, faults: &[Value], options: &str) -> String {
     let scenario = json!({
         "name": "disks", "nodes": 1, "protocol": { "echo": {} }, "workload": { "echo": { "rate": 1, "time_limit": "5s" } }, "faults": faults,
     });
@@ -37,14 +37,14 @@ fn script_command(workspace: &Workspace, script: &str, faults: &[Value], options
 
 /// Runs the command of `script_command`, and returns what the script has printed.
 #[track_caller]
-fn run_script(workspace: &Workspace, script: &str, faults: &[Value], options: &str) -> String {
+pub(crate) fn run_script(workspace: &Workspace, script: &str, faults: &[Value], options: &str) -> String {
     let output = workspace.shell(&script_command(workspace, script, faults, options));
     let log = std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap_or_default();
     assert_eq!(output.code, 0, "{output:?}\n{log}");
     log
 }
 
-fn fault(seconds: u32, kind: &str) -> Value {
+pub(crate) fn fault(seconds: u32, kind: &str) -> Value {
     json!({ "at": format!("{seconds}s"), "for": "100ms", "fault": { kind: ["n0"] } })
 }
 

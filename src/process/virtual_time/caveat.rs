@@ -13,7 +13,6 @@ pub(super) enum Caveat {
     ProcessorRandom,
     Preempted,
     Oversleeps,
-    SyncsOutsideDisk,
     InheritedVariables,
 }
 
@@ -39,10 +38,6 @@ impl Caveat {
             Caveat::Preempted => {
                 "computed for 2 s without a system call while other threads were ready; since then threads take turns by real time, \
                  so runs may differ; a thread that spins should call sched_yield"
-            }
-            Caveat::SyncsOutsideDisk => {
-                "syncs a file outside its simulated disk; no crash affects that file, and all nodes and runs share it; use a relative \
-                 path, or one in $RUMORMILL_DATA"
             }
             Caveat::Oversleeps => {
                 "polls for input, so its short sleeps last up to 20 ms longer while no input arrives; measure time with a clock, not \

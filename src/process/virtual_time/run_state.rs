@@ -244,6 +244,11 @@ impl SharedRunState {
         [describe_gaps(&shared.gaps), written_file].into_iter().flatten().chain(of_disks)
     }
 
+    /// Returns a warning if a program with a disk has changed the machine's files.
+    pub(super) fn describe_change_outside_disk(&self) -> Option<String> {
+        self.lock().host.describe_change_outside_disk()
+    }
+
     /// Unpins the CPU, ends the log, and returns the problems, warnings and stderr excerpts collected during the run.
     pub(super) fn finish(&self) -> ProgramDiagnostics {
         let shared = &mut *self.lock();

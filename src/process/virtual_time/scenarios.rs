@@ -317,7 +317,9 @@ impl ExternalProtocol {
         let is_restricted = caveats.iter().any(|(_, caveat)| caveat.is_system_restriction());
         self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
         warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
-        let newer_warnings = (caveats.len() + client_warnings.len()) as u64;
+        let outside_disk = Vec::from_iter(state.describe_change_outside_disk());
+        let newer_warnings = (caveats.len() + outside_disk.len() + client_warnings.len()) as u64;
+        warnings.extend(outside_disk);
         warnings.extend(client_warnings);
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         child_exits.explain(&mut summary, &mut warnings, &mut incidents);

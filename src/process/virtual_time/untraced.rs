@@ -48,6 +48,10 @@ impl OrphanedSockets {
 pub(super) struct SharedHost {}
 
 impl SharedHost {
+    pub(super) fn describe_change_outside_disk(&self) -> Option<String> {
+        None
+    }
+
     pub(super) fn describe_written_file(&self, _: Option<&Disks>) -> Option<String> {
         None
     }

@@ -15,7 +15,7 @@ mod timers;
 mod transfers;
 mod waits;
 
-pub(super) use files::{CLONE_REQUESTS, CallPath, PathUse, REFUSED_FILE_CALLS, list_file_traps};
+pub(super) use files::{CallPath, PathUse, list_file_traps};
 use host::HOST_CALLS;
 pub(super) use host::{FileName, GAP_CALLS, HostCall, NewTime, StatLayout};
 pub(super) use ids::{Condition, ID_TRAPS, IdInput, IdKind, IdOutput, PathArgument, find_credentials};

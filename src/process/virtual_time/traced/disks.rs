@@ -28,12 +28,14 @@ mod lower_layer;
 mod paths;
 mod power_loss;
 mod real_folder;
+mod resolver;
 
 pub(super) use content::{SizeChange, WHOLE_FILE};
 pub(in crate::process::virtual_time) use copies::KeptDisks;
 pub(super) use disk::{Disk, Inode};
 pub(super) use journal::{NameChange, SyncTarget};
-pub(super) use paths::Resolved;
+pub(super) use lower_layer::with_rights;
+pub(super) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
 
 /// Maximum number of crashes whose losses a report lists.
 const MAX_LISTED_CRASHES: usize = 5;

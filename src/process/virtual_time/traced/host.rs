@@ -1,8 +1,12 @@
-//! The real machine as the nodes of one run share it: the files that they change, and what they leave behind.
+//! The real machine as the nodes of one run share it: the files that they change, the sockets that they bind, and what they leave behind.
 
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::Disks;
+use crate::base::hash::IndexSet;
+use crate::base::id::NodeId;
+use crate::base::text::printable;
 use crate::process::lock;
 
 mod files;
@@ -19,6 +23,16 @@ pub(in crate::process::virtual_time) struct SharedHost(Arc<Mutex<Host>>);
 pub(super) struct Host {
     pub(super) files: Files,
     pub(super) leftovers: Leftovers,
+    /// The Unix sockets that processes of the run have bound outside their disks.
+    pub(super) own_sockets: IndexSet<UnixSocket>,
+    /// The first path of the machine that a process with a disk has changed, or opened for writing.
+    pub(super) first_change_outside_disk: Option<(NodeId, PathBuf)>,
+}
+
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(super) enum UnixSocket {
+    File(FileId),
+    Abstract(Vec<u8>),
 }
 
 impl SharedHost {
@@ -26,16 +40,27 @@ impl SharedHost {
         lock(&self.0)
     }
 
-    /// Returns a warning if a node has written a file that still exists.
+    /// Returns a warning if a process with a disk has changed the machine's files.
+    pub(in crate::process::virtual_time) fn describe_change_outside_disk(&self) -> Option<String> {
+        let (node, path) = self.lock().first_change_outside_disk.clone()?;
+        Some(format!(
+            "{node} writes or syncs a file outside its simulated disk: {}; no crash affects that file, and all nodes and runs share \
+             it; use a relative path, or one in $RUMORMILL_DATA",
+            printable(&path.to_string_lossy())
+        ))
+    }
+
+    /// Returns a warning if a node has written a file that still exists, unless the warning above is given.
     pub(in crate::process::virtual_time) fn describe_written_file(
         &self,
         disks: Option<&Disks>,
     ) -> Option<String> {
-        let (node, path) = self.lock().files.find_written()?;
+        let host = &mut *self.lock();
+        let (node, path) = host.files.find_written().filter(|_| host.first_change_outside_disk.is_none())?;
         // The file may have been renamed.
         let (words, path) = if path.exists() { ("", &*path) } else { ("a file in ", path.parent()?) };
         let relative = std::env::current_dir().ok().and_then(|folder| path.strip_prefix(folder).ok());
-        let path = relative.map_or(path.to_owned(), |relative| std::path::Path::new(".").join(relative));
+        let path = relative.map_or(path.to_owned(), |relative| Path::new(".").join(relative));
         let advice = match disks {
             Some(_) => {
                 "this one is not on the node's disk, so use a relative path, or one in $RUMORMILL_DATA"

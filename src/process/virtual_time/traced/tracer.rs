@@ -43,6 +43,7 @@ mod socket_calls;
 mod stalls;
 mod syscalls;
 mod timerfds;
+mod unix_sockets;
 
 pub(super) use disk_calls::Mount;
 

@@ -10,7 +10,7 @@ use super::super::calls::StatLayout;
 use super::super::time::NANOS_PER_SECOND;
 use super::disk::{Disk, sorted_names};
 use super::image::PAGE;
-use super::paths::{HOST, SHARED_MEMORY};
+use super::paths::UNLISTED;
 use crate::base::hash::hash_of;
 
 /// A major device number that Linux reserves for local use.
@@ -21,12 +21,11 @@ impl Disk {
     pub(in super::super) fn stat(&mut self, real: &Metadata, layout: StatLayout) -> Vec<u64> {
         const BASIC_STATS: u64 = 0x7ff;
         let inode = self.inode(real.ino());
-        let hidden_links = u64::from(self.files.contains_key(&inode));
         // One link tells programs that a folder does not count its subfolders.
         let (links, size) = if real.is_dir() {
             (real.nlink().min(1), PAGE)
         } else {
-            (real.nlink() - hidden_links, real.len())
+            (self.count_names(inode, real), real.len())
         };
         let (sectors, minor) = (size.div_ceil(PAGE) * (PAGE / 512), u64::from(self.node.0) % 256);
         let [mode, user, group] = [real.mode(), real.uid(), real.gid()].map(u64::from);
@@ -93,7 +92,7 @@ impl Disk {
         self.reveal_all(folder)?;
         let mut entries = vec![(0, ".".into()), (1, "..".into())];
         for name in sorted_names(folder)? {
-            if folder != self.root() || (name != HOST && name != SHARED_MEMORY) {
+            if folder != self.root() || UNLISTED.iter().all(|unlisted| name != *unlisted) {
                 entries.push((
                     2 + self.listing_key.with(hash_of(&name.as_bytes())).stream().below(END - 2),
                     name,

@@ -11,7 +11,7 @@ use super::content::WHOLE_FILE;
 use super::disk::{Disk, walk};
 use super::image::{PAGE, ZEROS, to_pages, visit_pages};
 use super::lower_layer::FIRST_REVEALED_INODE;
-use super::paths::{HOST, SHARED_MEMORY};
+use super::paths::{HELD, HOST, UNLISTED};
 use super::real_folder::remove_tree;
 use crate::base::hash::IndexMap;
 use crate::base::text::printable;
@@ -65,7 +65,8 @@ impl Disk {
         }
         for (path, real) in walk(self.root())? {
             let is_machines = self.inode(real.ino()) >= FIRST_REVEALED_INODE && !real.is_file();
-            if is_machines || [HOST, SHARED_MEMORY].iter().any(|name| path == self.root().join(name)) {
+            let is_unlisted = UNLISTED.iter().any(|name| path == self.root().join(name));
+            if is_machines || is_unlisted || path.starts_with(self.root().join(HELD)) {
                 continue;
             }
             let short = self.shorten(&path);

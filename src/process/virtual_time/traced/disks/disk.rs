@@ -69,6 +69,8 @@ pub(in super::super) struct Disk {
     pub(super) was_full: bool,
     /// The first file of the machine that the node has opened to change its content.
     pub(super) first_inherited_file: Option<String>,
+    /// The real paths of Unix sockets, each with the path by which it was bound.
+    pub(in super::super) socket_names: IndexMap<PathBuf, Vec<u8>>,
     /// The ids of the node's System V objects, by the keys that its programs use. The real objects have no keys.
     pub(in super::super) ipc_ids: IndexMap<(IpcKind, i32), i32>,
     pub(in super::super) ipc_objects: Leftovers,
@@ -99,6 +101,7 @@ impl Disk {
             used_pages: 0,
             was_full: false,
             first_inherited_file: None,
+            socket_names: IndexMap::default(),
             ipc_ids: IndexMap::default(),
             ipc_objects: Leftovers::default(),
             error: None,

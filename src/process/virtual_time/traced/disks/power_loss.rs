@@ -12,7 +12,7 @@ use super::content::Survival;
 use super::copies::copy_attributes;
 use super::disk::{Disk, Inode, ROOT, sorted_names, walk};
 use super::journal::{Change, Effect, NameChange};
-use super::paths::{SHARED_MEMORY, SHARED_MEMORY_PATH};
+use super::paths::{SHARED_MEMORY, is_volatile};
 use super::real_folder::remove_tree;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::rng::Stream;
@@ -132,13 +132,10 @@ impl Disk {
             remove_tree(&folder.join(&name))?;
             self.change_names(NameChange::Remove, &[&folder.join(name)])?;
         }
+        self.clear_run_folder()?;
         self.commit(&mut |_| true);
         Ok(())
     }
-}
-
-fn is_volatile(path: &str) -> bool {
-    Path::new(path).starts_with(SHARED_MEMORY_PATH)
 }
 
 fn describe_change(change: &Change) -> String {

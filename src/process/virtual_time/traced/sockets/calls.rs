@@ -111,7 +111,6 @@ impl SocketTable {
     /// Handles a call on a file that is not a simulated socket. Most are left to the kernel.
     fn handle_other_file(&mut self, name: &str, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
         match caller.call.number {
-            libc::SYS_connect if connects_to_system_daemon(caller)? => fail(libc::ENOENT),
             libc::SYS_ioctl
                 if name.starts_with("socket:") && INTERFACE_IOCTLS.contains(&ioctl_request(caller)) =>
             {
@@ -299,12 +298,4 @@ pub(super) fn netlink_port(id: SocketId) -> u32 {
 /// Returns a `struct sockaddr_nl`.
 pub(super) fn encode_netlink_address(port: u32) -> Vec<u8> {
     [libc::AF_NETLINK.cast_unsigned(), port, 0].map(u32::to_le_bytes).concat()
-}
-
-/// Returns whether a connect(2) call targets a Unix socket under /run or /var/run. Daemons there, such as nscd, would query real DNS.
-fn connects_to_system_daemon(caller: &Caller<'_>) -> io::Result<bool> {
-    let [_, address, length, ..] = caller.call.arguments;
-    let address = caller.read(address, (length as u32 as usize).min(size_of::<libc::sockaddr_un>()))?;
-    let path = address.get(size_of::<libc::sa_family_t>()..).unwrap_or_default();
-    Ok(path.starts_with(b"/run/") || path.starts_with(b"/var/run/"))
 }

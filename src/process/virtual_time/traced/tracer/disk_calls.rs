@@ -12,21 +12,23 @@ use std::sync::MutexGuard;
 use nix::libc;
 use rumormill_core::internal::SyncOutcome;
 
-use super::super::calls::{CLONE_REQUESTS, REFUSED_FILE_CALLS, StatLayout, Syscall};
+use super::super::calls::{StatLayout, Syscall};
 use super::super::disks::{Disk, Inode, SharedDisk, SyncTarget, WHOLE_FILE};
 use super::super::host::IpcKind;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
 use super::super::time::ClockKind;
 use super::super::tracee::TraceStop;
 use super::Ptracer;
-use crate::base::hash::IndexSet;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::process::lock;
 use crate::process::process_tree::{find_field, read_proc};
-use crate::process::virtual_time::caveat::Caveat;
 
+mod descriptors;
 mod paths;
 mod socket_names;
 mod writes;
+
+pub(super) use paths::to_path;
 
 /// What the tracer knows about the disk of its node.
 #[derive(Debug)]
@@ -37,11 +39,19 @@ pub(in super::super) struct Mount {
     /// The addresses of shared maps that are read-only, but that mprotect(2) could make writable.
     read_only_maps: IndexSet<(Range<u64>, Inode)>,
     last_executed: Option<paths::ExecutedPath>,
+    /// For each process, the number of held copies at which its descriptors were last checked.
+    checked_copies: IndexMap<i32, usize>,
 }
 
 impl Mount {
     pub(in super::super) fn new(disk: SharedDisk) -> Mount {
-        Mount { disk, syncs: Vec::new(), read_only_maps: IndexSet::default(), last_executed: None }
+        Mount {
+            disk,
+            syncs: Vec::new(),
+            read_only_maps: IndexSet::default(),
+            last_executed: None,
+            checked_copies: IndexMap::default(),
+        }
     }
 }
 
@@ -123,9 +133,6 @@ impl Ptracer {
         let is_retry = self.scheduler.thread(id).pending.is_some();
         let result = match call.to_path_call() {
             Some((usage, paths)) => self.handle_disk_path_call(id, call, usage, &paths),
-            None if matches!(call.number, libc::SYS_bind | libc::SYS_connect) => {
-                self.handle_socket_path(id, call)
-            }
             None if is_retry => return None,
             None => self.handle_call_without_path(id, call),
         };
@@ -159,9 +166,6 @@ impl Ptracer {
             libc::SYS_sync => self.begin_sync(id, &call, SyncTarget::Everything, 0),
             // It neither commits the journal nor flushes the cache of the device, so it promises nothing.
             libc::SYS_sync_file_range => Ok(self.find_open_file(id, first)?.map(|_| Action::Return(0))),
-            libc::SYS_ioctl if CLONE_REQUESTS.contains(&(second as i32)) => {
-                Ok(self.find_open_file(id, first)?.map(|_| fail(libc::EOPNOTSUPP)))
-            }
             libc::SYS_fstat | libc::SYS_fstatfs => {
                 let Some(file) = self.find_open_file(id, first)? else { return Ok(None) };
                 let is_stat = call.number == libc::SYS_fstat;
@@ -191,7 +195,7 @@ impl Ptracer {
             libc::SYS_shmget => Ok(Some(self.get_ipc_object(id, call, IpcKind::Segment, third as i32))),
             libc::SYS_semget => Ok(Some(self.get_ipc_object(id, call, IpcKind::Semaphores, third as i32))),
             libc::SYS_msgget => Ok(Some(self.get_ipc_object(id, call, IpcKind::Queue, second as i32))),
-            number => Ok(REFUSED_FILE_CALLS.contains(&number).then(|| fail(libc::ENOSYS))),
+            _ => Ok(None),
         }
     }
 
@@ -296,10 +300,7 @@ impl Ptracer {
             Some(_) if call.number == libc::SYS_syncfs => SyncTarget::Everything,
             Some(file) => SyncTarget::Inodes(vec![(file.inode, WHOLE_FILE)]),
             None if !is_stored() => return Ok(None),
-            None if Cursor::read(thread, fd).is_writable() => {
-                self.add_caveat(Caveat::SyncsOutsideDisk);
-                return Ok(None);
-            }
+            None if Cursor::read(thread, fd).is_writable() => return Ok(None),
             // A folder of the machine may be the parent of a private name, as /tmp is.
             None if call.number == libc::SYS_syncfs => SyncTarget::Everything,
             None => {

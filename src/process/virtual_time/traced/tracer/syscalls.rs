@@ -52,6 +52,10 @@ impl Ptracer {
         if self.close_moved_files(id) {
             return Action::Continue;
         }
+        // The guards come before all handlers, because each of those may pass a call on to the kernel.
+        if let Some(action) = self.guard_descriptors(id, call).or_else(|| self.guard_unix_sockets(id, call)) {
+            return action;
+        }
         if let Some(action) = self.handle_descriptor_call(id, &call) {
             return action;
         }

@@ -5,19 +5,20 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use nix::libc::{self, O_CREAT, O_TRUNC};
+use rustix::fs::{Access, access};
 use rustix::process::geteuid;
 
-use super::super::super::calls::{CallPath, FileName, HostCall, NewTime, PathUse, Syscall};
-use super::super::super::disks::{NameChange, Resolved, SizeChange};
-use super::super::super::proc_files::to_real_path;
+use super::super::super::calls::{CallPath, HostCall, NewTime, PathUse, Syscall};
+use super::super::super::disks::{
+    Errno, Found, Lookup, NameChange, Resolved, SizeChange, is_of_kernel, to_errno,
+};
 use super::super::super::scheduler::{Action, ThreadId};
 use super::super::super::time::NANOS_PER_SECOND;
-use super::super::super::tracee::Tracee;
+use super::super::super::tracee::{RESTART_ALWAYS, Tracee};
 use super::super::Ptracer;
-use super::super::host_calls::to_own_path;
 use super::{Executed, Handled, descriptor_link, fail, read_descriptor_link};
 use crate::process::process_tree::{find_field, read_proc};
 
@@ -25,20 +26,19 @@ use crate::process::process_tree::{find_field, read_proc};
 pub(super) struct Target {
     argument: CallPath,
     pub(super) place: Resolved,
-    /// Whether the path ends with a slash, so that it must be a folder.
-    has_slash: bool,
-    /// Whether the path is empty, so that `place` is the link of a descriptor in /proc.
-    is_descriptor: bool,
+    /// What the kernel must find after the real path, so that it refuses what Linux refuses.
+    ending: &'static str,
 }
 
 impl Target {
-    fn metadata(&self) -> io::Result<Metadata> {
+    pub(super) fn metadata(&self) -> io::Result<Metadata> {
         let path = to_path(&self.real_text()).to_owned();
-        if self.is_descriptor { fs::metadata(path) } else { fs::symlink_metadata(path) }
+        if self.place.descriptor.is_some() { fs::metadata(path) } else { fs::symlink_metadata(path) }
     }
 
-    fn real_text(&self) -> Vec<u8> {
-        [self.place.real.as_os_str().as_bytes(), if self.has_slash { b"/" } else { b"" }].concat()
+    pub(super) fn real_text(&self) -> Vec<u8> {
+        let path = self.place.descriptor.as_ref().unwrap_or(&self.place.real);
+        [path.as_os_str().as_bytes(), self.ending.as_bytes()].concat()
     }
 }
 
@@ -52,8 +52,13 @@ pub(super) struct ExecutedPath {
 /// Data for the argument with this index, which the kernel gets in place of the program's.
 pub(super) type Replacement = (usize, Vec<u8>);
 
-pub(super) fn to_path(bytes: &[u8]) -> &Path {
+pub(in super::super) fn to_path(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
+}
+
+/// Returns whether open(2) with these flags may change or create its file.
+fn is_for_change(flags: i32) -> bool {
+    flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC) != libc::O_RDONLY
 }
 
 fn list_replacements(targets: &[Target]) -> Vec<Replacement> {
@@ -62,54 +67,35 @@ fn list_replacements(targets: &[Target]) -> Vec<Replacement> {
 }
 
 impl Ptracer {
-    /// Returns where a path leads, or `None` if the kernel will refuse it.
+    /// Returns where a path leads.
+    ///
+    /// # Errors
+    /// The error that the program gets. The kernel never sees a path that the resolver cannot follow.
     pub(super) fn find_target(
         &mut self,
         id: ThreadId,
         argument: CallPath,
         text: &[u8],
-    ) -> io::Result<Option<Target>> {
-        let (thread, has_slash) = (self.real_id(id), text.ends_with(b"/"));
-        let (mut path, follows_link) = (to_path(text).to_owned(), argument.follows_link || has_slash);
-        let link = descriptor_link(thread, argument.folder);
-        let start = if path.is_absolute() { Some(PathBuf::new()) } else { read_descriptor_link(&link)? };
-        let Some(start) = start else { return Ok(None) };
-        let descriptor = |real, is_on_disk| {
-            let place = Resolved { real, is_on_disk, is_redirected: false, original: None };
-            Target { argument, place, has_slash, is_descriptor: true }
+    ) -> Result<Target, Errno> {
+        let (thread, pid) = (self.real_id(id), self.scheduler.threads[&id].pid);
+        let start = &descriptor_link(thread, argument.folder);
+        let follows_link =
+            if text.ends_with(b"/") { argument.follows_link_before_slash } else { argument.follows_link };
+        let result = self.disk().resolve(Lookup { thread, pid, ids: &self.ids, start, text, follows_link });
+        let place =
+            result.map_err(|errno| match (!text.starts_with(b"/")).then(|| read_descriptor_link(start)) {
+                Some(Err(error)) => self.disk().break_down(error),
+                Some(Ok(None)) if errno == libc::ENOENT => libc::EBADF,
+                Some(Ok(_)) | None => errno,
+            })?;
+        let ending = match text.rsplit(|byte| *byte == b'/').find(|name| !name.is_empty()) {
+            // Such a call fails, with an error of its own for each of the two names.
+            Some(b"..") if !argument.follows_link_before_slash => "/..",
+            Some(b"." | b"..") => "/.",
+            _ if place.has_slash => "/",
+            _ => "",
         };
-        if text.is_empty() {
-            return Ok(argument
-                .may_be_empty
-                .then(|| descriptor(link, start.starts_with(self.disk().root()))));
-        }
-        if let Some((link, rest)) = self.split_at_proc_link(id, &start.join(&path))
-            && let Ok(target) = fs::read_link(&link)
-            && target.starts_with(self.disk().root())
-        {
-            match rest.iter().next() {
-                None if !follows_link => {}
-                None if !target.exists() => return Ok(Some(descriptor(link, true))),
-                _ => path = target.iter().chain(&rest).collect(),
-            }
-        }
-        let place = self.disk().resolve(start, &path, follows_link)?;
-        Ok(place.map(|place| Target { argument, place, has_slash, is_descriptor: false }))
-    }
-
-    /// If a path leads through a link of /proc for a descriptor or a working directory, returns the real path of that link, and the rest.
-    fn split_at_proc_link(&self, id: ThreadId, path: &Path) -> Option<(PathBuf, PathBuf)> {
-        if !path.starts_with("/proc") && !path.starts_with("/dev") {
-            return None;
-        }
-        let with_real_ids = to_real_path(path.to_str()?, || None, &self.ids);
-        let path = with_real_ids.as_ref().map_or(path, Path::new);
-        let own_path = to_own_path(self.real_id(id), path);
-        let names: Vec<&OsStr> = own_path.as_deref().unwrap_or(path).iter().collect();
-        let index =
-            names.iter().position(|name| *name == "fd" || *name == "cwd").filter(|_| names[1] == "proc")?;
-        let (link, rest) = names.split_at_checked(index + if names[index] == "fd" { 2 } else { 1 })?;
-        Some((PathBuf::from_iter(link), PathBuf::from_iter(rest)))
+        Ok(Target { argument, place, ending })
     }
 
     pub(super) fn handle_disk_path_call(
@@ -119,33 +105,52 @@ impl Ptracer {
         usage: PathUse,
         arguments: &[CallPath],
     ) -> Handled {
-        let mut targets = Vec::new();
+        let mut targets: Vec<Target> = Vec::new();
         for argument in arguments {
             let address = call.arguments[argument.index];
-            let text = if address == 0 {
-                Some(Vec::new())
-            } else {
-                self.environment(id).memory.read_string(address)
+            let memory = &self.environment(id).memory;
+            let Some(text) = (if address == 0 { Some(Vec::new()) } else { memory.read_string(address) })
+            else {
+                let is_too_long = memory.read(address, libc::PATH_MAX as usize).is_ok();
+                return Ok(Some(fail(if is_too_long { libc::ENAMETOOLONG } else { libc::EFAULT })));
             };
-            let Some(text) = text else { return Ok(None) };
-            let Some(target) = self.find_target(id, *argument, &text)? else { return Ok(None) };
+            // The kernel refuses such a call, or reads the link that a descriptor stands for.
+            if text.is_empty() && !argument.may_be_empty {
+                return Ok(None);
+            }
+            let target = match self.find_target(id, *argument, &text) {
+                Ok(target) => target,
+                Err(errno) => return Ok(Some(fail(errno))),
+            };
+            if usage == PathUse::ReadLink && target.place.found == Found::Link && target.place.is_on_disk {
+                // The program may follow the link itself, so its target must become private.
+                _ = self.find_target(id, CallPath { follows_link: true, ..*argument }, &text);
+            }
+            // link(2) looks up its first path completely before it looks at the second.
+            if usage == PathUse::Link
+                && targets.is_empty()
+                && let Err(error) = target.metadata()
+            {
+                return Ok(Some(fail(to_errno(error))));
+            }
             targets.push(target);
         }
-        if usage == PathUse::ReadLink && !targets[0].place.is_on_disk && !targets[0].place.is_redirected {
-            return Ok(self.read_link_of_proc(id, &call, arguments[0]));
-        }
-        if targets.iter().all(|target| !target.place.is_on_disk && !target.place.is_redirected) {
-            return Ok(None);
-        }
-        if !self.replace_stub(id, &call, usage, &mut targets[0])? {
-            return Ok(Some(fail(libc::ENOSPC)));
+        if let Some(action) = self.replace_stub(id, &call, usage, &mut targets) {
+            return Ok(Some(action));
         }
         let target = &targets[0];
+        if targets.iter().all(|target| !target.place.is_on_disk) {
+            self.note_change_of_machine(id, usage, call.open_flags(usage), &targets);
+            return Ok(match usage {
+                PathUse::Execute => self.execute_program(id, call, target),
+                PathUse::ReadLink => {
+                    self.read_link_of_proc(id, &call, target).or_else(|| self.pass_on(id, call, &targets))
+                }
+                _ => self.pass_on(id, call, &targets),
+            });
+        }
         match usage {
             PathUse::Execute => Ok(self.execute_program(id, call, target)),
-            _ if targets.iter().all(|target| !target.place.is_on_disk) => {
-                Ok(self.pass_on(id, call, &targets))
-            }
             PathUse::Look | PathUse::ReadLink => Ok(self.pass_on(id, call, &targets)),
             PathUse::Stat | PathUse::Statfs => Ok(self.answer_status(id, &call, target)),
             PathUse::Open(_) => self.open_on_disk(id, call, usage, &targets),
@@ -158,35 +163,85 @@ impl Ptracer {
         }
     }
 
-    /// If a path leads to a stub, makes it lead to the original or to a copy, whichever the call needs. Returns false if the disk is full.
+    /// If a call only reads through a stub, makes its path lead to the original. If it changes the file, makes a copy, and returns the
+    /// action that begins the call again.
     fn replace_stub(
         &mut self,
         id: ThreadId,
         call: &Syscall,
         usage: PathUse,
-        target: &mut Target,
-    ) -> io::Result<bool> {
-        let Some(original) = target.place.original.take() else { return Ok(true) };
+        targets: &mut [Target],
+    ) -> Option<Action> {
+        // Of a renaming only the file matters that loses its name.
+        let place = &mut targets[usize::from(usage == PathUse::Rename)].place;
+        let Found::Stub(stub) = place.found else { return None };
+        let original = self.disk().original_of(stub)?;
         let (flags, exclusive) = (call.open_flags(usage), O_CREAT | libc::O_EXCL);
-        let changes_file = match usage {
-            PathUse::Create | PathUse::Remove | PathUse::Rename | PathUse::Statfs => return Ok(true),
-            PathUse::Open(_) if flags & exclusive == exclusive => return Ok(true),
-            PathUse::Open(_) => flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC) != libc::O_RDONLY,
-            PathUse::Link | PathUse::Truncate | PathUse::SetTimes | PathUse::SetAttributes => true,
-            PathUse::Stat | PathUse::ReadLink | PathUse::Execute | PathUse::Look => false,
-        };
-        if original.is_file() && (changes_file || self.is_locked_out(id, &original)) {
-            if flags & libc::O_ACCMODE != libc::O_RDONLY {
-                self.disk().note_inherited(&target.place.real);
+        let is_device = || fs::metadata(&original).is_ok_and(|real| !real.is_file());
+        let needs_copy = match usage {
+            PathUse::Create | PathUse::Statfs => return None,
+            PathUse::Open(_) if flags & exclusive == exclusive => return None,
+            PathUse::Remove | PathUse::Rename => {
+                // Without room for a copy, the other names keep their count of links.
+                let disk = &mut *self.disk();
+                if disk.has_several_names(stub) {
+                    _ = disk.copy_up(stub, &place.real);
+                }
+                return None;
             }
-            return self.disk().copy_up(&target.place.real);
+            PathUse::Link | PathUse::Truncate | PathUse::SetTimes | PathUse::SetAttributes => true,
+            PathUse::Open(_) if is_for_change(flags) => !is_device(),
+            PathUse::Open(_) | PathUse::Stat | PathUse::ReadLink | PathUse::Execute | PathUse::Look => {
+                place.descriptor.is_none() && self.is_locked_out(id, &original) && original.is_file()
+            }
+        };
+        if needs_copy {
+            if flags & libc::O_ACCMODE != libc::O_RDONLY && place.is_on_disk {
+                self.disk().note_inherited(&place.real);
+            }
+            if let Err(errno) = self.disk().copy_up(stub, &place.real) {
+                return Some(fail(errno));
+            }
+            self.scheduler.thread(id).tracee.postpone_call(RESTART_ALWAYS);
+            return Some(Action::Continue);
+        }
+        if matches!(usage, PathUse::Open(_) | PathUse::Execute) {
+            self.disk().lend(stub);
         }
         // The interpreter of a script must get the path that the program has used.
-        if usage != PathUse::Execute {
-            target.place =
-                Resolved { real: original, is_on_disk: false, is_redirected: true, original: None };
+        if usage != PathUse::Execute && place.descriptor.is_none() {
+            (place.real, place.is_on_disk, place.is_redirected) = (original, false, true);
         }
-        Ok(true)
+        None
+    }
+
+    /// Records it for the report if a call is about to change the machine's files.
+    pub(super) fn note_change_of_machine(
+        &mut self,
+        id: ThreadId,
+        usage: PathUse,
+        flags: i32,
+        targets: &[Target],
+    ) {
+        let target = &targets[if usage == PathUse::Link { 1 } else { 0 }];
+        let (path, is_new) = (&target.place.real, target.place.found == Found::Nothing);
+        // Devices, pipes and files without a name keep nothing.
+        let is_stored = || target.metadata().is_ok_and(|real| real.is_file() && real.nlink() > 0);
+        let changed = match usage {
+            PathUse::Open(_) if is_new => path.parent().filter(|_| flags & O_CREAT != 0),
+            PathUse::Open(_) => (is_for_change(flags) && is_stored()).then_some(&**path),
+            PathUse::Create | PathUse::Link => path.parent().filter(|_| is_new),
+            PathUse::Remove | PathUse::Rename => path.parent().filter(|_| !is_new),
+            PathUse::Truncate | PathUse::SetTimes | PathUse::SetAttributes => {
+                (target.place.found == Found::Folder || is_stored()).then_some(&**path)
+            }
+            PathUse::Stat | PathUse::Statfs | PathUse::ReadLink | PathUse::Execute | PathUse::Look => None,
+        };
+        if changed.is_some_and(|changed| !is_of_kernel(changed) && access(changed, Access::WRITE_OK).is_ok())
+        {
+            let node = self.environment(id).incarnation.node;
+            self.host.lock().first_change_outside_disk.get_or_insert_with(|| (node, path.clone()));
+        }
     }
 
     /// Returns whether a thread has dropped its privileges, and may be unable to reach a file of the machine by its absolute path.
@@ -200,7 +255,7 @@ impl Ptracer {
     }
 
     /// Writes replacements to the thread's stack. Returns the call that points to them, and the address and former bytes of that memory.
-    fn place_on_stack(
+    pub(super) fn place_on_stack(
         &mut self,
         id: ThreadId,
         mut call: Syscall,
@@ -220,7 +275,7 @@ impl Ptracer {
     }
 
     /// Like `execute`, with replaced arguments. The stack is restored afterwards, because those of Go are tiny and lie side by side.
-    pub(super) fn execute_with(
+    pub(in super::super) fn execute_with(
         &mut self,
         id: ThreadId,
         original: &Syscall,
@@ -239,7 +294,7 @@ impl Ptracer {
     }
 
     /// Like `execute_with`, for a call that may block.
-    pub(super) fn attempt_with(
+    pub(in super::super) fn attempt_with(
         &mut self,
         id: ThreadId,
         original: Syscall,
@@ -273,7 +328,7 @@ impl Ptracer {
             return None;
         }
         if let Err(error) = target.metadata() {
-            return Some(fail(error.raw_os_error().unwrap_or(libc::ENOENT)));
+            return Some(fail(to_errno(error)));
         }
         let (index, real) = (target.argument.index, target.real_text());
         let given = self.environment(id).memory.read_string(call.arguments[index])?;
@@ -298,11 +353,9 @@ impl Ptracer {
     }
 
     /// Answers a readlink(2) of a link in /proc that leads to the disk.
-    fn read_link_of_proc(&mut self, id: ThreadId, call: &Syscall, argument: CallPath) -> Option<Action> {
-        let name =
-            FileName { fd: argument.folder, path: call.arguments[argument.index], follows_link: false };
-        let target = fs::read_link(self.resolve(id, name)?.path).ok()?;
-        let target = self.disk().to_virtual(&target)?;
+    fn read_link_of_proc(&mut self, id: ThreadId, call: &Syscall, link: &Target) -> Option<Action> {
+        let (argument, link) = (link.argument, Some(&link.place.real).filter(|link| is_of_kernel(link))?);
+        let target = self.disk().name_open_file(link)?;
         let capacity =
             usize::try_from(call.arguments[argument.index + 2] as i32).ok().filter(|bytes| *bytes > 0)?;
         Some(self.answer(id, call.arguments[argument.index + 1], &target[..target.len().min(capacity)]))
@@ -311,7 +364,7 @@ impl Ptracer {
     fn answer_status(&mut self, id: ThreadId, call: &Syscall, target: &Target) -> Option<Action> {
         let real = match target.metadata() {
             Ok(real) => real,
-            Err(error) => return Some(fail(error.raw_os_error().unwrap_or(libc::ENOENT))),
+            Err(error) => return Some(fail(to_errno(error))),
         };
         let (address, words) = match call.to_host_call(&self.environment(id).memory)? {
             HostCall::Stat(_, layout, address) => (address, self.disk().stat(&real, layout)),
@@ -330,8 +383,7 @@ impl Ptracer {
     ) -> Handled {
         let (flags, path) = (original.open_flags(usage), &targets[0].place.real);
         let before = targets[0].metadata().ok();
-        let changes_nothing =
-            flags & (libc::O_ACCMODE | O_CREAT | O_TRUNC | libc::O_DIRECT) == libc::O_RDONLY;
+        let changes_nothing = !is_for_change(flags) && flags & libc::O_DIRECT == 0;
         if changes_nothing || before.as_ref().is_some_and(|real| real.file_type().is_fifo()) {
             return Ok(self.pass_on(id, original, targets));
         }
@@ -394,9 +446,7 @@ impl Ptracer {
 
     fn change_names(&mut self, id: ThreadId, call: Syscall, usage: PathUse, targets: &[Target]) -> Handled {
         let (first, last) = (&targets[0], &targets[targets.len() - 1]);
-        // A file without a name is linked by its path in /proc.
-        let is_local = |target: &Target| target.place.is_on_disk || target.place.real.starts_with("/proc");
-        if !is_local(first) || !last.place.is_on_disk {
+        if !first.place.is_on_disk || !last.place.is_on_disk {
             return Ok(Some(fail(libc::EXDEV)));
         }
         let exists = last.metadata().is_ok();
@@ -405,6 +455,9 @@ impl Ptracer {
                 return Ok(Some(fail(libc::ENOSPC)));
             }
             PathUse::Create => NameChange::Create,
+            PathUse::Link if !exists && self.disk().is_removed(&first.metadata()?) => {
+                return Ok(Some(fail(libc::ENOENT)));
+            }
             PathUse::Link => NameChange::Link,
             PathUse::Remove => NameChange::Remove,
             _ if exists => NameChange::Replace,

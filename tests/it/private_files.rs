@@ -1,0 +1,124 @@
+//! What a node with a disk or with simulated sockets can reach of the machine. Each test aims only at files and sockets that it creates.
+
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixDatagram, UnixListener};
+
+use crate::program::Workspace;
+use crate::program_disks::{fault, run_script, script_command, workspace};
+use crate::support::few_or_many;
+
+/// Returns the names, permissions, link counts, sizes and times of all that is in a folder.
+fn describe(workspace: &Workspace, folder: &str) -> String {
+    workspace.shell(&format!("find '{folder}' -printf '%p %m %n %s %T@ %C@\\n'")).stdout
+}
+
+#[test]
+fn random_operations_give_the_results_of_linux_and_leave_the_real_tree_unchanged() {
+    let Some(workspace) = workspace() else { return };
+    let recording = workspace.shell(&format!("python3 -S random_files.py record 0 {}", few_or_many(20, 500)));
+    assert_eq!(recording.code, 0, "{recording:?}");
+    let before = describe(&workspace, "real");
+    run_script(&workspace, "python3 -S random_files.py replay", &[], "--disk");
+    assert!(before.contains("real/19/top"), "{before}");
+    assert_eq!(describe(&workspace, "real"), before);
+}
+
+#[test]
+fn a_private_file_stays_private_by_each_route() {
+    let Some(workspace) = workspace() else { return };
+    let in_var = tempfile::tempdir_in("/var/tmp").unwrap();
+    let (var, home) = (in_var.path().display(), workspace.path("real"));
+    let real = home.display();
+    let setup = format!(
+        "mkdir real; cd real; mkdir a b c d; echo old | tee a/f b/f c/f {var}/f; cp /bin/readlink d; mkfifo d/pipe; \
+         ln -s {var} to-var; ln -s {real}/a {var}/absolute; ln -s ../../..{real}/b {var}/relative"
+    );
+    assert_eq!(workspace.shell(&setup).code, 0);
+    let before = [describe(&workspace, "real"), describe(&workspace, &var.to_string())];
+    let script = format!(
+        "echo 1 >> /usr/..{var}/f; echo 2 >> {real}/to-var/f; echo 3 >> /proc/self/root{var}/f
+         (cd /; echo 4 >> .{var}/f); echo $(cat {var}/f)
+         echo 4 >> {var}/absolute/f; echo $(cat {real}/a/f)
+         echo 5 >> $(realpath {var}/relative)/f; echo $(cat {var}/relative/f)
+         ln -s {real}/c $RUMORMILL_DATA/own; rm $RUMORMILL_DATA/own/f
+         touch $(dirname $(real/d/readlink /proc/self/exe))/new; ls real/d/new
+         echo 6 > real/d/pipe & cat real/d/pipe"
+    );
+    assert_eq!(run_script(&workspace, &script, &[], "--disk"), "old 1 2 3 4\nold 4\nold 5\nreal/d/new\n6\n");
+    assert_eq!([describe(&workspace, "real"), describe(&workspace, &var.to_string())], before);
+}
+
+#[test]
+fn a_node_reaches_no_unix_socket_of_the_machine() {
+    let Some(workspace) = workspace() else { return };
+    let home = workspace.path("link").parent().unwrap().display().to_string();
+    std::os::unix::fs::symlink(&home, workspace.path("link")).unwrap();
+    let addresses = |name: &str| {
+        let path = format!("{home}/{name}");
+        [SocketAddr::from_pathname(&path).unwrap(), SocketAddr::from_abstract_name(&path).unwrap()]
+    };
+    let listeners = addresses("stream").map(|address| UnixListener::bind_addr(&address).unwrap());
+    let receivers = addresses("datagrams").map(|address| UnixDatagram::bind_addr(&address).unwrap());
+    for (options, errors) in [
+        ("--sockets", "ECONNREFUSED"),
+        ("--disk", "ECONNREFUSED ENOENT"),
+        ("--sockets --disk", "ECONNREFUSED ENOENT"),
+    ] {
+        let log = run_script(&workspace, &format!("python3 -S unix_sockets.py others {home}"), &[], options);
+        assert_eq!(log, format!("{errors} 1\n"), "{options}");
+    }
+    for (listener, receiver) in listeners.iter().zip(&receivers) {
+        listener.set_nonblocking(true).and(receiver.set_nonblocking(true)).unwrap();
+        assert!(listener.accept().is_err() && receiver.recv(&mut [0]).is_err());
+    }
+}
+
+#[test]
+fn a_node_reaches_its_own_unix_sockets_by_paths_of_full_length() {
+    let Some(workspace) = workspace() else { return };
+    workspace.shell("mkdir real");
+    let real = workspace.path("real").display().to_string();
+    for (options, folders) in
+        [("--sockets", format!(". @{real}")), ("--disk", format!("real $RUMORMILL_DATA /tmp {real} @{real}"))]
+    {
+        let log = run_script(&workspace, &format!("python3 -S unix_sockets.py own {folders}"), &[], options);
+        assert_eq!(log, "tsmmmr\n".repeat(folders.split(' ').count()), "{options}");
+    }
+}
+
+#[test]
+fn a_boot_undoes_the_changes_in_run_and_a_restart_does_not() {
+    let Some(workspace) = workspace() else { return };
+    let folder = format!("/run/rumormill-test-{}", std::process::id());
+    let script = format!("mkdir -p {folder}; echo x >> {folder}/starts; sync; echo $(cat {folder}/starts)");
+    let faults = [fault(1, "kill"), fault(2, "crash"), fault(3, "crash")];
+    assert_eq!(run_script(&workspace, &script, &faults, "--disk"), "x\nx x\nx\nx\n");
+}
+
+#[test]
+fn a_change_outside_the_disk_is_named_also_without_a_sync() {
+    let Some(workspace) = workspace() else { return };
+    let file = workspace.path("file").display().to_string();
+    for (script, is_named) in [
+        (format!("echo >> {file}"), true),
+        (format!("chmod 600 {file}"), true),
+        (format!("rm {file}"), true),
+        (
+            format!("cat {file} > /dev/null; echo >> file; mkdir -p $(dirname {file}); rm -f {file}.none"),
+            false,
+        ),
+    ] {
+        workspace.write("file", "");
+        let output = workspace.shell(&script_command(&workspace, &script, &[], "--disk"));
+        assert_eq!(output.code, 0, "{output:?}");
+        assert_eq!(output.contains("outside its simulated disk"), is_named, "{script}: {output:?}");
+        assert_eq!(output.contains(&file), is_named, "{script}: {output:?}");
+    }
+}
+
+#[test]
+fn a_node_cannot_change_what_paths_mean() {
+    let Some(workspace) = workspace() else { return };
+    let script = "python3 -S -c 'import os; os.chroot(\".\")' 2>&1 | grep -o PermissionError";
+    assert_eq!(run_script(&workspace, script, &[], "--disk"), "PermissionError\n");
+}
