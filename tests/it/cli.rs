@@ -8,7 +8,7 @@ use std::process::Stdio;
 use rumormill::sim::ENGINE;
 use serde_json::Value;
 
-use crate::program::{CommandOutput, Workspace, program};
+use crate::program::{CommandOutput, Workspace, fixed_command, program};
 
 const QUICKSTART: &str = include_str!("../../scenarios/quickstart.json");
 
@@ -531,7 +531,7 @@ fn a_closed_pipe_is_not_an_error() {
     for args in [&["run", "s.json"][..], &["check", "--schema"], &["list"], &["--help"], &["new", "x"]] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin!("rumormill"));
+        let mut command = fixed_command(assert_cmd::cargo::cargo_bin!("rumormill"));
         let command = command.args(args).current_dir(workspace.path("")).stdin(Stdio::null()).stdout(writer);
         let output = command.stderr(Stdio::piped()).output().unwrap();
         assert!(output.status.success() && output.stderr.is_empty(), "{args:?}: {output:?}");

@@ -104,8 +104,7 @@ fn forked_python_is_reseeded_in_each_run() {
 
 #[test]
 fn forked_ruby_is_reseeded_in_each_run() {
-    // Not every machine has Ruby.
-    if std::process::Command::new("ruby").arg("--version").output().is_ok() {
+    if !skip_without(&["ruby"]) {
         assert_forks_are_like_new_processes(&["ruby", "--", "node.rb"]);
     }
 }

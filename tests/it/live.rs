@@ -6,6 +6,7 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value as Json, json};
 
+use crate::program::fixed_command;
 use crate::support::root;
 
 struct Server {
@@ -15,8 +16,8 @@ struct Server {
 }
 
 fn rumormill(arguments: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
-    command.current_dir(root()).env("PATH", crate::program::search_path()).args(arguments.split_whitespace());
+    let mut command = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+    command.current_dir(root()).args(arguments.split_whitespace());
     command
 }
 

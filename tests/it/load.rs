@@ -203,10 +203,6 @@ fn slow_programs_pass_every_workload_in_virtual_time() {
     for seconds in ["0.01", "0.2"] {
         for workload in WORKLOADS {
             let output = slow_program(workload, seconds, &["--virtual"]);
-            // Some sandboxes forbid ptrace.
-            if output.stderr.contains("the right to trace") {
-                return;
-            }
             assert_slow_pass(&output, &format!("{workload}, {seconds} s"));
         }
     }

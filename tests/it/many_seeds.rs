@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use crate::program::{Workspace, program};
+use crate::program::{Workspace, fixed_command, program};
 use crate::support::root;
 
 const LOSSY: [&str; 8] = [
@@ -202,10 +202,8 @@ fn a_closed_pipe_does_not_change_the_exit_code() {
         let line = format!(
             "{program} test -w broadcast --time-limit 5 --loss {loss} | true; echo ${{PIPESTATUS[0]}}"
         );
-        let output = std::process::Command::new("bash")
-            .current_dir(Workspace::new().path(""))
-            .args(["-c", &line])
-            .output();
+        let output =
+            fixed_command("bash").current_dir(Workspace::new().path("")).args(["-c", &line]).output();
         assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap().trim(), code, "--loss {loss}");
     }
 }

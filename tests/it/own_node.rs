@@ -1,8 +1,8 @@
 //! A user's node gets every command through `cli::main`, both in a new crate and in the example of the documentation.
 
-use std::process::{Command, Output};
+use std::process::Output;
 
-use crate::program::example;
+use crate::program::{example, fixed_command};
 use crate::support::{root, with_input};
 
 fn text(output: &Output) -> String {
@@ -18,7 +18,7 @@ fn contains(output: &Output, words: &str) -> bool {
 fn own_nodes_get_every_command() {
     let program = example("odd_nodes");
     let scenario = root().join("tests/it/odd_nodes.json");
-    let run = Command::new(&program).arg("run").arg(&scenario).output().unwrap();
+    let run = fixed_command(&program).arg("run").arg(&scenario).output().unwrap();
     assert!(
         run.status.success()
             && text(&run).starts_with("PASS  ")
@@ -30,7 +30,7 @@ fn own_nodes_get_every_command() {
     let init =
         r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}"#;
     let ask = r#"{"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
-    let served = with_input(Command::new(&program).args(["serve", "ring"]), &format!("{init}\n{ask}\n"));
+    let served = with_input(fixed_command(&program).args(["serve", "ring"]), &format!("{init}\n{ask}\n"));
     let expected = concat!(
         r#"{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1, "msg_id": 0}}"#,
         "\n",
@@ -43,7 +43,7 @@ fn own_nodes_get_every_command() {
 
     let check = |protocol: &str| {
         let set = format!("protocol={{\"{protocol}\": {{}}}}");
-        Command::new(&program)
+        fixed_command(&program)
             .arg("run")
             .arg(&scenario)
             .args(["--check-determinism", "--set", &set])
@@ -63,7 +63,7 @@ fn own_nodes_get_every_command() {
 
     #[cfg(target_os = "linux")]
     {
-        let mut test = Command::new(&program);
+        let mut test = fixed_command(&program);
         test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "0.2"]);
         // A process in its own session that keeps stdout open hides the end of the node, unless it is killed, too.
         let script = "setsid sleep 9 & exit 3";
@@ -80,20 +80,20 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
                be an enum: one variant for each type of message, with named fields, and without `#[serde(tag = ...)]`";
     let scenario = root().join("tests/it/odd_nodes.json");
     let set = r#"protocol={"stranded": {}}"#;
-    let run = Command::new(&program).arg("run").arg(&scenario).args(["--set", set]).output().unwrap();
+    let run = fixed_command(&program).arg("run").arg(&scenario).args(["--set", set]).output().unwrap();
     assert!(run.status.code() == Some(1) && contains(&run, why), "{}", text(&run));
 
     let init =
         r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}"#;
     let ask = r#"{"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
     let served =
-        with_input(Command::new(&program).args(["serve", "stranded"]), &format!("{init}\n{ask}\n{ask}\n"));
+        with_input(fixed_command(&program).args(["serve", "stranded"]), &format!("{init}\n{ask}\n{ask}\n"));
     let talk = String::from_utf8_lossy(&served.stderr);
     assert!(served.status.code() == Some(70) && talk.contains(why), "{:?}: {talk}", served.status);
 
     #[cfg(unix)]
     {
-        let mut test = Command::new(env!("CARGO_BIN_EXE_rumormill"));
+        let mut test = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
         test.args([
             "test",
             "-w",
@@ -134,7 +134,7 @@ fn the_node_in_the_documentation_equals_the_example_and_runs() {
         "--set",
         "expect={}",
     ];
-    let run = Command::new(program).args(["run", "quickstart"]).args(set).output().unwrap();
+    let run = fixed_command(program).args(["run", "quickstart"]).args(set).output().unwrap();
     assert!(run.status.success(), "{}", text(&run));
 }
 
@@ -149,7 +149,7 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
     let program = example("own_workload");
     let folder = tempfile::tempdir().unwrap();
     let run = |arguments: &str| {
-        let mut command = Command::new(&program);
+        let mut command = fixed_command(&program);
         text(&command.current_dir(&folder).args(arguments.split(' ')).output().unwrap())
     };
     let load = "-w auction --node-count 3 --rate 10 --time-limit 5";

@@ -1,12 +1,13 @@
 //! The panic hook of a program that uses the library. A process has one hook, so the test runs in a process of its own.
 
 use std::panic::{catch_unwind, set_hook};
-use std::process::Command;
 use std::sync::Mutex;
 
 use rumormill::cluster::{Cluster, ms};
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{QuietPanics, catch_node_panic};
+
+use crate::program::fixed_command;
 
 fn drop_a_cluster() {
     Cluster::<Gossip>::new(2).start().run_for(ms(10));
@@ -20,7 +21,7 @@ fn the_hook_of_the_user_stays() {
         return print_panics_that_reach_the_hook();
     }
     let arguments = ["--exact", "panic_hook::the_hook_of_the_user_stays", ALONE, "--nocapture"];
-    let output = Command::new(std::env::current_exe().unwrap()).args(arguments).output().unwrap();
+    let output = fixed_command(std::env::current_exe().unwrap()).args(arguments).output().unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
     let expected = r#"seen: ["after clusters", "outside a node", "without a guard"]"#;
     assert!(stdout.contains(expected), "{output:?}");

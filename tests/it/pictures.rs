@@ -3,16 +3,17 @@
 //! `tests/browser` tests the pages in a browser.
 
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value as Json;
 
+use crate::program::fixed_command;
 use crate::support::root;
 
 /// Runs the program in a folder.
 fn rumormill(folder: &Path, arguments: &[&str]) -> Output {
     let output =
-        Command::new(env!("CARGO_BIN_EXE_rumormill")).current_dir(folder).args(arguments).output().unwrap();
+        fixed_command(env!("CARGO_BIN_EXE_rumormill")).current_dir(folder).args(arguments).output().unwrap();
     assert!(matches!(output.status.code(), Some(0 | 1)), "{arguments:?}: {output:?}");
     output
 }

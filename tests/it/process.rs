@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::program::{CommandOutput, TRACING, Workspace, example, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, example, fixed_command, send_signal, skip_without};
 use crate::support::root;
 
 mod kills;
@@ -154,7 +154,7 @@ fn a_node_that_does_not_read_is_reported_and_delays_no_others() {
 /// Returns the peak memory of a run of two nodes with this mistake, in MiB.
 #[cfg(target_os = "linux")]
 fn peak_memory(mistake: &str) -> u64 {
-    let mut runner = Command::new(RUMORMILL)
+    let mut runner = fixed_command(RUMORMILL)
         .args([
             "test",
             "-w",
@@ -529,7 +529,7 @@ fn wait_until(what: impl Fn() -> bool) -> bool {
 #[test]
 fn no_process_outlives_an_interrupted_run() {
     let word = format!("sin-{}", std::process::id());
-    let mut runner = Command::new(RUMORMILL)
+    let mut runner = fixed_command(RUMORMILL)
         .args(["test", "-w", "echo", "--node-count", "5", "--time-limit", "60", "--nemesis", "pause"])
         .args(["--nemesis-interval", "0.2", "--bin"])
         .arg(faulty_program())
@@ -542,8 +542,7 @@ fn no_process_outlives_an_interrupted_run() {
     let all = if cfg!(target_os = "linux") { 11 } else { 6 };
     assert!(wait_until(|| count_processes(&word) == all), "five nodes, their guards, and who runs them");
     std::thread::sleep(Duration::from_millis(500));
-    let pid = runner.id().to_string();
-    assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+    send_signal(&runner, rustix::process::Signal::INT);
     assert_eq!(runner.wait().unwrap().code(), Some(130));
     assert!(
         wait_until(|| count_processes(&word) == 0),
@@ -575,7 +574,7 @@ const INIT_OK: &str =
 #[cfg(target_os = "linux")]
 fn start_sleeping_node(word: &str, more: &[&str]) -> std::process::Child {
     let script = format!("{INIT_OK}; sleep {word} & setsid sleep {word} & exec sleep {word}");
-    let mut runner = Command::new(RUMORMILL);
+    let mut runner = fixed_command(RUMORMILL);
     runner.args(["test", "-w", "echo", "--node-count", "1", "--time-limit", "60"]);
     runner.args(more).args(["--bin", "sh", "--", "-c", &script]).current_dir(env!("CARGO_TARGET_TMPDIR"));
     runner.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
@@ -626,8 +625,7 @@ fn a_pause_stops_child_processes_too() {
     let count = |wanted| states().into_iter().filter(|state| *state == wanted).count();
     assert!(wait_until(|| count('T') == 3), "{:?}: a node and its two children stand still", states());
     assert!(wait_until(|| count('S') == 3), "{:?}: all go on", states());
-    let pid = runner.id().to_string();
-    assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+    send_signal(&runner, rustix::process::Signal::INT);
     assert_eq!(runner.wait().unwrap().code(), Some(130));
     assert_eq!(count_processes(&word), 0, "processes outlive the run");
 }

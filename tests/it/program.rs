@@ -1,8 +1,9 @@
 //! Runs the compiled program in a temporary folder and captures its output and its exit code.
 //!
-//! This module knows nothing about scenarios. The program runs as in a script: its output is not a terminal.
+//! This module knows nothing about scenarios. The program runs as in a script: its output is not a terminal. It gets the same environment
+//! variables on every machine.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,12 +13,16 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use assert_cmd::cargo::cargo_bin;
+use rustix::process::{Pid, Signal, geteuid, kill_process};
 use tempfile::TempDir;
 
 use crate::support::root;
 
 /// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(300);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(300);
+
+/// The only variables that commands inherit. They say where tools are, and where files may go.
+const INHERITED_VARIABLES: &str = "TMPDIR LD_LIBRARY_PATH CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE";
 
 /// A temporary folder in which the program runs. It is deleted when dropped.
 pub(crate) struct Workspace(TempDir);
@@ -41,6 +46,19 @@ pub(crate) fn program() -> &'static Path {
         link
     });
     &PATH
+}
+
+/// Returns a command whose environment does not depend on the user's. Tests start all programs this way, except cargo.
+pub(crate) fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command {
+    let inherited = INHERITED_VARIABLES.split(' ').filter_map(|name| Some((name, std::env::var_os(name)?)));
+    let mut command = std::process::Command::new(program);
+    command.env_clear().envs(inherited).envs(std::env::home_dir().map(|home| ("HOME", home)));
+    command.env("PATH", search_path()).env("LANG", "C.UTF-8").env("PYTHONDONTWRITEBYTECODE", "1");
+    command
+}
+
+pub(crate) fn send_signal(child: &std::process::Child, signal: Signal) {
+    kill_process(Pid::from_child(child), signal).expect("a child can be signalled");
 }
 
 /// Returns PATH with the Python interpreter in front. A launcher script such as pyenv's starts slowly, and tests start hundreds of nodes.
@@ -72,12 +90,13 @@ fn python_interpreter(path: &OsString) -> Option<PathBuf> {
     })
 }
 
-/// Returns the path of an example, after building it: `cargo test --test it` alone would leave an old version.
+/// Returns the path of an example. Under cargo it is built first, because `cargo test --test it` alone would leave an old version.
 pub(crate) fn example(name: &str) -> PathBuf {
     static BUILT: Once = Once::new();
     let folder = cargo_bin!("rumormill").parent().expect("a program lies in a folder");
     BUILT.call_once(|| {
-        let mut cargo = Command::new(env!("CARGO"));
+        let Some(cargo) = std::env::var_os("CARGO") else { return };
+        let mut cargo = Command::new(cargo);
         cargo.current_dir(root()).args(["build", "--quiet", "--offline", "--examples", "--target-dir"]);
         cargo.arg(folder.parent().expect("the folder of a profile lies in the target folder"));
         cargo
@@ -91,27 +110,52 @@ pub(crate) fn example(name: &str) -> PathBuf {
 /// Stands for the right to trace processes in [`skip_without`]. Some sandboxes forbid it.
 pub(crate) const TRACING: &str = "the right to trace processes";
 
-/// For [`skip_without`]: a private mount namespace in which /proc can be hidden.
+/// For [`skip_without`]: a private mount namespace in which /proc can be hidden or replaced.
 pub(crate) const WITHOUT_PROC: &str = "a mount namespace";
+
+/// For [`skip_without`]: the right to become another user, and to trace that user's processes.
+pub(crate) const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
+
+/// For [`skip_without`]: pytest, whose Python can import junitparser.
+pub(crate) const JUNIT_PARSER: &str = "pytest with junitparser";
 
 /// Returns whether this machine lacks one of these programs, and then says on the terminal that the calling test is skipped.
 ///
 /// # Panics
-/// If it lacks one and `RUMORMILL_NO_SKIP` is set, as in the gate. Only [`WITHOUT_PROC`] may still be missing: containers forbid it.
+/// If it lacks one and `RUMORMILL_NO_SKIP` is set, as in the gate. [`WITHOUT_PROC`] may still be missing, because containers forbid it,
+/// and so may [`OTHER_USERS`] for a user other than root.
 pub(crate) fn skip_without(needs: &[&str]) -> bool {
     static CAN_TRACE: LazyLock<bool> = LazyLock::new(|| {
         let test = ["test", "-w", "echo", "--node-count", "1", "--virtual", "--bin", "false"];
         !Workspace::new().run(test).stderr.contains("the right to trace")
     });
-    let folders: Vec<PathBuf> = std::env::var_os("PATH").iter().flat_map(std::env::split_paths).collect();
+    static HAS_PYTHON: LazyLock<bool> = LazyLock::new(|| {
+        Workspace::new().shell("python3 -c 'import sys; assert sys.version_info >= (3, 10)'").code == 0
+    });
+    let folders: Vec<PathBuf> = std::env::split_paths(search_path()).collect();
+    // A version manager has a launcher for each tool, whether or not it can start it.
+    let can_import = |module| {
+        Workspace::with("test_import.py", format!("def test(): import {module}")).shell("pytest -q").code == 0
+    };
     let has = |need: &str| match need {
         TRACING => *CAN_TRACE,
         WITHOUT_PROC => Workspace::new().shell("unshare -rm mount -t tmpfs none /proc").code == 0,
+        OTHER_USERS => {
+            let (ptrace, capabilities) = ("1 << 19", r"0x$(sed -n 's/^CapEff:\s*//p' /proc/self/status)");
+            Workspace::new()
+                .shell(&format!("setpriv --reuid 65534 true && [ $(({capabilities} & {ptrace})) != 0 ]"))
+                .code
+                == 0
+        }
+        JUNIT_PARSER => can_import("junitparser"),
+        "pytest" => can_import("pytest"),
+        "python3" => *HAS_PYTHON,
         program => folders.iter().any(|folder| folder.join(program).is_file()),
     };
     let missing = needs.iter().find(|need| !has(need));
     if let Some(missing) = missing {
-        let is_required = *missing != WITHOUT_PROC && std::env::var_os("RUMORMILL_NO_SKIP").is_some();
+        let is_optional = *missing == WITHOUT_PROC || (*missing == OTHER_USERS && !geteuid().is_root());
+        let is_required = !is_optional && std::env::var_os("RUMORMILL_NO_SKIP").is_some();
         assert!(!is_required, "this test needs {missing}, and RUMORMILL_NO_SKIP is set");
         let thread = std::thread::current();
         let test = thread.name().unwrap_or_default();
@@ -154,9 +198,8 @@ impl Workspace {
     }
 
     pub(crate) fn command(&self) -> Command {
-        let mut command = Command::new(program());
-        command.current_dir(self.0.path()).env("PATH", search_path()).timeout(TIMEOUT);
-        command.env_remove("NO_COLOR").env_remove("COLUMNS").env_remove("CI").env_remove("GITHUB_ACTIONS");
+        let mut command = Command::from_std(fixed_command(program()));
+        command.current_dir(self.0.path()).timeout(TIMEOUT);
         command
     }
 
@@ -181,16 +224,8 @@ impl Workspace {
 
     /// Runs a shell command. `$RUMORMILL` is the path of the program.
     pub(crate) fn shell(&self, line: &str) -> CommandOutput {
-        let mut shell = Command::new("sh");
-        shell
-            .args(["-c", line])
-            .current_dir(self.0.path())
-            .env_remove("COLUMNS")
-            .env_remove("CI")
-            .env_remove("GITHUB_ACTIONS")
-            .env("RUMORMILL", program())
-            .env("PATH", search_path())
-            .timeout(TIMEOUT);
+        let mut shell = Command::from_std(fixed_command("sh"));
+        shell.args(["-c", line]).current_dir(self.0.path()).env("RUMORMILL", program()).timeout(TIMEOUT);
         CommandOutput::new(shell.output().expect("there is a shell"))
     }
 }

@@ -4,7 +4,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
-use crate::program::{CommandOutput, TRACING, Workspace, program, search_path, skip_without};
+use crate::program::{CommandOutput, OTHER_USERS, TRACING, Workspace, fixed_command, program, skip_without};
 use crate::support::{few_or_many, root};
 
 /// A test of one node with about five crashes. The name of the node's script and its arguments follow.
@@ -186,11 +186,7 @@ fn each_node_has_its_own_system_v_keys() {
 
 #[test]
 fn a_process_that_drops_root_owns_the_data_folder() {
-    let Some(workspace) =
-        workspace().filter(|workspace| workspace.shell("setpriv --reuid 65534 true").code == 0)
-    else {
-        return;
-    };
+    let Some(workspace) = workspace().filter(|_| !skip_without(&[OTHER_USERS])) else { return };
     workspace.shell("echo setting > config; chmod 644 config; chmod 755 .");
     let script = "setpriv --reuid 65534 sh -c 'cat config >> $RUMORMILL_DATA/log; sync; cat $RUMORMILL_DATA/log; mkdir $TMPDIR/$$'";
     assert_eq!(run_script(&workspace, script, &[fault(1, "crash")], "--disk"), "setting\nsetting\nsetting\n");
@@ -233,8 +229,8 @@ fn the_folders_of_a_killed_simulator_are_removed() {
         "exec {}",
         script_command(&workspace, &script, &[], "--disk --set workload.echo.time_limit=1000s")
     );
-    let mut shell = std::process::Command::new("sh");
-    shell.args(["-c", &command]).env("RUMORMILL", program()).env("PATH", search_path());
+    let mut shell = fixed_command("sh");
+    shell.args(["-c", &command]).env("RUMORMILL", program());
     let mut simulator = shell.current_dir(workspace.path(".")).stdout(Stdio::null()).spawn().unwrap();
     workspace.shell("for _ in $(seq 600); do test -s home && break; sleep 0.1; done");
     let was_there = workspace.shell("test -d \"$(cat home)\"").code == 0;

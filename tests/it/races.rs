@@ -115,10 +115,6 @@ fn external_programs_show_the_race_in_virtual_time() {
         let load = ["--rate", "1000", "--concurrency", "4n", "--time-limit", "1", "--seeds", "0..2"];
         let rest = ["--consistency-models", "read-committed", "--", how];
         let output = Workspace::new().run_verbose(test.into_iter().chain(load).chain(rest));
-        // Some sandboxes forbid ptrace.
-        if output.stderr.contains("the right to trace") {
-            return;
-        }
         assert!(output.code == code && (code == 0 || output.contains("G1b")), "{how}: {output:?}");
     }
 }

@@ -4,9 +4,8 @@
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use crate::program::{TRACING, search_path, skip_without};
+use crate::program::{TRACING, fixed_command, skip_without};
 use crate::support::root;
 
 /// Returns the output that a reader would see for this command. `None` if it tests a program in Python, and this machine cannot.
@@ -24,14 +23,8 @@ fn output_of(workspace: &Path, line: &str) -> Option<String> {
         "under() {{ (exec -a \"$1\" '{program}' \"${{@:2}}\"); }}; rumormill() {{ under rumormill \"$@\"; }}"
     );
     let shell = format!("{names}; {line}\nprintf '\\nexit codes %s' \"${{PIPESTATUS[*]}}\" >&2");
-    let mut bash = Command::new("bash");
-    let output = bash
-        .arg0("bash")
-        .current_dir(workspace)
-        .env("PATH", search_path())
-        .args(["-c", &shell])
-        .output()
-        .unwrap();
+    let mut bash = fixed_command("bash");
+    let output = bash.arg0("bash").current_dir(workspace).args(["-c", &shell]).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     let codes = stderr.lines().last().and_then(|line| line.strip_prefix("exit codes ")).unwrap_or("none");
     // 0 to 2 are verdicts, and 141 is a pipe that `head` has closed.

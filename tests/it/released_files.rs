@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use rumormill::sim::ENGINE;
 
-use crate::program::{TRACING, search_path, skip_without};
+use crate::program::{TRACING, fixed_command, skip_without};
 use crate::support::root;
 
 /// A release with its files and results.
@@ -55,8 +55,8 @@ fn copy(from: &Path, to: &Path) {
 
 impl Release {
     fn run(&self, command: &str) -> Output {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_rumormill"));
-        program.current_dir(self.files.path()).env("PATH", search_path());
+        let mut program = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+        program.current_dir(self.files.path());
         // Only the verbose report has the digest.
         program.arg("--verbose").args(command.split(' ')).output().unwrap()
     }

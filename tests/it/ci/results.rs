@@ -6,7 +6,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use serde_json::Value;
 
 use super::{LOSSY, SOME_FAIL, run};
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::program::{JUNIT_PARSER, TRACING, Workspace, skip_without};
 use crate::support::root;
 
 /// Returns the cases of `report.xml`.
@@ -24,7 +24,7 @@ fn names_with<'a>(cases: &'a [Value], result: &str) -> Vec<&'a str> {
 
 #[test]
 fn each_run_is_a_case() {
-    if skip_without(&["pytest"]) {
+    if skip_without(&[JUNIT_PARSER]) {
         return;
     }
     let workspace = Workspace::with("lossy.json", LOSSY);
@@ -61,7 +61,7 @@ fn an_error_replaces_an_earlier_result_but_never_an_input() {
 
 #[test]
 fn names_and_logs_stay_text() {
-    if skip_without(&["pytest", "python3", TRACING]) {
+    if skip_without(&[JUNIT_PARSER, "python3", TRACING]) {
         return;
     }
     let workspace = Workspace::new();

@@ -1,7 +1,5 @@
 //! What a Rust test prints when it fails, and whether its advice works.
 
-use std::process::Command;
-
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestCaseResult, TestRunner};
 use rumormill::cluster::Cluster;
@@ -12,6 +10,7 @@ use rumormill::strategy::{Storm, storms};
 use rumormill::workload::Verdict;
 
 use super::*;
+use crate::program::fixed_command;
 
 /// Returns the message with which `proptest!` would fail.
 fn failure_of_property<const BUG: u8>(property: impl Fn(Storm) -> TestCaseResult) -> String {
@@ -93,7 +92,7 @@ fn stderr_of(name: &str, test: impl FnOnce()) -> Option<String> {
         return None;
     }
     let name = format!("replicas::test_failures::{name}");
-    let mut command = Command::new(std::env::current_exe().unwrap());
+    let mut command = fixed_command(std::env::current_exe().unwrap());
     let output = command.args(["--exact", &name, ALONE, "--nocapture"]).output().unwrap();
     Some(String::from_utf8(output.stderr).unwrap())
 }
@@ -154,7 +153,7 @@ fn the_printed_command_fails_until_the_fix() {
     let message = failure_of(|| assert_seeds_pass::<Gossip>(storm, 0..10));
     let (command, path) = between(&message, "rerun   cargo run -- ", "\n").split_once(' ').unwrap();
     let exit_code = |path: &std::ffi::OsStr| {
-        Command::new(env!("CARGO_BIN_EXE_rumormill")).arg(command).arg(path).output().unwrap().status.code()
+        fixed_command(env!("CARGO_BIN_EXE_rumormill")).arg(command).arg(path).output().unwrap().status.code()
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
     let folder = tempfile::tempdir().unwrap();

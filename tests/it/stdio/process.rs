@@ -1,29 +1,25 @@
 //! The served program: the samples of the specification byte for byte, then its exit, its timers and its command line.
 
 use std::fmt::Write as _;
-use std::io::Write as _;
-use std::process::{Child, Command, Output, Stdio as Pipe};
-use std::time::Duration;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{Child, Output, Stdio as Pipe};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use expect_test::expect;
 use rumormill::stdio::LONGEST_LINE;
 
 use super::{INIT, READ, Sent, from_c1, text};
-
-fn program() -> &'static str {
-    env!("CARGO_BIN_EXE_rumormill")
-}
+use crate::program::{TIMEOUT, Workspace, fixed_command, program};
 
 /// Runs `serve` until its input ends.
 fn serve(args: &[&str], input: impl Into<Vec<u8>>) -> Output {
-    let mut command = assert_cmd::Command::new(program());
-    command.arg("serve").args(args).write_stdin(input).timeout(Duration::from_secs(20));
-    command.output().expect("the program runs")
+    Workspace::new().command().arg("serve").args(args).write_stdin(input).output().expect("the program runs")
 }
 
 /// Starts a process whose stdin stays open after these lines.
 fn spawn(args: &[&str], input: &str) -> Child {
-    let mut command = Command::new(program());
+    let mut command = fixed_command(program());
     command.arg("serve").args(args).stdin(Pipe::piped()).stdout(Pipe::piped()).stderr(Pipe::piped());
     let mut child = command.spawn().expect("the program runs");
     let stdin = child.stdin.as_mut().expect("it is piped");
@@ -167,21 +163,22 @@ fn the_process_survives_invalid_input() {
     .assert_eq(&text(output.stderr));
 }
 
-/// This uses real time, so a slow machine gets more of it.
+/// Returns the type of each message of a process, as it is printed.
+fn read_tags(child: &mut Child) -> impl Iterator<Item = String> + use<> {
+    BufReader::new(child.stdout.take().expect("it is piped"))
+        .lines()
+        .map(|line| Sent::read(&line.unwrap()).tag)
+}
+
 #[test]
 fn timers_fire_without_input() {
-    let input = format!("{INIT}\n{}\n", from_c1(READ));
-    let tags = |pause| {
-        let child = spawn(&["--set", "anti_entropy=5ms"], &input);
-        std::thread::sleep(Duration::from_millis(pause));
-        let output = child.wait_with_output().expect("it ends with its input");
-        assert_eq!(output.status.code(), Some(0));
-        text(output.stdout).lines().map(|line| Sent::read(line).tag).collect::<Vec<_>>()
-    };
-    let tags = [50, 500, 5_000].into_iter().map(tags).find(|tags| tags.len() > 4);
-    let tags = tags.expect("it says something unasked");
-    assert_eq!(tags[..2], ["init_ok", "read_ok"]);
-    assert!(tags[2..].iter().all(|tag| tag == "digest"), "{tags:?}");
+    let mut child = spawn(&["--set", "anti_entropy=5ms"], &format!("{INIT}\n{}\n", from_c1(READ)));
+    let (tags, (sender, receiver)) = (read_tags(&mut child), std::sync::mpsc::channel());
+    std::thread::spawn(move || sender.send(tags.take(4).collect::<Vec<_>>()));
+    let tags = receiver.recv_timeout(TIMEOUT);
+    drop(child.stdin.take());
+    assert_eq!(child.wait().expect("it ends with its input").code(), Some(0));
+    assert_eq!(tags.expect("it says something unasked"), ["init_ok", "read_ok", "digest", "digest"]);
 }
 
 #[test]
@@ -209,23 +206,27 @@ fn no_output_is_lost_while_the_pipe_is_full() {
 fn timers_fire_during_a_flood_of_input() {
     let mut child = spawn(&["gossip", "--set", "anti_entropy=20ms"], &format!("{INIT}\n"));
     let mut stdin = child.stdin.take().expect("it is piped");
-    let asking = std::thread::spawn(move || {
-        let reads = format!("{}\n", from_c1(READ)).repeat(100);
-        let began = std::time::Instant::now();
-        let mut asked = 0;
-        while began.elapsed() < Duration::from_secs(1) {
-            stdin.write_all(reads.as_bytes()).expect("the program reads");
-            asked += 100;
+    let (has_enough, began) = (AtomicBool::new(false), Instant::now());
+    std::thread::scope(|scope| {
+        let asking = scope.spawn(|| {
+            let (reads, mut asked) = (format!("{}\n", from_c1(READ)).repeat(100), 0);
+            while !has_enough.load(Ordering::Relaxed) && began.elapsed() < TIMEOUT {
+                stdin.write_all(reads.as_bytes()).expect("the program reads");
+                asked += 100;
+            }
+            drop(stdin);
+            asked
+        });
+        let (mut answers, mut digests) = (0, 0);
+        for tag in read_tags(&mut child) {
+            answers += usize::from(tag == "read_ok");
+            digests += usize::from(tag == "digest" && answers > 0);
+            has_enough.store(digests > 10, Ordering::Relaxed);
         }
-        asked
+        assert_eq!(answers, asking.join().expect("all is asked"));
+        assert!(digests > 10, "{digests} digests among {answers} answers");
     });
-    let output = child.wait_with_output().expect("it ends with its input");
-    let asked: usize = asking.join().expect("all is asked");
-    let tags: Vec<String> = text(output.stdout).lines().map(|line| Sent::read(line).tag).collect();
-    let count = |wanted: &str| tags.iter().filter(|tag| *tag == wanted).count();
-    assert_eq!(count("read_ok"), asked);
-    // About 50 are due, but a busy machine may be late.
-    assert!(count("digest") > 10, "{} digests among {asked} answers", count("digest"));
+    child.wait().expect("it ends with its input");
 }
 
 #[test]
@@ -298,12 +299,8 @@ fn an_invalid_command_line_gets_advice() {
 
 /// Anti-entropy without a pause would leave no time for anything else.
 #[test]
-fn an_interval_of_zero_does_not_block_the_node() {
-    let read = from_c1(READ);
-    let mut command = assert_cmd::Command::new(program());
-    command.args(["serve", "--set", "anti_entropy=0s"]).timeout(Duration::from_millis(500));
-    let output = command.write_stdin(format!("{INIT}\n{read}\n{read}\n")).output().unwrap();
-    let answers =
-        output.stdout.split(|byte| *byte == b'\n').filter(|line| line.windows(7).any(|w| w == b"read_ok"));
-    assert!(output.status.code() == Some(64) || answers.count() == 2, "{:?}", output.status);
+fn an_interval_of_zero_is_refused() {
+    let output = serve(&["--set", "anti_entropy=0s"], "");
+    assert_eq!(output.status.code(), Some(64));
+    assert!(text(output.stderr).contains("would repeat the action without end"));
 }

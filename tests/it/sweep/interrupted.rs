@@ -1,22 +1,23 @@
 //! A sweep that was killed or interrupted, or whose last line is truncated, continues and stores the same bytes.
 
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Output, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use assert_cmd::cargo::cargo_bin;
+use rustix::process::Signal;
 
 use rumormill::sweep::checksum::with_checksum;
 
 use super::{run, sweep, workspace};
-use crate::program::Workspace;
+use crate::program::{Workspace, fixed_command, send_signal};
 
 /// Long enough to be interrupted.
 const LONG: &str =
     "sweep quickstart --seeds 0..200 --jobs 2 --set workload.broadcast.time_limit=12s --out kept --verbose";
 
 fn start(workspace: &Workspace) -> Child {
-    let mut command = Command::new(cargo_bin!("rumormill"));
+    let mut command = fixed_command(cargo_bin!("rumormill"));
     command.args(LONG.split(' ')).current_dir(workspace.path(""));
     command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
@@ -36,8 +37,8 @@ fn wait_for_more_than(workspace: &Workspace, count: usize, child: &mut Child) {
     }
 }
 
-fn signal(child: Child, name: &str) -> Output {
-    assert!(Command::new("kill").args([name, &child.id().to_string()]).status().unwrap().success());
+fn signal(child: Child, signal: Signal) -> Output {
+    send_signal(&child, signal);
     child.wait_with_output().unwrap()
 }
 
@@ -55,7 +56,7 @@ fn a_repeatedly_killed_sweep_stores_the_same_bytes() {
     for _ in 0..3 {
         let mut child = start(&workspace);
         wait_for_more_than(&workspace, kept, &mut child);
-        signal(child, "-KILL");
+        signal(child, Signal::KILL);
         let now = runs(&workspace);
         assert!(now > kept, "nothing finished is lost: {kept} runs were kept, and now {now} are");
         kept = now;
@@ -73,7 +74,7 @@ fn a_repeatedly_killed_sweep_stores_the_same_bytes() {
 
 #[test]
 fn an_interrupted_sweep_prints_how_to_continue() {
-    for name in ["-INT", "-TERM"] {
+    for name in [Signal::INT, Signal::TERM] {
         let workspace = Workspace::new();
         let mut child = start(&workspace);
         wait_for_more_than(&workspace, 3, &mut child);
@@ -164,5 +165,5 @@ fn two_sweeps_in_one_folder_do_not_mix() {
         output.code == 74 && output.stderr.contains("kept: another process is writing to this folder"),
         "{output:?}"
     );
-    signal(child, "-KILL");
+    signal(child, Signal::KILL);
 }
