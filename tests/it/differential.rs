@@ -113,6 +113,11 @@ fn signals_about_files_end_waits() {
 }
 
 #[test]
+fn calls_write_no_other_memory_than_on_linux() {
+    assert_like_linux("buffers.c", &["", "--sockets", "--disk --sockets"]);
+}
+
+#[test]
 fn large_transfers_are_not_cut_short() {
     assert_like_linux("transfers.c", &["", "--sockets", "--disk"]);
 }

@@ -165,7 +165,9 @@ impl Syscall {
             libc::SYS_gettimeofday => Time { clock: ClockKind::Wall, address: arg0, unit_nanos: 1_000 },
             libc::SYS_time => Seconds { address: arg0 },
             libc::SYS_times => CpuTime { address: arg0 },
-            libc::SYS_getrusage => Rusage { address: arg1, is_for_children: arg0 as i32 == RUSAGE_CHILDREN },
+            libc::SYS_getrusage if (RUSAGE_CHILDREN..=libc::RUSAGE_THREAD).contains(&(arg0 as i32)) => {
+                Rusage { address: arg1, is_for_children: arg0 as i32 == RUSAGE_CHILDREN }
+            }
             _ => return None,
         })
     }
@@ -330,10 +332,7 @@ impl Syscall {
             libc::SYS_mq_timedsend | libc::SYS_mq_timedreceive => (-libc::ETIMEDOUT).into(),
             libc::SYS_io_getevents | SYS_IO_PGETEVENTS => 0,
             libc::SYS_select | libc::SYS_pselect6 => {
-                let empty_set = vec![0; (self.arguments[0] as u32).div_ceil(8) as usize];
-                let sets = self.arguments[1..4].iter().filter(|set| **set != 0);
-                sets.for_each(|set| _ = memory.write(*set, &empty_set));
-                0
+                self.clear_select_sets(memory).map_or((-libc::EFAULT).into(), |()| 0)
             }
             number if self.is_sleep() || POLL_CALLS.contains(&number) => 0,
             _ => (-libc::EAGAIN).into(),

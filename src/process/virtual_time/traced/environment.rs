@@ -285,7 +285,7 @@ impl VirtualEnvironment {
             && room >= GETRANDOM_STUB.len() as u64
             && (file_offset..file_offset + length).contains(&offset)
         {
-            _ = self.memory.write(address + offset - file_offset, GETRANDOM_STUB);
+            _ = self.memory.patch(address + offset - file_offset, GETRANDOM_STUB);
         }
     }
 

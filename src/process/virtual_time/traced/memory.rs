@@ -1,10 +1,14 @@
-//! Access to the memory of another process through /proc.
+//! Access to the memory of another process.
 
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
+
+use nix::unistd::Pid;
 
 use super::time::NANOS_PER_SECOND;
+use crate::process::process_tree::{find_field, read_proc};
 
 /// A range of a process's address space: a line of /proc/PID/maps.
 pub(in super::super) struct Mapping {
@@ -31,18 +35,50 @@ pub(in super::super) fn read_mappings(pid: i32) -> io::Result<Vec<Mapping>> {
     Ok(mappings)
 }
 
-/// The open file /proc/PID/mem of a process.
+/// Returns words as they lie in memory.
+pub(super) fn encode_words(words: &[u64]) -> Vec<u8> {
+    words.iter().map(|word| word.to_le_bytes()).collect::<Vec<_>>().into_flattened()
+}
+
+/// The memory of a process that has not been reaped.
 #[derive(Debug)]
-pub(super) struct Memory(File);
+pub(super) struct Memory {
+    pid: Pid,
+    /// /proc/PID/mem, which ignores the protection of pages.
+    file: Arc<File>,
+}
+
+/// Bytes of a program that hold data of the tracer. They get their old content back when this is dropped.
+#[derive(Debug)]
+pub(super) struct BorrowedBytes {
+    pub(super) address: u64,
+    old_content: Vec<u8>,
+    file: Arc<File>,
+}
+
+impl BorrowedBytes {
+    /// Leaves the tracer's data in place.
+    pub(super) fn keep(mut self) {
+        self.old_content.clear();
+    }
+}
+
+impl Drop for BorrowedBytes {
+    fn drop(&mut self) {
+        // This fails only if the process has ended.
+        _ = self.file.write_all_at(&self.old_content, self.address);
+    }
+}
 
 impl Memory {
     pub(super) fn open(pid: i32) -> io::Result<Memory> {
-        File::options().read(true).write(true).open(format!("/proc/{pid}/mem")).map(Memory)
+        let file = File::options().read(true).write(true).open(format!("/proc/{pid}/mem"))?;
+        Ok(Memory { pid: Pid::from_raw(pid), file: Arc::new(file) })
     }
 
     /// Opens the memory of this process, for reading only.
     pub(super) fn of_simulator() -> io::Result<Memory> {
-        File::open("/proc/self/mem").map(Memory)
+        Ok(Memory { pid: Pid::this(), file: Arc::new(File::open("/proc/self/mem")?) })
     }
 
     /// Reads a string that ends with a zero byte, such as a path. Returns `None` if it is longer than PATH_MAX.
@@ -51,8 +87,11 @@ impl Memory {
         let (mut text, mut chunk) = (Vec::new(), [0; 256]);
         while text.len() < PATH_MAX {
             // The read is short at the end of a mapping.
-            let length =
-                self.0.read_at(&mut chunk, address + text.len() as u64).ok().filter(|length| *length > 0)?;
+            let length = self
+                .file
+                .read_at(&mut chunk, address + text.len() as u64)
+                .ok()
+                .filter(|length| *length > 0)?;
             let end = memchr::memchr(0, &chunk[..length]);
             text.extend_from_slice(&chunk[..end.unwrap_or(length)]);
             if end.is_some() {
@@ -64,23 +103,40 @@ impl Memory {
 
     pub(super) fn read(&self, address: u64, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
-        self.0.read_exact_at(&mut bytes, address)?;
+        self.file.read_exact_at(&mut bytes, address)?;
         Ok(bytes)
     }
 
     pub(super) fn read_u32(&self, address: u64) -> Option<u32> {
         let mut bytes = [0; 4];
-        self.0.read_exact_at(&mut bytes, address).ok()?;
+        self.file.read_exact_at(&mut bytes, address).ok()?;
         Some(u32::from_le_bytes(bytes))
     }
 
+    /// Writes the result of a call.
     pub(super) fn write(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
-        self.0.write_all_at(bytes, address)
+        self.patch(address, bytes)
+    }
+
+    /// Writes even to code and constants.
+    pub(super) fn patch(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        self.file.write_all_at(bytes, address)
+    }
+
+    /// Puts `data` at `address` until the result is dropped.
+    pub(super) fn borrow_bytes(&self, address: u64, data: &[u8]) -> io::Result<BorrowedBytes> {
+        let old_content = self.read(address, data.len())?;
+        let borrowed = BorrowedBytes { address, old_content, file: Arc::clone(&self.file) };
+        self.patch(address, data).map(|()| borrowed)
+    }
+
+    /// Returns the number of descriptors for which the process's table has room.
+    pub(super) fn read_descriptor_table_size(&self) -> Option<u32> {
+        find_field(&read_proc(&format!("{}/status", self.pid)), "FDSize:")?.parse().ok()
     }
 
     pub(super) fn write_words(&self, address: u64, words: &[u64]) -> io::Result<()> {
-        let words: Vec<[u8; 8]> = words.iter().map(|word| word.to_le_bytes()).collect();
-        self.write(address, words.as_flattened())
+        self.write(address, &encode_words(words))
     }
 
     pub(super) fn read_words(&self, address: u64, count: usize) -> io::Result<Vec<u64>> {
@@ -92,6 +148,17 @@ impl Memory {
     pub(super) fn read_buffers(&self, address: u64, count: u64) -> io::Result<Vec<[u64; 2]>> {
         const IOV_MAX: u64 = 1_024;
         Ok(self.read_words(address, 2 * count.min(IOV_MAX) as usize)?.as_chunks().0.to_vec())
+    }
+
+    /// Writes as much of `data` as fits into the buffers, and returns the number of bytes.
+    pub(super) fn scatter(&self, buffers: &[[u64; 2]], data: &[u8]) -> io::Result<usize> {
+        let mut rest = data;
+        for [address, capacity] in buffers {
+            let chunk;
+            (chunk, rest) = rest.split_at(rest.len().min(*capacity as usize));
+            self.write(*address, chunk)?;
+        }
+        Ok(data.len() - rest.len())
     }
 
     /// Writes `nanos` as a `timespec` (`unit_nanos` is 1) or a `timeval` (`unit_nanos` is 1,000).

@@ -89,7 +89,7 @@ impl VdsoClock {
         let read_counter_address = find_mapping("[stack]").ok_or_else(|| not_found("stack"))?.end - 8;
         let mut image = ElfImage(memory.read(start, (end - start) as usize)?);
         let table_offset = vdso::patch(&mut image, read_counter_address)?;
-        memory.write(start, &image.0)?;
+        memory.patch(start, &image.0)?;
         Ok(VdsoClock {
             table_address: start + table_offset,
             read_counter_address,
@@ -134,7 +134,8 @@ impl VdsoClock {
     fn write_table(&self, memory: &Memory) -> io::Result<()> {
         let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
         let wall = self.wall_offset_nanos.map_or(0, |_| at_set(ClockKind::Wall));
-        memory.write_words(self.table_address, &[self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall])
+        let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
+        memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened())
     }
 
     /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.

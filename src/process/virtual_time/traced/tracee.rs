@@ -20,6 +20,7 @@ mod injection;
 pub(super) use injection::Injection;
 
 use super::calls::{Awaited, Syscall};
+use super::memory::{BorrowedBytes, Memory};
 use super::signals::SignalInfo;
 use crate::process::virtual_time::stop_counts::STOP_COUNTS;
 
@@ -221,6 +222,11 @@ impl Tracee {
     /// Returns the address of `length` unused bytes on the thread's stack, aligned to 16. They are free only while the thread is stopped.
     pub(super) fn scratch_address(self, length: usize) -> u64 {
         self.registers().map_or(0, |registers| (registers.rsp - RED_ZONE_BYTES - length as u64) & !15)
+    }
+
+    /// Puts `data` below the thread's stack. What lies there is restored, because the stacks of Go and of coroutines are tiny and adjacent.
+    pub(super) fn put_on_stack(self, memory: &Memory, data: &[u8]) -> io::Result<BorrowedBytes> {
+        memory.borrow_bytes(self.scratch_address(data.len()), data)
     }
 
     /// Injects `call` into a thread that is stopped in a system call. The original call is left as interrupted, ready to restart.

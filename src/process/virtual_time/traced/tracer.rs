@@ -253,9 +253,8 @@ impl Ptracer {
     /// Injects a system call into a waiting thread. `data` is copied to the thread's stack, and `build_call` gets the address of the copy.
     fn inject(&mut self, id: ThreadId, data: &[u8], build_call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
-        let address = tracee.scratch_address(data.len());
-        self.environment(id).memory.write(address, data)?;
-        tracee.inject(&build_call(address))
+        let copy = tracee.put_on_stack(&self.environment(id).memory, data)?;
+        tracee.inject(&build_call(copy.address))
     }
 
     /// Records a caveat if the system has refused to install the seccomp filter or to disable ASLR.

@@ -105,6 +105,11 @@ pub(in super::super) enum IdOutput {
     Session,
     /// A 32-bit word.
     Memory(u64),
+    /// A `struct ucred`, and the `int` with the number of its bytes that the kernel has written.
+    Credentials {
+        address: u64,
+        length: u64,
+    },
     /// A `struct flock`.
     Lock(u64),
     SignalInfo(u64),
@@ -189,7 +194,8 @@ impl Syscall {
     /// Returns the ids that the call returns.
     pub(in super::super) fn id_outputs(&self) -> Vec<IdOutput> {
         use IdOutput::{
-            Lock, Memory as Word, Message, Parent, Result, Session, SignalInfo, Usage, WaitStatus,
+            Credentials, Lock, Memory as Word, Message, Parent, Result, Session, SignalInfo, Usage,
+            WaitStatus,
         };
         let [_, second, third, ..] = self.arguments.map(|argument| argument as i32);
         let [_, address1, address2, address3, address4, _] = self.arguments;
@@ -207,7 +213,9 @@ impl Syscall {
             (libc::SYS_fcntl, F_GETOWN_EX, _) => words_at(&[4]),
             (libc::SYS_fcntl, libc::F_GETLK | libc::F_OFD_GETLK, _) => vec![Lock(address2)],
             (libc::SYS_ioctl, FIOGETOWN | SIOCGPGRP | TIOCGPGRP | TIOCGSID, _) => vec![Word(address2)],
-            (libc::SYS_getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => vec![Word(address3)],
+            (libc::SYS_getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => {
+                vec![Credentials { address: address3, length: address4 }]
+            }
             // The creator and the last user in `struct shmid_ds`; the last sender and receiver in `struct msqid_ds`.
             (libc::SYS_shmctl, libc::IPC_STAT, _) => words_at(&[80, 84]),
             (libc::SYS_msgctl, libc::IPC_STAT, _) => words_at(&[96, 100]),
@@ -276,7 +284,8 @@ pub(in super::super) fn find_credentials(memory: &Memory, header: u64) -> Option
     const CREDENTIALS: u64 = libc::SOL_SOCKET as u64 | (libc::SCM_CREDENTIALS as u64) << 32;
     let [mut address, length] = memory.read_words(header.checked_add(32)?, 2).ok()?[..] else { return None };
     let end = address.checked_add(length)?;
-    while end.saturating_sub(address) > HEADER_BYTES {
+    // The last message may be cut short.
+    while end.saturating_sub(address) >= HEADER_BYTES + size_of::<libc::pid_t>() as u64 {
         let [length, kind] = memory.read_words(address, 2).ok()?[..] else { return None };
         if kind == CREDENTIALS {
             return Some(address + HEADER_BYTES);

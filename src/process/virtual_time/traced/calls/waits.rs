@@ -1,5 +1,6 @@
 //! Decodes what a call that may block waits for, and encodes the results of poll(2) and select(2).
 
+use std::io;
 use std::ops::RangeInclusive;
 
 use nix::libc;
@@ -14,6 +15,9 @@ const MAX_POLLED_FILES: usize = 64;
 
 /// Number of descriptors that an `fd_set` holds (FD_SETSIZE).
 const MAX_SELECTED_FD: u64 = 1_024;
+
+/// Number of descriptors for which the table of every process has room (NR_OPEN_DEFAULT in Linux).
+const MIN_DESCRIPTOR_TABLE_SIZE: u32 = 64;
 
 /// For the three sets of select(2), the events that put a descriptor into the result (`fs/select.c` in Linux).
 const SELECT_EVENTS: [PollFlags; 3] = [
@@ -113,6 +117,21 @@ impl Syscall {
     /// Returns the addresses of the sets that a select(2) call has, each with its events.
     fn select_sets(&self) -> impl Iterator<Item = (u64, PollFlags)> {
         self.arguments[1..4].iter().copied().zip(SELECT_EVENTS).filter(|(address, _)| *address != 0)
+    }
+
+    /// Returns the number of descriptors that a select(2) call covers. Linux limits it to the size of the descriptor table, so a program
+    /// may pass a number that is larger than its sets.
+    fn count_selected_fds(&self, memory: &Memory) -> u32 {
+        match self.arguments[0] as u32 {
+            count @ ..=MIN_DESCRIPTOR_TABLE_SIZE => count,
+            count => count.min(memory.read_descriptor_table_size().unwrap_or(MIN_DESCRIPTOR_TABLE_SIZE)),
+        }
+    }
+
+    /// Writes the result of a select(2) call that has timed out. Linux writes whole words.
+    pub(super) fn clear_select_sets(&self, memory: &Memory) -> io::Result<()> {
+        let empty_set = vec![0; self.count_selected_fds(memory).div_ceil(64) as usize];
+        self.select_sets().try_for_each(|(address, _)| memory.write_words(address, &empty_set))
     }
 
     fn read_select_sets(&self, memory: &Memory) -> Option<Vec<Interest>> {

@@ -74,6 +74,6 @@ impl OpenFile {
 
 /// Makes a fork open a file, and returns the descriptor.
 pub(super) fn open(path: &str, flags: u64, fork: &mut Injection, memory: &Memory) -> io::Result<i64> {
-    let address = fork.write_data(memory, format!("{path}\0").as_bytes())?;
-    fork.call(&Syscall::new(libc::SYS_open, &[address, flags]))
+    let path = fork.put_on_stack(memory, format!("{path}\0").as_bytes())?;
+    fork.call(&Syscall::new(libc::SYS_open, &[path.address, flags]))
 }

@@ -11,6 +11,7 @@ use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open}
 use super::super::calls::Syscall;
 use super::super::environment::{VirtualEnvironment, read_fdinfo};
 use super::super::filter::encode_write_filter;
+use super::super::memory::{BorrowedBytes, encode_words};
 use super::super::tracee::Tracee;
 
 /// A thread that is stopped at the entry of a socket call.
@@ -93,6 +94,16 @@ impl Caller<'_> {
         words.and_then(|words| words.try_into().ok()).map_or(fail(libc::EFAULT), Ok)
     }
 
+    fn put_on_stack(&self, words: &[u64]) -> io::Result<BorrowedBytes> {
+        self.tracee.put_on_stack(&self.environment.memory, &encode_words(words))
+    }
+
+    /// Reads the `int` in which a program passes the size of a buffer. A negative size is an error.
+    fn read_capacity(&self, address: u64) -> io::Result<usize> {
+        let Some(capacity) = self.environment.memory.read_u32(address) else { return fail(libc::EFAULT) };
+        usize::try_from(capacity.cast_signed()).or(fail(libc::EINVAL))
+    }
+
     /// Reads an array of `struct iovec`.
     pub(super) fn read_buffers(&self, address: u64, count: u64) -> io::Result<Vec<[u64; 2]>> {
         self.environment.memory.read_buffers(address, count).or(fail(libc::EFAULT))
@@ -100,13 +111,7 @@ impl Caller<'_> {
 
     /// Writes as much of `data` as fits into the buffers, and returns the number of bytes.
     pub(super) fn scatter(&self, buffers: &[[u64; 2]], data: &[u8]) -> io::Result<usize> {
-        let mut rest = data;
-        for [address, capacity] in buffers {
-            let chunk;
-            (chunk, rest) = rest.split_at(rest.len().min(*capacity as usize));
-            self.write(*address, chunk)?;
-        }
-        Ok(data.len() - rest.len())
+        self.environment.memory.scatter(buffers, data).or(fail(libc::EFAULT))
     }
 
     /// Reads a `struct sockaddr_in` of `length` bytes. Returns `None` for the family AF_UNSPEC.
@@ -134,10 +139,11 @@ impl Caller<'_> {
         self.write_sized(buffer, length_address, &encode_address(address))
     }
 
-    /// As [`write_sized`](Caller::write_sized), but reports only the size that has fit, as getsockopt(2) does.
+    /// Writes as much of `value` as fits, and reports that size, as getsockopt(2) does.
     pub(super) fn write_option(&self, buffer: u64, length_address: u64, value: &[u8]) -> io::Result<()> {
-        let capacity = self.environment.memory.read_u32(length_address).map_or(fail(libc::EFAULT), Ok)?;
-        self.write_sized(buffer, length_address, &value[..value.len().min(capacity as usize)])
+        let length = value.len().min(self.read_capacity(length_address)?);
+        self.write(buffer, &value[..length])?;
+        self.write(length_address, &(length as u32).to_le_bytes())
     }
 
     /// Writes `value` to `buffer`, unless that is null. `length_address` points to the buffer's capacity, and receives the value's size.
@@ -145,8 +151,7 @@ impl Caller<'_> {
         if buffer == 0 {
             return Ok(());
         }
-        let capacity = self.environment.memory.read_u32(length_address).map_or(fail(libc::EFAULT), Ok)?;
-        self.write(buffer, &value[..value.len().min(capacity as usize)])?;
+        self.write(buffer, &value[..value.len().min(self.read_capacity(length_address)?)])?;
         self.write(length_address, &(value.len() as u32).to_le_bytes())
     }
 
@@ -187,6 +192,7 @@ impl Caller<'_> {
     /// If the call is a sendto(2) or sendmsg(2) with a destination, runs it without the destination and without waiting.
     pub(super) fn send_without_destination(&self) -> Option<io::Result<i64>> {
         let flags = (self.message_flags() | libc::MSG_DONTWAIT) as u64;
+        let header;
         let call = match self.call.number {
             libc::SYS_sendto if self.call.arguments[4] != 0 => {
                 self.call.with_argument(3, flags).with_argument(4, 0).with_argument(5, 0)
@@ -194,9 +200,8 @@ impl Caller<'_> {
             libc::SYS_sendmsg => {
                 let [_, _, buffers, count] =
                     self.read_words(self.call.arguments[1]).ok().filter(|words: &[u64; 4]| words[0] != 0)?;
-                let header = self.tracee.scratch_address(size_of::<msghdr>());
-                self.environment.memory.write_words(header, &[0, 0, buffers, count, 0, 0, 0]).ok()?;
-                self.call.with_argument(1, header).with_argument(2, flags)
+                header = self.put_on_stack(&[0, 0, buffers, count, 0, 0, 0]).ok()?;
+                self.call.with_argument(1, header.address).with_argument(2, flags)
             }
             _ => return None,
         };
@@ -219,8 +224,9 @@ impl Caller<'_> {
         // A `struct sock_fprog`, followed by its instructions.
         let address = self.tracee.scratch_address(size_of::<libc::sock_fprog>() + 8 * instructions.len());
         let header = [instructions.len() as u64, address + size_of::<libc::sock_fprog>() as u64];
-        self.environment.memory.write_words(address, &[&header[..], &instructions].concat())?;
-        let arguments = [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, address];
+        let program = self.put_on_stack(&[&header[..], &instructions].concat())?;
+        let arguments =
+            [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, program.address];
         // Any other result is the id of a thread that has a filter of its own.
         let result = self.tracee.inject(&Syscall::new(libc::SYS_seccomp, &arguments))?;
         if result == 0 { Ok(()) } else { fail(libc::ESRCH) }
@@ -228,11 +234,11 @@ impl Caller<'_> {
 
     /// Injects socketpair(2) into the program. Returns the program's file descriptor and the simulator's end of the pair.
     pub(super) fn open_pair(&self, type_and_flags: i32) -> io::Result<(u64, UnixStream)> {
-        let address = self.tracee.scratch_address(8);
-        let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, address];
+        let result = self.put_on_stack(&[0])?;
+        let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, result.address];
         self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
         // The two 32-bit descriptors are read as one word.
-        let pair = self.environment.memory.read_words(address, 1)?[0];
+        let pair = self.environment.memory.read_words(result.address, 1)?[0];
         let (program_fd, simulator_fd) = (pair & 0xffff_ffff, pair >> 32);
         let simulator_end = duplicate_file(self.environment.pid, simulator_fd);
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[simulator_fd]))?;

@@ -194,22 +194,25 @@ impl SocketTable {
             return Ok(copied_length);
         }
         let mut flags = if copied_length < packet.data.len() { libc::MSG_TRUNC } else { 0 };
-        let mut control = Vec::new();
+        let mut control_bytes = 0;
         if socket.options.is_set(libc::IPPROTO_IP, libc::IP_PKTINFO) {
             // A `struct cmsghdr`, then a `struct in_pktinfo`.
             let length = size_of::<libc::cmsghdr>() + size_of::<libc::in_pktinfo>();
             let (index, ip) = (interface_for(self.node, *packet.to.ip()).index, packet.to.ip().octets());
             let kind = [libc::IPPROTO_IP, libc::IP_PKTINFO].map(i32::to_le_bytes).concat();
-            if layout.control_bytes >= length as u64 {
-                control = [&length.to_le_bytes()[..], &kind, &index.to_le_bytes(), &ip, &ip].concat();
-                control.resize(length.next_multiple_of(8).min(layout.control_bytes as usize), 0);
-            } else {
+            let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
+            if room < length {
                 flags |= libc::MSG_CTRUNC;
             }
+            if room >= size_of::<libc::cmsghdr>() {
+                let length = length.min(room);
+                let control = [&length.to_le_bytes()[..], &kind, &index.to_le_bytes(), &ip, &ip].concat();
+                caller.write(layout.control, &control[..length])?;
+                control_bytes = length.next_multiple_of(8).min(room);
+            }
         }
-        caller.write(layout.control, &control)?;
         caller
-            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control.len().to_le_bytes())?;
+            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control_bytes.to_le_bytes())?;
         caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
         Ok(copied_length)
     }

@@ -85,7 +85,7 @@ impl SocketTable {
             let [capacity, buffer] = caller.read_words(argument)?;
             let mut list = interfaces.map(|each| encode_request(&each, &encode_ip(each.address))).concat();
             if buffer != 0 {
-                let capacity = capacity as u32 as usize;
+                let capacity = usize::try_from(capacity as i32).unwrap_or(0);
                 list.truncate(capacity - capacity % size_of::<libc::ifreq>());
                 caller.write(buffer, &list)?;
             }
@@ -109,10 +109,14 @@ impl SocketTable {
             libc::SIOCGIFHWADDR => {
                 [&interface.hardware_type.to_le_bytes()[..], &interface.hardware_address].concat()
             }
-            libc::SIOCGIFMETRIC | libc::SIOCGIFMAP => Vec::new(),
+            libc::SIOCGIFMETRIC => vec![0; size_of::<i32>()],
+            libc::SIOCGIFMAP => vec![0; size_of::<libc::ifreq>() - IFNAMSIZ],
             _ => return fail(libc::EOPNOTSUPP),
         };
-        caller.write(argument, &encode_request(&interface, &value))
+        if request == libc::SIOCGIFNAME {
+            caller.write(argument, format!("{}\0", interface.name).as_bytes())?;
+        }
+        caller.write(argument + IFNAMSIZ as u64, &value)
     }
 
     /// Emulates a read of the files in /proc that list interfaces and routes. Leaves all other files to the kernel.

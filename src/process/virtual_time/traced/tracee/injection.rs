@@ -6,13 +6,10 @@ use nix::libc::{self, user_regs_struct};
 use nix::sys::ptrace;
 
 use super::super::calls::Syscall;
-use super::super::memory::Memory;
+use super::super::memory::{BorrowedBytes, Memory};
 use super::super::signals::{Recipient, SignalAction, SignalInfo};
 use super::{RED_ZONE_BYTES, RESTART_ALWAYS, TraceStop, Tracee, is_at_entry};
 use crate::process::process_tree::{find_field, read_proc};
-
-/// Number of bytes below the red zone that `finish` may overwrite: a `siginfo_t`, aligned.
-const SCRATCH_BYTES: u64 = 128 + 16;
 
 /// A series of injected calls.
 #[derive(Debug)]
@@ -75,21 +72,20 @@ impl Injection {
         }
     }
 
-    /// Copies `data` to the unused part of the thread's stack, and returns its address.
-    pub(in super::super) fn write_data(&self, memory: &Memory, data: &[u8]) -> io::Result<u64> {
-        let address = (self.restored.rsp - RED_ZONE_BYTES - data.len() as u64) & !15;
-        memory.write(address, data).map(|()| address)
+    /// Like [`Tracee::put_on_stack`].
+    pub(in super::super) fn put_on_stack(&self, memory: &Memory, data: &[u8]) -> io::Result<BorrowedBytes> {
+        memory.borrow_bytes((self.restored.rsp - RED_ZONE_BYTES - data.len() as u64) & !15, data)
     }
 
-    /// Executes the call that `build_call` makes from the address of a copy of `data`. Returns that address.
+    /// Executes the call that `build_call` makes from the address of a copy of `data`. Returns that copy.
     pub(in super::super) fn call_with_data(
         &mut self,
         memory: &Memory,
         data: &[u8],
         build_call: impl FnOnce(u64) -> Syscall,
-    ) -> io::Result<u64> {
-        let address = self.write_data(memory, data)?;
-        self.call(&build_call(address)).map(|_| address)
+    ) -> io::Result<BorrowedBytes> {
+        let copy = self.put_on_stack(memory, data)?;
+        self.call(&build_call(copy.address)).map(|_| copy)
     }
 
     /// Sets the thread's signal mask, and returns the previous one.
@@ -97,8 +93,8 @@ impl Injection {
         let set = |address| {
             Syscall::new(libc::SYS_rt_sigprocmask, &[libc::SIG_SETMASK as u64, address, address, 8])
         };
-        let address = self.call_with_data(memory, &mask.to_le_bytes(), set)?;
-        Ok(memory.read_words(address, 1)?[0])
+        let old_mask = self.call_with_data(memory, &mask.to_le_bytes(), set)?;
+        Ok(memory.read_words(old_mask.address, 1)?[0])
     }
 
     /// Blocks all signals, queues those again that the thread has taken, and returns the previous mask.
@@ -129,8 +125,8 @@ impl Injection {
         new_action: Option<SignalAction>,
     ) -> io::Result<SignalAction> {
         let swap = |address| Syscall::signal_action(signal, new_action.map_or(0, |_| address), address);
-        let address = self.call_with_data(memory, &new_action.unwrap_or_default().to_bytes(), swap)?;
-        SignalAction::read(memory, address)
+        let old_action = self.call_with_data(memory, &new_action.unwrap_or_default().to_bytes(), swap)?;
+        SignalAction::read(memory, old_action.address)
     }
 
     /// Restores the registers, and lets the thread take a signal that is pending. Returns its stop.
@@ -148,13 +144,9 @@ impl Injection {
     /// Restores the registers and the pending signals. The kernel then restarts a call that the registers mark as interrupted.
     pub(in super::super) fn finish(mut self) -> io::Result<()> {
         if !self.taken_signals.is_empty() {
-            // The stack may hold the result of an injected call.
-            let (memory, stack) =
-                (Memory::open(self.tracee.0)?, self.restored.rsp - RED_ZONE_BYTES - SCRATCH_BYTES);
-            let results = memory.read(stack, SCRATCH_BYTES as usize)?;
+            let memory = Memory::open(self.tracee.0)?;
             let mask = self.block_signals(&memory)?;
             self.set_mask(&memory, mask)?;
-            memory.write(stack, &results)?;
         }
         self.tracee.stop_outside_call(self.restored);
         Ok(())

@@ -7,6 +7,7 @@
 use nix::libc::{self, EAGAIN};
 
 use super::super::calls::{Awaited, Syscall};
+use super::super::memory::encode_words;
 use super::super::scheduler::{Action, PendingCall, ThreadId};
 use super::super::time::NANOS_PER_SECOND;
 use super::super::tracee::{RESTART_ALWAYS, TraceStop, would_block};
@@ -124,11 +125,11 @@ impl Ptracer {
     /// Lets a thread read an option of one of its real sockets. Returns the first two words of the value.
     pub(super) fn read_socket_option(&mut self, id: ThreadId, fd: u64, option: i32) -> Option<[u64; 2]> {
         // Room for the value, followed by its size.
-        let data = [0, 0, 16].map(u64::to_le_bytes).concat();
-        let address = self.scheduler.thread(id).tracee.scratch_address(data.len());
-        let arguments = [fd, libc::SOL_SOCKET as u64, option as u64, address, address + 16];
-        self.inject(id, &data, &|_| Syscall::new(libc::SYS_getsockopt, &arguments)).ok()?;
-        self.environment(id).memory.read_words(address, 2).ok()?.try_into().ok()
+        let (tracee, memory) = (self.scheduler.thread(id).tracee, &self.environment(id).memory);
+        let value = tracee.put_on_stack(memory, &encode_words(&[0, 0, 16])).ok()?;
+        let arguments = [fd, libc::SOL_SOCKET as u64, option as u64, value.address, value.address + 16];
+        tracee.inject(&Syscall::new(libc::SYS_getsockopt, &arguments)).ok()?;
+        memory.read_words(value.address, 2).ok()?.try_into().ok()
     }
 
     /// Ends a call with a timeout of zero that has found nothing.

@@ -107,7 +107,7 @@ impl Ptracer {
         let tracee = self.scheduler.thread(id).tracee;
         let call = Syscall::from_registers(&tracee.registers()?);
         let replacement = self.with_real_path(id, &call);
-        if let Some(replacement) = &replacement {
+        if let Some((replacement, _)) = &replacement {
             tracee.replace_arguments(replacement);
         }
         tracee.resume_until_call(0);

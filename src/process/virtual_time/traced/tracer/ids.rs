@@ -9,6 +9,7 @@ use nix::libc::{self, EFAULT, EINVAL};
 use super::super::calls::{IdInput, IdKind, IdOutput, PathArgument, SIGNAL_CALLS, Syscall, find_credentials};
 use super::super::ids::NO_SUCH_ID;
 use super::super::machine::Times;
+use super::super::memory::BorrowedBytes;
 use super::super::proc_files::{ProcFile, ThreadState, count_whole_entries, to_real_path};
 use super::super::scheduler::{Action, ThreadId};
 use super::super::signals::SignalInfo;
@@ -30,8 +31,8 @@ pub(super) struct ProcSnapshot {
 /// A call as the kernel gets it.
 struct RealCall {
     call: Syscall,
-    /// Words of the program's memory that hold real ids during the call: their addresses, and the program's values.
-    replaced_words: Vec<(u64, i32)>,
+    /// Words of the program's memory that hold real ids during the call.
+    replaced_words: Vec<BorrowedBytes>,
 }
 
 impl Ptracer {
@@ -70,7 +71,7 @@ impl Ptracer {
             return action;
         }
         let real = self.translate_call(id, &call);
-        self.attempt_in_place_of(id, &call, &real)
+        self.attempt_in_place_of(id, &call, real)
     }
 
     /// Lets the kernel attempt `replacement`, which has real ids, in place of the program's `call`.
@@ -81,10 +82,10 @@ impl Ptracer {
         replacement: Syscall,
     ) -> Action {
         self.begin_call(id, call);
-        self.attempt_in_place_of(id, &call, &RealCall { call: replacement, replaced_words: Vec::new() })
+        self.attempt_in_place_of(id, &call, RealCall { call: replacement, replaced_words: Vec::new() })
     }
 
-    fn attempt_in_place_of(&mut self, id: ThreadId, call: &Syscall, real: &RealCall) -> Action {
+    fn attempt_in_place_of(&mut self, id: ThreadId, call: &Syscall, real: RealCall) -> Action {
         let (tracee, is_replaced) = (self.scheduler.thread(id).tracee, real.call != *call);
         let outputs = call.id_outputs();
         let may_read_signals = self.has_signalfd() && call.is_read();
@@ -94,9 +95,7 @@ impl Ptracer {
         let action = self.attempt_call(id);
         let Some(thread) = self.scheduler.threads.get(&id) else { return action };
         let has_completed = thread.pending.is_none();
-        for (address, value) in &real.replaced_words {
-            _ = self.environment(id).memory.write(*address, &value.to_le_bytes());
-        }
+        drop(real);
         let has_outputs = has_completed && (may_read_signals || !outputs.is_empty());
         let Some(mut registers) = (is_replaced || has_outputs).then(|| tracee.registers()).flatten() else {
             return action;
@@ -105,7 +104,8 @@ impl Ptracer {
         call.write_arguments(&mut registers);
         let result = registers.rax.cast_signed();
         // The highest errno is 4,095. F_GETOWN returns a group as a negative number.
-        if has_outputs && !is_at_entry(&registers) && !(-4_095..0).contains(&result) {
+        let has_no_result = (-4_095..0).contains(&result) || (call.number == libc::SYS_wait4 && result == 0);
+        if has_outputs && !is_at_entry(&registers) && !has_no_result {
             for output in outputs {
                 if let Some(result) = self.translate_output(id, output, result as i32) {
                     registers.rax = i64::from(result).cast_unsigned();
@@ -137,8 +137,8 @@ impl Ptracer {
                 }
                 IdInput::Memory(address, kind) => {
                     let Some(virtual_id) = memory.read_u32(address).map(u32::cast_signed) else { continue };
-                    _ = memory.write(address, &self.to_real_id(virtual_id, kind).to_le_bytes());
-                    real.replaced_words.push((address, virtual_id));
+                    let real_id = self.to_real_id(virtual_id, kind).to_le_bytes();
+                    real.replaced_words.extend(memory.borrow_bytes(address, &real_id));
                 }
             }
         }
@@ -176,6 +176,8 @@ impl Ptracer {
             IdOutput::Parent => return Some(self.ids.to_virtual_parent(pid, result)),
             IdOutput::Session => return Some(self.ids.to_virtual_session(result)),
             IdOutput::Memory(address) => translate_word(address)?,
+            IdOutput::Credentials { length, .. } if memory.read_u32(length)? < 4 => {}
+            IdOutput::Credentials { address, .. } => translate_word(address)?,
             // A `struct flock` begins with a 16-bit type. If there is no lock, the kernel leaves the id alone.
             IdOutput::Lock(address) if memory.read_u32(address)? & 0xffff == libc::F_UNLCK as u32 => {}
             IdOutput::Lock(address) => translate_word(address + 24)?,
@@ -202,21 +204,25 @@ impl Ptracer {
             return;
         }
         let memory = &environment.memory;
-        let buffers = call.read_buffers(memory).into_iter();
-        let records = buffers.flat_map(|[address, length]| {
-            (0..length / RECORD_BYTES).map(move |index| address + index * RECORD_BYTES)
-        });
-        for record in records.take((length / RECORD_BYTES) as usize) {
-            // The sender is at byte 12, the status of a child at 40, and its two CPU times at 56.
-            let Some(sender) = memory.read_u32(record + 12).map(u32::cast_signed) else { return };
-            _ = memory.write(record + 12, &self.ids.to_virtual(sender).to_le_bytes());
-            _ = memory.write_words(record + 56, &[0, 0]);
+        let (buffers, mut records) = (call.read_buffers(memory), Vec::new());
+        for [address, capacity] in &buffers {
+            let count = (length - records.len() as u64).min(*capacity);
+            let Ok(bytes) = memory.read(*address, count as usize) else { return };
+            records.extend(bytes);
+        }
+        for record in records.chunks_exact_mut(RECORD_BYTES as usize) {
+            // The sender is in field 3, the status of a child in field 10, and its two CPU times follow from field 14.
+            let fields = record.as_chunks_mut::<4>().0;
+            let sender = i32::from_le_bytes(fields[3]);
+            fields[3] = self.ids.to_virtual(sender).to_le_bytes();
+            fields[14..18].fill([0; 4]);
             if let Some(signal) = self.jobs.exit_signal(sender)
-                && memory.read_u32(record + 40) == Some(libc::SIGKILL as u32)
+                && fields[10] == libc::SIGKILL.to_le_bytes()
             {
-                _ = memory.write(record + 40, &signal.to_le_bytes());
+                fields[10] = signal.to_le_bytes();
             }
         }
+        _ = memory.scatter(&buffers, &records);
     }
 
     /// Handles a call with a path, which may lead into /proc.
@@ -240,20 +246,21 @@ impl Ptracer {
                 return Action::Return(written.map_or((-EFAULT).into(), |()| target.len() as i64));
             }
         }
-        let Some(replacement) = self.replace_path(id, &call, argument, &path) else {
+        let Some((replacement, real_path)) = self.replace_path(id, &call, argument, &path) else {
             // A retry, such as that of opening a FIFO, must not sleep in the kernel again.
             let has_blocked = thread.pending.is_some() || thread.has_blocked_in_kernel;
             return if has_blocked { self.begin_attempt(id, call) } else { Action::Continue };
         };
         if matches!(call.number, libc::SYS_execve | libc::SYS_execveat) {
             tracee.replace_call(&replacement);
+            real_path.keep();
             return Action::Continue;
         }
         self.attempt_replacement(id, call, replacement)
     }
 
-    /// Returns a call whose path has real ids in place of virtual ones, or `None` if it has no path with ids.
-    pub(super) fn with_real_path(&self, id: ThreadId, call: &Syscall) -> Option<Syscall> {
+    /// Returns a call whose path has real ids in place of virtual ones, and that path. Returns `None` if the call has no path with ids.
+    pub(super) fn with_real_path(&self, id: ThreadId, call: &Syscall) -> Option<(Syscall, BorrowedBytes)> {
         let argument = call.path_argument()?;
         let memory = &self.processes[&self.scheduler.threads[&id].pid].memory;
         let path = String::from_utf8(memory.read_string(call.arguments[argument.index])?).ok()?;
@@ -267,13 +274,13 @@ impl Ptracer {
         call: &Syscall,
         argument: PathArgument,
         path: &str,
-    ) -> Option<Syscall> {
+    ) -> Option<(Syscall, BorrowedBytes)> {
         let thread = &self.scheduler.threads[&id];
         let environment = &self.processes[&thread.pid];
         let real_path = to_real_path(path, || environment.folder_name(argument.folder), &self.ids)?;
-        let address = thread.tracee.scratch_address(real_path.len() + 1);
-        _ = environment.memory.write(address, format!("{real_path}\0").as_bytes());
-        Some(call.with_argument(argument.index, address))
+        let copy =
+            thread.tracee.put_on_stack(&environment.memory, format!("{real_path}\0").as_bytes()).ok()?;
+        Some((call.with_argument(argument.index, copy.address), copy))
     }
 
     /// Emulates a read of the open file at `path`, if that is a file or folder of /proc with ids.
@@ -311,18 +318,12 @@ impl Ptracer {
                 return Some(Action::Return((-EINVAL).into()));
             }
         }
-        let mut total_bytes = 0;
-        for [address, length] in call.read_buffers(memory) {
-            let bytes;
-            (bytes, rest) = rest.split_at(rest.len().min(length as usize));
-            if memory.write(address, bytes).is_err() {
-                return Some(Action::Return((-EFAULT).into()));
-            }
-            total_bytes += bytes.len() as u64;
-        }
+        let Ok(total_bytes) = memory.scatter(&call.read_buffers(memory), rest) else {
+            return Some(Action::Return((-EFAULT).into()));
+        };
         if given_position.is_none() {
-            _ = file.seek(SeekFrom::Start(position + total_bytes));
+            _ = file.seek(SeekFrom::Start(position + total_bytes as u64));
         }
-        Some(Action::Return(total_bytes.cast_signed()))
+        Some(Action::Return(total_bytes as i64))
     }
 }

@@ -99,9 +99,11 @@ impl Ptracer {
             thread.tracee.0 == parent && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
         });
         let Some(&id) = threads.first() else { return };
-        let address = self.scheduler.thread(id).tracee.scratch_address(SignalAction::BYTES);
-        _ = self.inject(id, &[0; SignalAction::BYTES], &|old| Syscall::signal_action(SIGCHLD, 0, old));
-        let action = SignalAction::read(&self.environment(id).memory, address);
+        let (tracee, memory) = (self.scheduler.thread(id).tracee, &self.environment(id).memory);
+        let action = tracee.put_on_stack(memory, &[0; SignalAction::BYTES]).and_then(|action| {
+            tracee.inject(&Syscall::signal_action(SIGCHLD, 0, action.address))?;
+            SignalAction::read(memory, action.address)
+        });
         if action.is_ok_and(|action| !action.has_flag(libc::SA_NOCLDSTOP)) {
             let info = change.to_signal_info(pid).to_bytes();
             _ = self

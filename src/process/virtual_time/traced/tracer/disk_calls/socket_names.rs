@@ -116,7 +116,7 @@ impl Ptracer {
                 .ok()?;
         let name = [&FAMILY[..], &self.find_given_name(name.as_pathname()?)?, &[0]].concat();
         let memory = &self.environment(id).memory;
-        let capacity = memory.read_u32(length_address)? as usize;
+        let capacity = usize::try_from(memory.read_u32(length_address)?.cast_signed()).ok()?;
         memory.write(address, &name[..name.len().min(capacity)]).ok()?;
         memory.write(length_address, &(name.len() as u32).to_le_bytes()).ok()?;
         Some(Action::Return(0))
