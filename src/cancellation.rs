@@ -17,6 +17,13 @@ pub(crate) fn has_cancelled() -> bool {
     HAS_CANCELLED.load(Ordering::SeqCst)
 }
 
+/// Stops the command as a signal would, and discards the outcomes of the runs that are under way.
+#[cfg(unix)]
+pub(crate) fn cancel_all() {
+    HAS_CANCELLED.store(true, Ordering::SeqCst);
+    IS_REQUESTED.store(true, Ordering::SeqCst);
+}
+
 /// The cancellation token of one run.
 pub(crate) struct Cancellation {
     /// Only runs that began before the signal are cancelled. Later runs are needed to print the partial results.

@@ -195,7 +195,8 @@ impl CiArgs {
         path.map_or(Ok(()), prepare_path)?;
         let is_wanted = path.is_some() || github::is_running_actions();
         let mut suite = Suite { name: command_name.to_owned(), is_wanted, ..Suite::default() };
-        let result = command(&mut suite).and_then(|code| program::resource_failure().map_or(Ok(code), Err));
+        let result = command(&mut suite);
+        let result = program::resource_failure().map_or(result, Err);
         suite.add_remainders();
         if let Err(failure) = &result {
             suite.cases.push(Case::of_error(format!("rumormill {command_name}"), failure));

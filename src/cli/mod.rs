@@ -321,8 +321,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if args.count_stops {
         print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
     }
-    let result = result.and_then(|code| {
-        program::resource_failure().map_or(Ok(()), Err)?;
+    let result = program::resource_failure().map_or(result, Err).and_then(|code| {
         ignore_closed_pipe(out.flush()).map_err(|error| Failure::stdout(&error))?;
         Ok(code)
     });

@@ -282,11 +282,15 @@ pub(super) fn is_restricted() -> bool {
     return false;
 }
 
-/// Returns an error if the system ran out of processes, threads, files or memory for the nodes during a run.
+/// Returns an error if the system could not carry out a run of programs, for example for lack of processes, files or memory.
 pub(super) fn resource_failure() -> Option<Failure> {
     #[cfg(unix)]
     return VIRTUAL_PROGRAM.get().and_then(|(options, pool)| {
-        Some(spawn_failure(&to_path(options.client.as_ref().unwrap_or(&options.bin)), pool.resource_error()?))
+        let error = pool.resource_error()?;
+        Some(match error.raw_os_error() {
+            Some(_) => spawn_failure(&to_path(options.client.as_ref().unwrap_or(&options.bin)), error),
+            None => Failure { exit: Exit::Io, text: error.to_string() },
+        })
     });
     #[cfg(not(unix))]
     return None;

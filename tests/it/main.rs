@@ -83,6 +83,8 @@ mod servers;
 mod services;
 #[cfg(unix)]
 mod short_reports;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod shortages;
 mod shrink;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod sockets;

@@ -15,10 +15,10 @@ use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
-use crate::cancellation::Cancellation;
+use crate::cancellation::{self, Cancellation};
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
-use crate::process::{Observed, lock, open_file_limit};
+use crate::process::{Observed, lock, open_file_limit, shortage};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
@@ -222,6 +222,8 @@ impl ExternalProtocol {
             }
         }
         _ = pool.shortage.set(shortage);
+        // The result says nothing about the program, so it must be neither reported nor saved.
+        cancellation::cancel_all();
         result
     }
 
@@ -337,7 +339,7 @@ impl ExternalProtocol {
                 summary.warnings.extend(self.pool.kept_disks.keep(disks, scenario.seed, digest.to_string()));
             }
         }
-        ((summary, injection_points), shortage)
+        ((summary, injection_points), shortage::take().or(shortage))
     }
 }
 

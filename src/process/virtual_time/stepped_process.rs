@@ -26,7 +26,7 @@ use crate::process::process_handle::{Pipes, ProcessHandle};
 use crate::process::process_tree::{find_field, read_proc};
 use crate::process::stderr::{StderrLog, exit_cause};
 use crate::process::variables::environment;
-use crate::process::{Program, guard, read_clock};
+use crate::process::{Program, guard, read_clock, shortage};
 
 /// Maximum real time that a program may take to handle one input.
 pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -116,7 +116,7 @@ pub(super) enum ProcessFailure {
         expect(dead_code, reason = "only traced programs have simulated sockets")
     )]
     FloodsSockets,
-    /// The process exceeds the memory limit.
+    /// The process exceeds the memory limit, or its run has a [`shortage`].
     OutOfMemory,
 }
 
@@ -245,6 +245,7 @@ impl Process {
         &mut self,
         list_pids: impl FnOnce(&Process) -> Vec<i32>,
     ) -> Result<(), ProcessFailure> {
+        shortage::claim(0).map_err(|_| ProcessFailure::OutOfMemory)?;
         self.memory_checks += 1;
         if !self.memory_checks.is_multiple_of(MEMORY_CHECK_PERIOD) {
             return Ok(());
@@ -321,7 +322,7 @@ impl Process {
         match failure {
             ProcessFailure::Ended => {
                 self.drain_stderr();
-                let status = self.handle.exit_status();
+                let status = self.handle.exit_status().inspect(|status| shortage::examine_exit(*status));
                 let exit_description = status.map_or("closed its stdin or stdout".to_owned(), |status| format!("ended ({status})"));
                 let tail = self.stderr_log.last_lines();
                 let cause = exit_cause(&tail).map_or("it wrote nothing to stderr".to_owned(), |cause| {
@@ -340,9 +341,10 @@ impl Process {
                     STEP_TIMEOUT.as_secs()
                 )
             }
-            ProcessFailure::OutOfMemory => {
-                format!("used more than {} GiB of memory and was killed", MAX_RESIDENT_KIB >> 20)
-            }
+            ProcessFailure::OutOfMemory => match shortage::claim(0) {
+                Ok(()) => format!("used more than {} GiB of memory and was killed", MAX_RESIDENT_KIB >> 20),
+                Err(shortage) => format!("cannot run: {shortage}"),
+            },
             ProcessFailure::Polls => "wakes up more than 10,000 times per second of virtual time; sleep longer, or wait for input without a \
                                  timeout"
                 .to_owned(),

@@ -156,7 +156,7 @@ impl TracedProcess {
 
     /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".
     pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
-        if self.tracer.exit_status.is_some() {
+        if self.tracer.exit_status.is_some() || self.tracer.error.is_some() {
             self.kill();
         }
         if failure != ProcessFailure::Hangs {

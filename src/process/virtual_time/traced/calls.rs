@@ -16,8 +16,8 @@ mod transfers;
 mod waits;
 
 pub(super) use files::{CallPath, PathUse, list_file_traps};
-use host::HOST_CALLS;
 pub(super) use host::{FileName, GAP_CALLS, HostCall, NewTime, StatLayout};
+use host::{HOST_CALLS, USER_CALLS};
 pub(super) use ids::{Condition, ID_TRAPS, IdInput, IdKind, IdOutput, PathArgument, find_credentials};
 pub(super) use transfers::Splice;
 pub(super) use waits::{Awaited, Interest};
@@ -100,8 +100,16 @@ pub(super) const SIGNAL_CALLS: &[i64] = &[
 ];
 
 /// Calls that are trapped whatever their arguments are.
-pub(super) const ALWAYS_TRAPPED: &[&[i64]] =
-    &[READ_CALLS, POLL_CALLS, WAIT_CALLS, EMULATED_CALLS, SIGNAL_CALLS, REPLACE_FD_CALLS, HOST_CALLS];
+pub(super) const ALWAYS_TRAPPED: &[&[i64]] = &[
+    READ_CALLS,
+    POLL_CALLS,
+    WAIT_CALLS,
+    EMULATED_CALLS,
+    SIGNAL_CALLS,
+    REPLACE_FD_CALLS,
+    HOST_CALLS,
+    USER_CALLS,
+];
 
 /// Calls other than close(2) that close descriptors.
 const REPLACE_FD_CALLS: &[i64] = &[libc::SYS_dup2, libc::SYS_dup3, libc::SYS_close_range];

@@ -1,4 +1,4 @@
-//! System calls that concern the machine: files with their times, System V objects, memory, disks and the setting of clocks.
+//! System calls that concern the machine: files with their times, System V objects, memory, disks, users and the setting of clocks.
 
 use nix::libc;
 
@@ -14,6 +14,13 @@ pub(super) const HOST_CALLS: &[i64] = &[
     libc::SYS_shmget, libc::SYS_semget, libc::SYS_msgget, libc::SYS_sysinfo, libc::SYS_statfs,
     libc::SYS_fstatfs, libc::SYS_adjtimex, libc::SYS_clock_adjtime, libc::SYS_clock_settime,
     libc::SYS_settimeofday,
+];
+
+/// Calls that change the user or the group of a process.
+#[rustfmt::skip]
+pub(super) const USER_CALLS: &[i64] = &[
+    libc::SYS_setuid, libc::SYS_setreuid, libc::SYS_setresuid, libc::SYS_setfsuid,
+    libc::SYS_setgid, libc::SYS_setregid, libc::SYS_setresgid, libc::SYS_setfsgid,
 ];
 
 /// Calls that the kernel carries out, although their effects come in real time or escape the tracer. Each has its name.
@@ -77,6 +84,9 @@ pub(in super::super) enum HostCall {
     ClockState(u64),
     /// A call with this name that sets or adjusts a clock.
     SetClock(&'static str),
+    ChangeUser,
+    /// A prctl(2) that forbids core dumps, and with them the inspection of the process.
+    ForbidDumps,
 }
 
 impl Syscall {
@@ -142,6 +152,8 @@ impl Syscall {
             libc::SYS_clock_adjtime => adjust(arg1)?,
             libc::SYS_clock_settime => HostCall::SetClock("clock_settime"),
             libc::SYS_settimeofday => HostCall::SetClock("settimeofday"),
+            libc::SYS_prctl if arg0 as i32 == libc::PR_SET_DUMPABLE && arg1 == 0 => HostCall::ForbidDumps,
+            number if USER_CALLS.contains(&number) => HostCall::ChangeUser,
             _ => return None,
         })
     }

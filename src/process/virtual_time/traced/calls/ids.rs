@@ -47,6 +47,7 @@ pub(in super::super) const ID_TRAPS: &[(i64, Condition)] = &[
     (libc::SYS_getpriority, Differs(1, 0)), (libc::SYS_setpriority, Differs(1, 0)),
     (libc::SYS_ioprio_get, Differs(1, 0)), (libc::SYS_ioprio_set, Differs(1, 0)),
     (libc::SYS_clock_getres, HasBits(0, i32::MIN, i32::MIN)), (libc::SYS_prctl, Equals(0, libc::PR_SET_PTRACER)),
+    (libc::SYS_prctl, Equals(0, libc::PR_SET_DUMPABLE)),
     (libc::SYS_fcntl, Equals(1, libc::F_SETOWN)), (libc::SYS_fcntl, Equals(1, libc::F_GETOWN)),
     (libc::SYS_fcntl, Equals(1, F_SETOWN_EX)), (libc::SYS_fcntl, Equals(1, F_GETOWN_EX)),
     (libc::SYS_fcntl, Equals(1, libc::F_GETLK)), (libc::SYS_fcntl, Equals(1, libc::F_OFD_GETLK)),

@@ -16,6 +16,7 @@ use super::real_folder::remove_tree;
 use crate::base::hash::IndexMap;
 use crate::base::text::printable;
 use crate::process::lock;
+use crate::process::shortage;
 
 /// Maximum number of seeds whose disks one command keeps.
 const MAX_KEPT_SEEDS: usize = 20;
@@ -115,7 +116,11 @@ pub(super) fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
     let source = File::open(source)?;
     let (real, copy) = (source.metadata()?, File::create_new(target)?);
     visit_pages(&source, &to_pages(&WHOLE_FILE), |number, page| {
-        if *page == ZEROS { Ok(()) } else { copy.write_all_at(page, number * PAGE) }
+        if *page == ZEROS {
+            Ok(())
+        } else {
+            shortage::claim(PAGE).and_then(|()| copy.write_all_at(page, number * PAGE))
+        }
     })?;
     copy.set_len(real.len())?;
     copy_attributes(&real, target)

@@ -24,6 +24,7 @@ use super::real_folder::RealFolder;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
+use crate::process::shortage;
 use crate::process::virtual_time::{DiskOptions, Incarnation};
 
 /// The number of a file or folder as the program sees it. Numbers are given in order of creation, and never reused.
@@ -249,7 +250,7 @@ impl Disk {
         // A file without a name is not counted, but cannot grow beyond the free space.
         let missing =
             self.files.get(&file).map_or(pages.end, |content| content.extents.count_missing(&pages));
-        let has_room = self.has_room(missing);
+        let has_room = self.has_room(missing) && shortage::claim(missing * PAGE).is_ok();
         if has_room {
             self.change_content(file, |content| content.extents.add(&pages));
         }

@@ -8,6 +8,8 @@ use std::os::unix::fs::FileExt as _;
 
 use rustix::fs::{SeekFrom, seek};
 
+use crate::process::shortage;
+
 /// Number of bytes in a page, which is also the block of the simulated file system.
 pub(super) const PAGE: u64 = 4_096;
 
@@ -31,7 +33,8 @@ impl Image {
     }
 
     pub(super) fn set_page(&mut self, number: u64, page: &Page) {
-        if *page == ZEROS {
+        // After a shortage the run has no result, so its data does not matter.
+        if *page == ZEROS || shortage::claim(PAGE).is_err() {
             self.pages.remove(&number);
         } else {
             self.pages.insert(number, Box::new(*page));

@@ -15,11 +15,12 @@ use rustix::process::geteuid;
 
 use super::disk::Inode;
 use super::paths::SHARED_MEMORY_PATH;
+use crate::process::shortage;
 
 /// The beginning of the name of every real folder.
 const PREFIX: &str = "rumormill-disk-";
 
-/// Number of bytes that /dev/shm must have free. A container often has only 64 MiB.
+/// Number of bytes that /dev/shm must have free to be chosen. A container often has only 64 MiB.
 const MIN_FREE_BYTES: u64 = 1 << 30;
 
 /// Real roots are padded to this length in bytes, because the path of a script that is executed shifts the addresses on its stack.
@@ -46,6 +47,7 @@ impl Place {
         let parent = if is_usable { PathBuf::from(SHARED_MEMORY_PATH) } else { std::env::temp_dir() };
         let parent = parent.canonicalize().unwrap_or(parent);
         remove_stale_folders(&parent);
+        _ = shortage::DISK_FOLDER.set(parent.clone());
         let prefix = parent.join(format!("{PREFIX}{:08x}-", random_word() as u32));
         let mut cleaner = Command::new("/bin/sh");
         cleaner

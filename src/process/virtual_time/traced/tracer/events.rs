@@ -1,5 +1,6 @@
 //! Handles the ptrace stops of a thread: signals, new threads and processes, exec and exit. System calls are passed on to `handle_call`.
 
+use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 use std::time::Duration;
@@ -16,6 +17,7 @@ use super::super::tracee::{TraceStop, Tracee, is_at_entry};
 use super::Ptracer;
 use super::syscalls::CallCounts;
 use crate::process::process_tree::read_cpu_time_and_wait;
+use crate::process::shortage;
 use crate::process::variables::inherits_unnamed;
 use crate::process::virtual_time::caveat::Caveat;
 use crate::process::virtual_time::child_exit::ChildExit;
@@ -27,6 +29,9 @@ const LATER_TIME_SLICE: Duration = Duration::from_millis(5);
 
 /// The signals with which a process ends itself. Others are sent to it on purpose.
 const CRASH_SIGNALS: [i32; 7] = [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP];
+
+const NEEDS_CAPABILITY: &str = "it has changed its user or runs a file that cannot be read, and to trace such a process rumormill needs \
+                                the capability SYS_PTRACE; in Docker add --cap-add SYS_PTRACE, or run rumormill as the program's user";
 
 impl Ptracer {
     /// Updates the tracer's state for a thread that has stopped, and returns what to do with the thread next.
@@ -76,7 +81,9 @@ impl Ptracer {
             }
             TraceStop::Exec => {
                 // All other threads have ended, and this one has taken over the id of the main thread.
-                self.error = self.environment(id).on_exec().err();
+                if let Err(error) = self.environment(id).on_exec() {
+                    self.give_up(&error);
+                }
                 self.hide_script_path(pid);
                 if self.environment(id).is_go && inherits_unnamed() {
                     self.add_caveat(Caveat::InheritedVariables);
@@ -118,6 +125,16 @@ impl Ptracer {
         }
     }
 
+    /// Ends the run without a verdict, because the tracer cannot control one of the node's processes.
+    pub(super) fn give_up(&mut self, error: &io::Error) {
+        let reason = match error.kind() {
+            io::ErrorKind::PermissionDenied => NEEDS_CAPABILITY.to_owned(),
+            _ => error.to_string(),
+        };
+        shortage::report(format!("a process of a node cannot run in virtual time: {reason}"));
+        self.error = Some(io::Error::other(reason));
+    }
+
     /// Registers a new thread or process, and returns its virtual id. The kernel traces it, and stops it before its first instruction.
     fn add_child(&mut self, parent: ThreadId, child: Tracee) -> i32 {
         child.wait();
@@ -134,7 +151,7 @@ impl Ptracer {
             self.jobs.on_start(pid);
             match self.processes[&parent_pid].for_child(pid, self.child_count) {
                 Ok(environment) => _ = self.processes.insert(pid, environment),
-                Err(error) => self.error = Some(error),
+                Err(error) => self.give_up(&error),
             }
         }
         // The kernel has stored the real id where the call asked for it.
@@ -160,6 +177,7 @@ impl Ptracer {
     /// Forgets a process that has ended.
     pub(super) fn remove_process(&mut self, pid: i32, status: ExitStatus) {
         let status = self.jobs.exit_signal(pid).map_or(status, ExitStatus::from_raw);
+        shortage::examine_exit(status);
         self.remove_threads(pid);
         if self.processes.get(&pid).is_some_and(|process| process.process_index == 1) {
             self.first_child_status = Some(status);

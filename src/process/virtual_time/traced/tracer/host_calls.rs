@@ -68,6 +68,13 @@ impl Ptracer {
                 self.add_gap(Gap::Named(name));
                 Some(Action::Return((-libc::EPERM).into()))
             }
+            // Without the capability SYS_PTRACE, the tracer could no longer see the files of the process.
+            HostCall::ForbidDumps => Some(Action::Return(0)),
+            HostCall::ChangeUser => self.run_then(id, |tracer, _| {
+                let thread = tracer.scheduler.thread(id).tracee.0;
+                tracer.give_up(&std::fs::read_link(format!("/proc/{thread}/exe")).err()?);
+                Some(())
+            }),
             HostCall::DiskSpace(address) => self
                 .run_then(id, |tracer, _| machine::fix_disk_space(&tracer.environment(id).memory, address)),
             HostCall::CreateIpc { kind, key } if key != libc::IPC_PRIVATE && kind.has_key(key) => None,
