@@ -1,8 +1,8 @@
 //! The environment variables of a program in virtual time.
 //!
 //! Runtimes copy all variables to their heap, so each one shifts addresses and the moment of a garbage collection. By default a program
-//! gets the user's variables, on which it may rely, but none that only describes the shell, the terminal or the session. A clean
-//! environment has the same names and lengths in every shell.
+//! gets the user's variables, on which it may rely, but none that only describes the shell, the terminal, the locale or the session.
+//! A clean environment has the same names and lengths in every shell.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -15,10 +15,17 @@ const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTS
     VTE_VERSION GNOME_* KDE_* KONSOLE_* KITTY_* ALACRITTY_* WEZTERM_* GHOSTTY_* ITERM_* ZELLIJ* WT_SESSION WT_PROFILE_ID WSL_* VSCODE_* \
     DISPLAY WAYLAND_DISPLAY XAUTHORITY SESSION_MANAGER DESKTOP_SESSION DBUS_SESSION_BUS_ADDRESS XDG_SESSION_* XDG_SEAT* XDG_VTNR \
     XDG_CURRENT_DESKTOP XDG_MENU_PREFIX INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID \
-    SSH_AGENT_PID SSH_AUTH_SOCK SSH_CLIENT SSH_CONNECTION SSH_TTY SUDO_COMMAND SUDO_USER SUDO_UID SUDO_GID SUDO_HOME LC_TERMINAL*";
+    SSH_AGENT_PID SSH_AUTH_SOCK SSH_CLIENT SSH_CONNECTION SSH_TTY SUDO_COMMAND SUDO_USER SUDO_UID SUDO_GID SUDO_HOME \
+    LC_* LANGUAGE NO_COLOR FORCE_COLOR CLICOLOR* PYTHON_COLORS NODE_DISABLE_COLORS";
 
-/// Variables of the session that scripts expect to exist, and the values that they always have.
-const FIXED_VARIABLES: [(&str, &str); 2] = [("SHELL", "/bin/sh"), ("TERM", "dumb")];
+/// Variables that have these values unless the command line names them.
+const FIXED_VARIABLES: [(&str, &str); 3] = [
+    // Scripts expect these two to exist.
+    ("SHELL", "/bin/sh"),
+    ("TERM", "dumb"),
+    // Many containers set this. With a buffer, Python reads the clock at each `print`, and that takes virtual time.
+    ("PYTHONUNBUFFERED", "1"),
+];
 
 fn describes_session(name: &OsStr) -> bool {
     SESSION_VARIABLES.split(' ').any(|pattern| match pattern.strip_suffix('*') {

@@ -101,6 +101,15 @@ fn neither_the_session_nor_the_state_of_the_machine_reaches_a_node() {
 }
 
 #[test]
+fn neither_buffering_nor_the_locale_nor_colours_change_a_run() {
+    let Some(workspace) = workspace() else { return };
+    let shells =
+        ["", "PYTHONUNBUFFERED=1", "PYTHONUNBUFFERED= LC_ALL=C LANGUAGE=de FORCE_COLOR=1 NO_COLOR=1"];
+    let logs = shells.map(|shell| run(&workspace, &format!("{shell} {TEST} {NODE} printing")).1);
+    assert!(logs[0].contains("PATH") && logs.iter().all(|log| *log == logs[0]), "{logs:#?}");
+}
+
+#[test]
 fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
     let node = "import json, os, sys\nfor line in sys.stdin:\n    m = json.loads(line)\n    \
         body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id']}\n    \
@@ -112,13 +121,19 @@ fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
     let large = workspace.shell(&format!("UNUSED=1 {TEST} {program}")).row("saved").to_owned();
     let saved = workspace.shell(&format!("OLD=secret {TEST} --shrink {program}")).row("saved").to_owned();
     assert_eq!(saved, large.replace(".json", ".small.json"), "other variables make no other failure");
-    assert!(!workspace.read(&saved).contains("secret"));
+    assert!(["OLD", "secret", "HOME"].iter().all(|word| !workspace.read(&saved).contains(word)));
     let rerun = |variables: &str| {
         workspace.shell(&format!("{variables} \"$RUMORMILL\" run {saved} {program}")).stderr
     };
     assert_eq!(rerun("UNUSED=1"), "");
-    let note = rerun("NEW=other");
-    assert!(note.contains("`env -u NEW`") && note.contains("also had OLD"), "{note}");
+    for (variables, advice) in [("OLD=changed NEW=other", "`env -u NEW`"), ("NEW=other", "--clean-env")] {
+        assert!(rerun(variables).contains(advice), "{variables}: {}", rerun(variables));
+    }
+    // Earlier releases saved the names.
+    let mut scenario: Value = serde_json::from_str(&workspace.read(&saved)).unwrap();
+    scenario["tested_program"]["variables"] = "PATH".into();
+    workspace.write(&saved, scenario.to_string());
+    assert!(rerun("env -i PATH=\"$PATH\" NEW=other").contains("`env -u NEW`"));
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub struct SavedProgram {
     /// The arguments of the program, which come after `--`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub arguments: Vec<String>,
-    /// The names of the environment variables that the program inherited, separated by spaces. They can explain why a later run differs.
+    /// A fingerprint of the names of the environment variables that the program inherited. It can explain why a later run differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variables: Option<String>,
 }

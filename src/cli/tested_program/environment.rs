@@ -1,19 +1,21 @@
-//! The names of the environment variables of a saved failure. Variables move a program's heap, so they can explain why a run is not the saved one.
+//! The fingerprint of the environment variables of a saved failure. Variables move a program's heap, so they can explain why a run is not the
+//! saved one.
 //!
-//! Inherited values are never saved, because they may be secrets. Only `--clean-env` withholds variables, because a program may need a new one.
+//! The file is meant to be committed, so it has neither their names nor their values. Only `--clean-env` withholds variables, because a program may need a new one.
 
 use std::collections::BTreeSet;
 
 use rumormill_core::internal::SavedProgram;
 
+use crate::base::hash::stable_hash;
 use crate::base::text::shell_word;
 use crate::cli::load::LoadedScenario;
 use crate::cli::program::in_virtual_time;
 use crate::run::Summary;
 use crate::sim::ENGINE;
 
-/// Maximum number of missing variables that a note names.
-const MAX_MISSING_NAMES: usize = 8;
+/// Begins a fingerprint. No name of a variable contains it.
+const FINGERPRINT_MARK: char = '=';
 
 /// Returns the names of the variables that the program of this command inherits. `None` if the command traces no program.
 fn inherited_names() -> Option<BTreeSet<String>> {
@@ -24,14 +26,28 @@ fn inherited_names() -> Option<BTreeSet<String>> {
     in_virtual_time().and(names)
 }
 
-/// Returns the program with the names of its variables, as a saved failure has it.
+/// Returns 32 bits for a set of names. Two sets that differ in one name differ by that name's own fingerprint.
+fn fingerprint(names: impl IntoIterator<Item = impl AsRef<str>>) -> u32 {
+    names.into_iter().fold(0, |bits, name| bits ^ stable_hash(name.as_ref()) as u32)
+}
+
+/// Parses the key `variables`. Earlier releases list the names there.
+fn parse_fingerprint(text: &str) -> Option<u32> {
+    match text.strip_prefix(FINGERPRINT_MARK) {
+        Some(digits) => u32::from_str_radix(digits, 16).ok(),
+        None => Some(fingerprint(text.split_whitespace())),
+    }
+}
+
+/// Returns the program with the fingerprint of its variables, as a saved failure has it.
 pub(in crate::cli) fn with_variables(program: &SavedProgram) -> SavedProgram {
     let mut program = program.clone();
-    program.variables = inherited_names().map(|names| Vec::from_iter(names).join(" "));
+    program.variables =
+        inherited_names().map(|names| format!("{FINGERPRINT_MARK}{:08x}", fingerprint(names)));
     program
 }
 
-/// Returns whether two saved scenarios are equal, apart from the names of the variables.
+/// Returns whether two saved scenarios are equal, apart from their variables.
 pub(in crate::cli) fn is_same_apart_from_variables(a: &[u8], b: &[u8]) -> bool {
     let parse = |text| {
         let mut scenario: serde_json::Value = serde_json::from_slice(text).ok()?;
@@ -48,24 +64,14 @@ pub(in crate::cli) fn describe_difference(loaded: &LoadedScenario<'_>, summary: 
         .digest
         .as_ref()
         .filter(|digest| expect.engine == Some(ENGINE) && **digest != summary.digest.to_string())?;
-    let saved: BTreeSet<&str> =
-        loaded.saved_program.as_ref()?.variables.as_ref()?.split_whitespace().collect();
-    let current = inherited_names()?;
-    let new = current.iter().filter(|name| !saved.contains(name.as_str()));
-    let removals: String = new.map(|name| format!(" -u {}", shell_word(name))).collect();
-    let missing: Vec<&str> = saved.iter().copied().filter(|name| !current.contains(*name)).collect();
-    let mut facts = Vec::new();
-    if !removals.is_empty() {
-        facts.push(format!("`env{removals}` before the command removes the new ones"));
-    }
-    if !missing.is_empty() {
-        let more = if missing.len() > MAX_MISSING_NAMES { ", ..." } else { "" };
-        facts.push(format!(
-            "the saved run also had {}{more}",
-            missing[..missing.len().min(MAX_MISSING_NAMES)].join(", ")
-        ));
-    }
-    (!facts.is_empty()).then(|| {
-        format!("this is not the saved run. If the program is unchanged, other environment variables may be the cause: {}", facts.join("; "))
-    })
+    let saved = parse_fingerprint(loaded.saved_program.as_ref()?.variables.as_ref()?)?;
+    let names = inherited_names()?;
+    let difference = Some(saved ^ fingerprint(&names)).filter(|difference| *difference != 0)?;
+    let advice = match names.iter().find(|name| fingerprint([name]) == difference) {
+        Some(name) => format!("`env -u {}` before the command removes the new one", shell_word(name)),
+        None => "a failure that is found with --clean-env repeats in every shell".to_owned(),
+    };
+    Some(format!(
+        "this is not the saved run. If the program is unchanged, other environment variables may be the cause: {advice}"
+    ))
 }
