@@ -33,6 +33,8 @@ class Raft:
         self.store: dict[Any, Any] = {}
         self.next: dict[str, int] = {}
         self.match: dict[str, int] = {}
+        # Seeded, so that every version of Python draws the same timeouts.
+        self.random = random.Random(f"{name}/{len(nodes)}")
         self.postpone_election()
 
     def say(self, text: str) -> None:
@@ -44,8 +46,12 @@ class Raft:
     def reply(self, request: Body, **body: Any) -> None:
         self.send(request["client"], in_reply_to=request["msg_id"], **body)
 
+    def set_deadline(self, seconds: float) -> None:
+        # In whole milliseconds, because each version of Python takes other microseconds to get here.
+        self.deadline = round(time.monotonic() + seconds, 3)
+
     def postpone_election(self) -> None:
-        self.deadline = time.monotonic() + random.uniform(*ELECTION_SECONDS)
+        self.set_deadline(self.random.uniform(*ELECTION_SECONDS))
 
     def on_deadline(self) -> None:
         if self.role == "leader":
@@ -130,7 +136,7 @@ class Raft:
             self.replicate()
 
     def replicate(self) -> None:
-        self.deadline = time.monotonic() + HEARTBEAT_SECONDS
+        self.set_deadline(HEARTBEAT_SECONDS)
         for peer in self.peers:
             after = self.next[peer] - 1
             entries = {"after": after, "after_term": self.log[after]["term"], "entries": self.log[after + 1 :]}
