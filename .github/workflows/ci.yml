@@ -13,10 +13,10 @@ jobs:
     timeout-minutes: 60
     container:
       image: rust:1
-      # Programs in virtual time are traced.
-      options: --security-opt seccomp=unconfined
+      # Programs in virtual time are traced, also after they have changed their user.
+      options: --security-opt seccomp=unconfined --cap-add SYS_PTRACE
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: rustup component add clippy rustfmt
       - run: .ci/run
 
@@ -34,6 +34,6 @@ jobs:
     env:
       RUSTFLAGS: -D warnings
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
       - run: cargo +${{ matrix.rust }} check --all-targets --locked

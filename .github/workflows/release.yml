@@ -26,8 +26,8 @@ jobs:
       RUMORMILL_GIT_URL: ${{ github.server_url }}/${{ github.repository }}
       RUMORMILL_GIT_COMMIT: ${{ github.sha }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
       - run: rustup toolchain install stable --profile minimal --no-self-update
@@ -43,7 +43,7 @@ jobs:
           fi
       - run: xtask/packages/build.py --target ${{ matrix.target }}
       - run: xtask/packages/check.py
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.target }}
           path: dist/
@@ -57,7 +57,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           merge-multiple: true
       - run: sha256sum rumormill-* > SHA256SUMS

@@ -1,10 +1,11 @@
-//! Rules for dependencies, checked with the offline metadata of cargo: licences, versions and the required Rust version.
+//! Rules for dependencies, checked with the offline metadata of cargo: licences, versions and the required Rust version. Also the name of an archive.
 
 use std::collections::BTreeMap;
 use std::process::Command;
 
 use serde_json::Value;
 
+use crate::program::{fixed_command, skip_without};
 use crate::support::root;
 
 /// Each dependency must offer one of these licences, which are compatible with MIT and Apache-2.0.
@@ -59,4 +60,20 @@ fn no_dependency_needs_a_newer_rust_than_the_package() {
             assert!(number(theirs)[..2] <= ours[..2], "{} needs Rust {theirs}", package["name"]);
         }
     }
+}
+
+#[test]
+fn the_archive_for_macos_is_named_after_both_processors() {
+    if skip_without(&["python3"]) {
+        return;
+    }
+    // `wheel pack` sorts the tags.
+    let wheel = "rumormill-1.0-py3-none-macosx_10_12_universal2.macosx_10_12_x86_64.macosx_11_0_arm64.whl";
+    let script = format!("import build; print(build.machine_of(build.Path('{wheel}')), end='')");
+    let output = fixed_command("python3")
+        .args(["-c", &script])
+        .current_dir(root().join("xtask/packages"))
+        .output()
+        .unwrap();
+    assert_eq!(output.stdout, b"universal2", "{output:?}");
 }

@@ -122,6 +122,11 @@ def write_shell_files(program: Path, share: Path) -> None:
         (share / path).write_text(run(program, "completions", shell), "utf-8")
 
 
+def machine_of(wheel: Path) -> str:
+    """Returns the processor for which a wheel is built. A wheel for both processors of macOS also has a tag for each."""
+    return "universal2" if "_universal2" in wheel.name else platform.machine()
+
+
 def write_archive(info: Path, out: Path, machine: str) -> Path:
     """Writes the files of an unpacked wheel to an archive, in the layout of a prefix such as /usr/local."""
 
@@ -166,9 +171,8 @@ def main() -> None:
         write_shell_files(data / "scripts/rumormill", data / "data/share")
         run("python", "-m", "wheel", "pack", "--dest-dir", scratch, folder)
         [wheel] = scratch.glob("*.whl")
-        machine = "universal2" if wheel.stem.endswith("universal2") else platform.machine()
         print(shutil.copy(wheel, args.out))
-        print(write_archive(info, args.out, machine))
+        print(write_archive(info, args.out, machine_of(wheel)))
 
 
 if __name__ == "__main__":
