@@ -8,6 +8,7 @@ use clap::ValueEnum;
 
 use crate::root;
 
+mod bare;
 mod crates;
 mod docs;
 mod lint;
@@ -33,6 +34,8 @@ pub enum Step {
     Docs,
     /// Lint files in other languages than Rust, and check their types.
     Lint,
+    /// Run a part of the integration tests as a user other than root, without Python or other tools, and with unusual variables.
+    Bare,
     /// Test the pages of runs in a browser.
     Browser,
     /// Run every benchmark at a tiny size, and report the instructions for each event.
@@ -64,6 +67,7 @@ impl Step {
             Step::Packages => packages::check_packages(),
             Step::Docs => docs::check_rendered_docs(),
             Step::Lint => lint::check_new_files(),
+            Step::Bare => bare::run_tests(),
             Step::Browser => output(command("cargo").args(["test", "--test", "browser"])),
             Step::Benchmarks => {
                 output(command("cargo").args(["test", "--bench", "*", "--", "tiny"]))?;

@@ -1,0 +1,103 @@
+//! The step that runs integration tests as on a stranger's machine: as another user than root, with no tools but those of every Debian and
+//! a C compiler, and with variables that would change the program's output. A test that needs more must skip itself.
+
+use std::path::{Path, PathBuf};
+
+use super::{Outcome, built, command, output};
+use crate::root;
+
+/// The variables of the tests, apart from `PATH` and `TMPDIR`.
+const VARIABLES: [(&str, &str); 9] = [
+    ("CI", "true"),
+    ("GITHUB_ACTIONS", "true"),
+    ("COLUMNS", "43"),
+    ("NO_COLOR", "1"),
+    ("CLICOLOR_FORCE", "1"),
+    ("TERM", "dumb"),
+    ("RUST_BACKTRACE", "full"),
+    ("LC_ALL", "tr_TR.ISO-8859-9"),
+    ("TZ", "Asia/Kathmandu"),
+];
+
+/// Commands that run another as a user other than root. The first is used that works, and that can reach the repository.
+const LAUNCHERS: [&str; 3] = [
+    "setpriv --reuid=65534 --regid=65534 --clear-groups",
+    // This user has no privileges, but owns our files. So it can enter a private folder such as /root.
+    "unshare --map-user=65534 --map-group=65534",
+    "env",
+];
+
+/// Modules that are left out: the first computes for long, and the second needs cargo, which may be in a private folder.
+const SKIPPED_MODULES: [&str; 2] = ["stalls", "package"];
+
+pub(super) fn run_tests() -> Outcome {
+    let folder = Path::new("/tmp").join(format!("rumormill-bare-{}", std::process::id()));
+    let outcome = run_tests_in(&folder);
+    _ = std::fs::remove_dir_all(folder);
+    outcome
+}
+
+fn run_tests_in(folder: &Path) -> Outcome {
+    let (tests, tools) = (find_test_program()?, folder.join("bin"));
+    output(command("mkdir").args(["-m", "1777"]).arg(folder).arg(&tools))?;
+    output(command("ln").args(["-sf", "-t"]).arg(&tools).args(list_tools()?))?;
+    let launch = |launcher: &str| {
+        let mut launch = command("env");
+        launch
+            .env_clear()
+            .envs(VARIABLES)
+            .env("PATH", &tools)
+            .env("TMPDIR", folder)
+            .args(launcher.split(' '));
+        launch
+    };
+    let works = |launcher: &&str| {
+        let mut probe = launch(launcher);
+        output(
+            probe
+                .args(["test", "-r"])
+                .arg(root().join("Cargo.toml"))
+                .args(["-a", "-x"])
+                .arg(built("rumormill")),
+        )
+        .is_ok()
+    };
+    let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
+    let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
+    let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
+    let chosen = names.filter(|name| is_chosen(name));
+    let report = output(launch(launcher).arg(&tests).args(["--test-threads", "8", "--exact"]).args(chosen))?;
+    Ok(format!("with `{launcher}`: {}\n", report.trim_end().lines().last().unwrap_or_default()))
+}
+
+/// Returns whether the file of a test mentions Python. Those files start most programs, and their tests end at once if they are skipped.
+fn is_chosen(test: &str) -> bool {
+    let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
+    let file = root().join("tests/it").join(module.replace("::", "/")).with_extension("rs");
+    let source = std::fs::read_to_string(file).unwrap_or_default();
+    !SKIPPED_MODULES.contains(&module) && (source.contains("python") || source.contains(".py"))
+}
+
+/// Returns the program of `tests/it`, which `cargo test` has built.
+fn find_test_program() -> Result<PathBuf, String> {
+    let messages =
+        output(command("cargo").args(["test", "--test", "it", "--no-run", "--message-format", "json"]))?;
+    let mut messages =
+        messages.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
+    let artifact =
+        messages.find(|message| message["target"]["name"] == "it" && message["executable"].is_string());
+    artifact
+        .and_then(|artifact| artifact["executable"].as_str().map(PathBuf::from))
+        .ok_or("cargo has built no tests".to_owned())
+}
+
+/// Returns the programs of Debian's essential packages, and those of the C compiler.
+fn list_tools() -> Result<Vec<String>, String> {
+    let packages =
+        output(command("dpkg-query").args(["--show", "--showformat", "${Essential} ${Package}\n"]))?;
+    let essential = packages.lines().filter_map(|line| line.strip_prefix("yes "));
+    let files = output(command("dpkg-query").arg("--listfiles").args(essential))?;
+    let is_program = |file: &&str| Path::new(file).parent().is_some_and(|folder| folder.ends_with("bin"));
+    let others = ["awk", "cc", "as", "ld"].map(|name| format!("/usr/bin/{name}"));
+    Ok(files.lines().filter(is_program).map(str::to_owned).chain(others).collect())
+}
