@@ -127,6 +127,8 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) saved_program: Option<SavedProgram>,
     /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
+    /// Says which column of the graph was taken for the latencies, if that is a guess. A failure may follow from it.
+    pub(super) latency_guess: Option<String>,
 }
 
 impl LoadedScenario<'_> {
@@ -295,7 +297,7 @@ fn load_with<'a>(
         let is_set = paths.any(|path| key == path || key.starts_with(&format!("{path}.")));
         if is_set { source } else { Source::Scenario }
     };
-    edges::inline_graph(name, &source_of, &mut document)?;
+    let latency_guess = edges::inline_graph(name, &source_of, &mut document)?;
     round_trips::inline_matrix(name, &source_of, &mut document)?;
     tested_program::migrate_about(&mut document);
     let saved_program = tested_program::saved_program(&document);
@@ -333,7 +335,15 @@ fn load_with<'a>(
     }
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
-    Ok(LoadedScenario { registry_entry, scenario, document, overridden, saved_program, arguments })
+    Ok(LoadedScenario {
+        registry_entry,
+        scenario,
+        document,
+        overridden,
+        saved_program,
+        arguments,
+        latency_guess,
+    })
 }
 
 /// Returns the assignment that gives a scenario the date of the command line, if it needs one.

@@ -102,7 +102,9 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));
             report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
         } else {
-            let mut commands = vec![Row::command("rerun", &loaded.command("run", &[]))];
+            let mut commands =
+                Vec::from_iter(loaded.latency_guess.iter().map(|text| Row::text("note", text)));
+            commands.push(Row::command("rerun", &loaded.command("run", &[])));
             commands.extend(point_to_regress(&loaded, &report));
             commands.push(next_step(&loaded, &report));
             let findings =

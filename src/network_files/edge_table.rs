@@ -17,6 +17,9 @@ const NO_PAIR: &str = "`§` is no pair of nodes; write a line such as n0,n1 or O
 const TOO_MANY_NODES: &str = "`§` may name more than two nodes; write a line for each pair, with quotes around names that have \
      spaces, or name the two columns `from` and `to` in the first line";
 
+const SPLIT_NAME: &str =
+    "`§` has a name that is split at a separator; put quotes around such names, or number the nodes";
+
 /// The structure of a table.
 struct Layout<'a> {
     /// The rows above the heading, or above the first link.
@@ -38,8 +41,9 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
     }
     let (mut graph, mut column_names) = (Graph::default(), layout.column_names());
     graph.notes.extend(layout.titles.iter().map(|row| table.message(row, "`§` is skipped as a title")));
-    if !layout.names_nodes && !layout.headings.is_empty() {
-        let row = &table.rows[layout.titles.len()];
+    if let Some(row) = table.rows.get(layout.titles.len()).filter(|row| row.cells == layout.headings)
+        && (!layout.names_nodes || may_be_link(row, layout.node_columns, layout.data))
+    {
         graph.notes.push(table.message(row, "`§` is read as the heading"));
     }
     for row in layout.data {
@@ -57,6 +61,9 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
         if ends.iter().any(|cell| cell.is_empty() || is_spreadsheet_error(cell)) {
             return Err(table.message(row, NO_PAIR));
         }
+        if ends.into_iter().any(has_open_bracket) {
+            return Err(table.message(row, SPLIT_NAME));
+        }
         if let Some(text) = layout.find_ambiguity(row, table.delimiter) {
             return Err(table.message(row, text));
         }
@@ -72,6 +79,32 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
     }
     graph.notes.extend(describe_similar_names(&graph));
     Ok(graph)
+}
+
+/// Returns whether a cell is the first part of a name such as `(0, 1)`, as networkx writes the nodes of a grid.
+fn has_open_bracket(cell: &str) -> bool {
+    cell.matches(['(', '[']).count() > cell.matches([')', ']']).count()
+}
+
+/// Returns whether two names are equal, or differ only in the number at their end.
+fn are_alike(a: &str, b: &str) -> bool {
+    let [stem_a, stem_b] = [a, b].map(|name| name.trim_end_matches(|c: char| c.is_ascii_digit()));
+    a == b || (stem_a == stem_b && stem_a != a && stem_b != b)
+}
+
+/// Returns whether one of the two node cells of a row is like a node in another row. Copies of the row do not count.
+fn has_known_node(row: &Row, columns: [usize; 2], rows: &[Row]) -> bool {
+    let ends = columns.map(|column| row.cell(column));
+    let mut others = rows.iter().filter(|other| other.cells != row.cells);
+    others
+        .any(|other| columns.iter().any(|column| ends.iter().any(|end| are_alike(end, other.cell(*column)))))
+}
+
+/// Returns whether a heading that names the columns of nodes could also be a link between named nodes.
+fn may_be_link(heading: &Row, columns: [usize; 2], data: &[Row]) -> bool {
+    let is_plain = columns.iter().all(|column| headings::is_node_word(heading.cell(*column)));
+    let has_names = data.first().is_some_and(|row| node_number(row.cell(columns[0])).is_none());
+    if is_plain { has_known_node(heading, columns, data) } else { has_names && heading.cells.len() == 2 }
 }
 
 /// Returns whether a row below the heading has units, and no nodes.
@@ -150,7 +183,10 @@ impl<'a> Layout<'a> {
         let named = |index: usize| {
             let row = &rows[index];
             let is_heading = !row.cells.iter().any(|cell| is_quantity(cell)) && row.dictionary.is_none();
-            Some((index, headings::node_columns(&row.cells).filter(|_| is_heading)?))
+            let columns = headings::node_columns(&row.cells).filter(|_| is_heading)?;
+            // Nodes may have names such as `src-1` and `West End`.
+            let is_plain = columns.iter().all(|column| headings::is_node_word(row.cell(*column)));
+            (is_plain || !has_known_node(row, columns, rows)).then_some((index, columns))
         };
         // With spaces between cells, a title such as "from A to B" looks like a heading, too.
         let mut candidates = (0..rows.len().min(MAX_PREAMBLE_ROWS)).filter_map(named).peekable();
@@ -234,7 +270,7 @@ impl<'a> Layout<'a> {
 }
 
 /// Counts the titles and the heading of a table whose nodes have names. They differ from links in that they have no latency, and that
-/// none of their first two cells occurs as a node further down.
+/// none of their cells is like a node further down.
 fn count_rows_above_names(rows: &[Row]) -> usize {
     let has_latency =
         |row: &Row| row.dictionary.is_some() || row.cells.len() == 3 && is_quantity(row.cell(2));
@@ -249,8 +285,11 @@ fn count_rows_above_names(rows: &[Row]) -> usize {
             return true;
         }
         let nodes: IndexSet<&str> = below.iter().flat_map(|row| [row.cell(0), row.cell(1)]).collect();
+        let names = || row.cells.iter().filter(|cell| !cell.is_empty());
         let is_graph_below = nodes.len() < 2 * below.len() || below.first().is_some_and(has_latency);
-        is_graph_below && !has_latency(row) && !nodes.contains(row.cell(0)) && !nodes.contains(row.cell(1))
+        is_graph_below
+            && !has_latency(row)
+            && !nodes.iter().any(|node| names().any(|name| are_alike(node, name)))
     };
     (0..rows.len().min(MAX_PREAMBLE_ROWS)).take_while(is_above).count()
 }

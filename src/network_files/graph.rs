@@ -17,6 +17,8 @@ pub(super) struct Graph {
     /// Whether the file lists its nodes. A table has only those that have a link.
     pub(super) has_node_list: bool,
     pub(super) is_directed: bool,
+    /// Whether each edge is a cell of a matrix, from its row to its column.
+    pub(super) is_matrix: bool,
     pub(super) notes: Vec<Message>,
 }
 

@@ -7,6 +7,8 @@ const TO_WORDS: [&str; 8] = ["to", "target", "destination", "dest", "dst", "end"
 const ROUND_TRIP_WORDS: [&str; 5] = ["rtt", "ping", "roundtrip", "trip", "rtd"];
 const LATENCY_WORDS: [&str; 7] = ["latency", "latencies", "delay", "latenz", "latence", "latencia", "owd"];
 const AVERAGE_WORDS: [&str; 5] = ["avg", "average", "mean", "median", "p50"];
+const SUMMARY_WORDS: [&str; 10] =
+    ["total", "totals", "grand", "sum", "all", "min", "max", "minimum", "maximum", "count"];
 /// Words that show that a column has no latencies, even if it also has a word such as "latency".
 const OTHER_WORDS: [&str; 39] = [
     "bandwidth",
@@ -94,6 +96,11 @@ pub(super) fn node_columns(headings: &[String]) -> Option<[usize; 2]> {
     Some([find(&FROM_WORDS, &TO_WORDS)?, find(&TO_WORDS, &FROM_WORDS)?])
 }
 
+/// Returns whether a heading is just a word such as `from` or `to`.
+pub(super) fn is_node_word(heading: &str) -> bool {
+    [&FROM_WORDS[..], &TO_WORDS].concat().contains(&heading.to_lowercase().as_str())
+}
+
 pub(super) fn content(heading: &str) -> Content {
     if has_word(heading, &OTHER_WORDS) {
         Content::Other
@@ -101,7 +108,7 @@ pub(super) fn content(heading: &str) -> Content {
         Content::RoundTrip
     } else if has_word(heading, &LATENCY_WORDS) {
         Content::Latency
-    } else if unit(heading).is_some() || is_average(heading) {
+    } else if has_unit(heading) || is_average(heading) {
         Content::Duration
     } else if has_word(heading, &["weight", "value"]) {
         Content::Weight
@@ -118,20 +125,57 @@ pub(super) fn is_one_way(heading: &str) -> bool {
     has_word(heading, &["oneway", "owd"]) || words(heading).windows(2).any(|pair| pair == ["one", "way"])
 }
 
-/// Returns the unit of time in a heading such as `latency_us` or `RTT (ms)`.
-pub(super) fn unit(heading: &str) -> Option<Unit> {
-    let words = words(heading);
-    words.iter().enumerate().find_map(|(index, word)| {
-        // These are also parts of `us-east`, `Mbit/s` and `node's`.
-        let is_certain = !["s", "us", "ns"].contains(&word.as_str())
-            || words.len() == 1
-            || [format!("({word})"), format!("[{word}]")].iter().any(|text| heading.contains(text))
-            || index + 1 == words.len() && {
-                let previous = words[index - 1].as_str();
+/// A word of a heading that may be a unit of time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum UnitWord {
+    Certain(Unit),
+    /// `US` or `NS`, in a heading whose case does not tell the unit from the place.
+    Doubtful,
+}
+
+/// Returns the distinct units of time in a heading such as `latency_us` or `RTT (ms)`. A doubtful one is returned only if it is alone.
+pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
+    let (words, mut units, mut has_doubt) = (words(heading), Vec::new(), false);
+    for (index, word) in words.iter().enumerate() {
+        let Some(unit) = Unit::from_word(word) else { continue };
+        let previous = index.checked_sub(1).map(|previous| words[previous].as_str());
+        let is_in_brackets = [format!("({word})"), format!("[{word}]")]
+            .iter()
+            .any(|text| heading.to_lowercase().contains(text));
+        let ends_phrase = index + 1 == words.len()
+            && previous.is_none_or(|previous| {
                 [&ROUND_TRIP_WORDS[..], &LATENCY_WORDS, &AVERAGE_WORDS, &["in", "time", "way"]]
                     .concat()
                     .contains(&previous)
-            };
-        Unit::from_word(word).filter(|_| is_certain)
-    })
+            });
+        // "Every 5 seconds" is a duration, and the short units are also parts of `us-east`, `Mbit/s` and `node's`.
+        let is_duration = previous.is_some_and(|number| {
+            number.bytes().all(|byte| byte.is_ascii_digit())
+                && heading.to_lowercase().contains(&format!("{number} {word}"))
+        });
+        let is_short = ["s", "us", "ns"].contains(&word.as_str());
+        if is_duration || (is_short && !is_in_brackets && !ends_phrase) {
+            continue;
+        }
+        let mut spellings = heading.split(|c: char| !c.is_alphanumeric() && c != '_');
+        match spellings.rfind(|spelling| spelling.eq_ignore_ascii_case(word)).filter(|_| is_short) {
+            Some("US" | "NS") if heading.contains(char::is_lowercase) => {}
+            Some("US" | "NS" | "Us" | "Ns") => has_doubt = true,
+            _ if units.contains(&UnitWord::Certain(unit)) => {}
+            _ => units.push(UnitWord::Certain(unit)),
+        }
+    }
+    if units.is_empty() && has_doubt { vec![UnitWord::Doubtful] } else { units }
+}
+
+pub(super) fn has_unit(heading: &str) -> bool {
+    matches!(find_units(heading).first(), Some(UnitWord::Certain(_)))
+}
+
+/// Returns whether a row or a column of a matrix is named as one that a spreadsheet computes from the others.
+pub(super) fn is_summary(name: &str) -> bool {
+    let is_summary_word =
+        |word: &String| [&SUMMARY_WORDS[..], &AVERAGE_WORDS].concat().contains(&word.as_str());
+    let words = words(name);
+    !words.is_empty() && words.iter().all(is_summary_word)
 }

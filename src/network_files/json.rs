@@ -74,11 +74,13 @@ pub(super) fn read_graph(root: &Value) -> Result<Graph, Message> {
         let cells: Option<Vec<String>> =
             link.as_array().and_then(|cells| cells.iter().map(to_cell).collect());
         if let Some([from, to, latency @ ..]) = cells.as_deref().filter(|cells| cells.len() <= 3) {
+            let name = "column 3";
             graph.add_edge(
                 [from, to],
-                latency.iter().map(|cell| ("latency".to_owned(), cell.clone())).collect(),
+                latency.iter().map(|cell| (name.to_owned(), cell.clone())).collect(),
                 None,
             );
+            graph.third_column = graph.columns.get_index_of(name);
         } else if add_record(&mut graph, to_attributes(link)).is_none() {
             return Err(
                 Message::new(None, "`§` is no link with a source and a target").quoting(&link.to_string())
@@ -102,7 +104,10 @@ pub(super) fn read_matrix(root: &Value) -> Result<Graph, Message> {
         // The unit may be in the key of the matrix, or beside it.
         let unit =
             [&root["unit"], &root["units"], &root["metadata"]["unit"]].into_iter().find_map(Value::as_str);
-        graph.columns = [format!("{name} {key} ({})", unit.unwrap_or_default())].into_iter().collect();
+        let unit = unit.map(|unit| format!("({})", unit.to_lowercase()));
+        // A key alone may be a place, such as "us".
+        let words = [Some(name.clone()), (key.len() > 2 || key == "ms").then(|| key.to_owned()), unit];
+        graph.columns = [words.into_iter().flatten().collect::<Vec<_>>().join(" ")].into_iter().collect();
         graph.third_column = Some(0);
     }
     Ok(graph)
@@ -126,6 +131,7 @@ fn find_matrices<'a>(value: &'a Value, key: &'a str, found: &mut Vec<(&'a str, G
 }
 
 fn add_cell(graph: &mut Graph, ends: [&str; 2], cell: String) {
+    graph.is_matrix = true;
     graph.add_edge(ends, vec![("latency".to_owned(), cell)], None);
 }
 

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::Message;
 use super::graph::Graph;
-use super::headings::{self, Content};
+use super::headings::{self, Content, UnitWord};
 use crate::base::time::Span;
 
 /// Maximum latency in a file. Larger numbers are something else, such as timestamps or bit rates.
@@ -12,6 +12,36 @@ const MAX_LATENCY: Span = Span::from_secs(3_600);
 
 /// What programs write in place of a missing value, in lower case.
 const MISSING: [&str; 10] = ["", "-", "--", "–", "—", "na", "n/a", "nan", "null", "none"];
+
+/// Why a cell is not read as a latency.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Flaw {
+    NoNumber,
+    AmbiguousComma,
+    Negative,
+    TooLong,
+}
+
+/// The first cell of a column that is not read as a latency.
+pub(super) struct BadCell<'a> {
+    pub(super) flaw: Flaw,
+    pub(super) line: Option<usize>,
+    text: &'a str,
+}
+
+impl BadCell<'_> {
+    pub(super) fn to_message(&self) -> Message {
+        let template = match self.flaw {
+            Flaw::NoNumber => "`§` is no latency, such as 80 or 80ms",
+            Flaw::AmbiguousComma => {
+                "the comma in `§` may mark decimals or thousands; write a decimal point, and no sign for thousands"
+            }
+            Flaw::Negative => "`§` is negative, so it is no latency",
+            Flaw::TooLong => "`§` would be a latency of more than an hour",
+        };
+        Message::new(self.line, template).quoting(self.text)
+    }
+}
 
 /// A unit of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -31,6 +61,15 @@ impl Unit {
             "ms" | "msec" | "msecs" | "millis" | "milliseconds" => Some(Unit::Ms),
             "s" | "sec" | "secs" | "seconds" => Some(Unit::S),
             _ => None,
+        }
+    }
+
+    pub(super) fn symbol(self) -> &'static str {
+        match self {
+            Unit::Ns => "ns",
+            Unit::Us => "µs",
+            Unit::Ms => "ms",
+            Unit::S => "s",
         }
     }
 
@@ -106,41 +145,41 @@ pub(super) fn find_column(graph: &Graph, choice: &LatencyColumn) -> Result<Optio
 }
 
 /// Parses the cell of each edge in a column. `unit` applies to numbers without one.
-pub(super) fn parse_column(graph: &Graph, column: usize, unit: Unit) -> Result<Vec<Option<Span>>, Message> {
+pub(super) fn parse_column(
+    graph: &Graph,
+    column: usize,
+    unit: Unit,
+) -> Result<Vec<Option<Span>>, BadCell<'_>> {
     let cells =
         || graph.edges.iter().map(|edge| (edge.line, edge.cell(column).filter(|cell| !is_missing(cell))));
     let numbers = || cells().filter_map(|(_, cell)| split_quantity(cell?)).map(|(number, _)| number);
     let has_sign = |sign| numbers().any(|number| certain_decimal_sign(number) == Some(sign));
     let decimal_sign = [',', '.'].into_iter().find(|sign| has_sign(*sign));
-    let parse = |(line, cell): (Option<usize>, Option<&str>)| {
-        let Some(cell) = cell else { return Ok(None) };
-        let latency = parse_latency(cell, unit, decimal_sign);
-        latency.map(Some).map_err(|text| Message::new(line, text).quoting(cell))
-    };
-    cells().map(parse).collect()
+    let mut latencies = Vec::new();
+    for (line, cell) in cells() {
+        let parse =
+            |text| parse_latency(text, unit, decimal_sign).map_err(|flaw| BadCell { flaw, line, text });
+        latencies.push(cell.map(parse).transpose()?);
+    }
+    Ok(latencies)
 }
 
-/// Parses a cell. `column_sign` is the decimal sign of the other cells. An error has `§` in place of the cell.
-fn parse_latency(cell: &str, unit: Unit, column_sign: Option<char>) -> Result<Span, &'static str> {
-    const INVALID: &str = "`§` is no latency; write a number of milliseconds, or a time such as 80ms";
-    let (number, own_unit) = split_quantity(cell).ok_or(INVALID)?;
+/// Parses a cell. `column_sign` is the decimal sign of the other cells.
+fn parse_latency(cell: &str, unit: Unit, column_sign: Option<char>) -> Result<Span, Flaw> {
+    let (number, own_unit) = split_quantity(cell).ok_or(Flaw::NoNumber)?;
     let sign = match certain_decimal_sign(number).or(column_sign) {
         Some(sign) => sign,
-        None if number.contains(',') => {
-            return Err(
-                "the comma in `§` may mark decimals or thousands; write a decimal point, and no sign for thousands",
-            );
-        }
+        None if number.contains(',') => return Err(Flaw::AmbiguousComma),
         None => '.',
     };
     let mut plain: String = number.chars().filter(|c| *c == sign || !is_separator(*c)).collect();
     plain = plain.replace(sign, ".");
-    let nanos = plain.parse::<f64>().map_err(|_| INVALID)? * own_unit.unwrap_or(unit).nanos();
+    let nanos = plain.parse::<f64>().map_err(|_| Flaw::NoNumber)? * own_unit.unwrap_or(unit).nanos();
     if nanos < 0.0 {
-        return Err("`§` is negative, so it is no latency");
+        return Err(Flaw::Negative);
     }
     if nanos > MAX_LATENCY.as_nanos() as f64 {
-        return Err("`§` would be a latency of more than an hour");
+        return Err(Flaw::TooLong);
     }
     Ok(Span::from_nanos(nanos.round() as u64))
 }
@@ -189,6 +228,19 @@ pub(super) fn is_quantity(cell: &str) -> bool {
 /// Returns whether a cell has a time, or the mark for a missing one.
 pub(super) fn is_time(cell: &str) -> bool {
     is_quantity(cell) || is_missing(cell)
+}
+
+/// Returns the unit of time that a heading or a title states, or an error if it may state one, or states several.
+pub(super) fn read_unit(heading: &str) -> Result<Option<Unit>, Message> {
+    let text = match headings::find_units(heading)[..] {
+        [] => return Ok(None),
+        [UnitWord::Certain(unit)] => return Ok(Some(unit)),
+        [UnitWord::Doubtful] => {
+            "`§` may end with a place or with a unit; write the unit in lower case, such as (ms)"
+        }
+        _ => "`§` has several units of time; keep one",
+    };
+    Err(Message::new(None, text).quoting(heading))
 }
 
 pub(super) fn has_unit(cell: &str) -> bool {

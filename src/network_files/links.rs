@@ -4,8 +4,8 @@ use rumormill_core::internal::to_links;
 
 use super::graph::{Graph, is_node_name, node_number};
 use super::headings::{self, Content};
-use super::latencies::{find_column, has_unit, parse_column};
-use super::{LatencyChoice, Message, Unit, read_graph};
+use super::latencies::{Flaw, find_column, has_unit, parse_column, read_unit};
+use super::{LatencyChoice, LatencyColumn, Message, Unit, read_graph};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::text::format_count;
@@ -32,6 +32,15 @@ pub(crate) struct Network {
     pub(crate) links: Links,
     /// What was assumed or left out.
     pub(crate) notes: Vec<Message>,
+    /// Says which column has become the latency, if neither its heading nor the user calls it one.
+    pub(crate) guess: Option<Message>,
+}
+
+/// The one-way latency of each edge of a graph.
+struct Latencies {
+    column: usize,
+    spans: Vec<Option<Span>>,
+    guess: Option<Message>,
 }
 
 /// Which node of the cluster each node of a graph becomes.
@@ -46,10 +55,9 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
     let mut graph = read_graph(text)?;
     let mut notes = std::mem::take(&mut graph.notes);
     let Numbering { ids, names, node_count } = number_nodes(&graph, count)?;
-    let column = find_column(&graph, &choice.column)?;
-    let latencies = match column {
-        Some(column) => read_latencies(&graph, column, choice.unit, &mut notes)?,
-        None => vec![None; graph.edges.len()],
+    let (column, latencies, guess) = match read_latencies(&graph, choice, &mut notes)? {
+        Some(Latencies { column, spans, guess }) => (Some(column), spans, guess),
+        None => (None, vec![None; graph.edges.len()], None),
     };
     let links = merge_edges(&graph, &ids, &latencies, &mut notes);
     if links.is_empty() {
@@ -65,7 +73,7 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
     }
     notes.extend(describe_unused(&graph, column));
     notes.extend(describe_unreachable(&links, node_count));
-    Ok(Network { node_count, names, links: to_links(links), notes })
+    Ok(Network { node_count, names, links: to_links(links), notes, guess })
 }
 
 /// Keeps the numbers of nodes that are n0, n1 and so on. Other numbers are sorted, and names keep the order of the file.
@@ -135,33 +143,52 @@ fn choose_count(graph_size: usize, count: NodeCount) -> Result<u32, Message> {
     Err(Message::new(None, text))
 }
 
-/// Returns the one-way latency of each edge, and notes what its heading leaves open.
+/// Returns the latencies, if the graph has any, and notes what their heading leaves open.
 fn read_latencies(
     graph: &Graph,
-    column: usize,
-    unit: Option<Unit>,
+    choice: &LatencyChoice,
     notes: &mut Vec<Message>,
-) -> Result<Vec<Option<Span>>, Message> {
+) -> Result<Option<Latencies>, Message> {
+    let Some(column) = find_column(graph, &choice.column)? else { return Ok(None) };
     let heading = &graph.columns[column];
-    let unit = unit.or_else(|| headings::unit(heading));
-    let mut latencies = parse_column(graph, column, unit.unwrap_or(Unit::Ms)).map_err(|mut error| {
-        error.template +=
-            r#". To use no latencies, or others, write "edges": { "file": FILE, "latency": null or NAME }"#;
-        error
-    })?;
+    let content = headings::content(heading);
+    let unit = if choice.unit.is_some() { choice.unit } else { read_unit(heading)? };
+    let is_guess = content < Content::RoundTrip
+        && matches!(choice.column, LatencyColumn::Detect)
+        && choice.unit.is_none();
+    let mut spans = match parse_column(graph, column, unit.unwrap_or(Unit::Ms)) {
+        Ok(spans) => spans,
+        Err(cell) => {
+            let other_data = match cell.flaw {
+                // Even below a heading such as `time_ms`, this is a timestamp.
+                Flaw::TooLong => Some("more than an hour"),
+                Flaw::Negative if content <= Content::Weight => Some("negative"),
+                Flaw::NoNumber if content <= Content::Weight => Some("not a number"),
+                Flaw::Negative | Flaw::NoNumber | Flaw::AmbiguousComma => None,
+            };
+            if let Some(cause) = other_data.filter(|_| is_guess) {
+                let text = format!("`§` is ignored: it cannot be the latency, because here it is {cause}");
+                notes.push(Message::new(cell.line, text).quoting(heading));
+                return Ok(None);
+            }
+            let mut message = cell.to_message();
+            message.template += r#". To use no latencies, or others, write "edges": { "file": FILE, "latency": null or NAME }"#;
+            return Err(message);
+        }
+    };
     let has_units = unit.is_some() || graph.edges.iter().filter_map(|edge| edge.cell(column)).all(has_unit);
     let in_unit = if has_units { "" } else { " in ms" };
-    let content = headings::content(heading);
+    let (one_way, mut guess) = (format!("`§` is read as the one-way latency{in_unit}"), None);
     if content == Content::RoundTrip {
-        latencies.iter_mut().flatten().for_each(|span| *span = Span::from_nanos(span.as_nanos() / 2));
+        spans.iter_mut().flatten().for_each(|span| *span = Span::from_nanos(span.as_nanos() / 2));
         let text = format!("`§` is read as the round trip{in_unit}, so a message takes half of it");
         notes.push(Message::new(None, text).quoting(heading));
+    } else if is_guess {
+        guess = Some(Message::new(None, one_way).quoting(heading));
     } else if content != Content::Latency || !has_units {
-        notes.push(
-            Message::new(None, format!("`§` is read as the one-way latency{in_unit}")).quoting(heading),
-        );
+        notes.push(Message::new(None, one_way).quoting(heading));
     }
-    Ok(latencies)
+    Ok(Some(Latencies { column, spans, guess }))
 }
 
 /// Returns one link for each pair of distinct nodes, with the mean of its latencies.

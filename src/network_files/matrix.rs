@@ -1,7 +1,7 @@
 //! Reads measured round-trip times between places: a matrix, a table with one pair in each row, or JSON.
 
 use super::graph::Graph;
-use super::latencies::{find_column, is_quantity, is_time, parse_column};
+use super::latencies::{find_column, has_unit, is_quantity, is_time, parse_column, read_unit};
 use super::links::{describe_unused, mean};
 use super::rows::{Row, Table};
 use super::{Format, LatencyColumn, Message, Unit, edge_table, headings, json, read_graph, rows};
@@ -16,6 +16,8 @@ pub(crate) struct Matrix {
     places: IndexMap<String, String>,
     /// The measurements by the indices of their origin and their destination.
     times: IndexMap<[usize; 2], Vec<Span>>,
+    /// The places that have only a row or only a column, in a matrix that is not a triangle.
+    one_sided: IndexSet<usize>,
     /// What was assumed or left out.
     pub(crate) notes: Vec<Message>,
 }
@@ -31,19 +33,36 @@ impl Matrix {
         let error = "there are no round trips; write a matrix with names in its first row and column, or lines such as eu,us,75";
         let column = find_column(&graph, &LatencyColumn::Detect)?.ok_or_else(|| Message::new(None, error))?;
         let (mut places, mut times) = (IndexMap::default(), IndexMap::<_, Vec<Span>>::default());
-        let names = graph.labels().into_iter().map(to_place_name);
+        let mut notes = std::mem::take(&mut graph.notes);
+        let labels = graph.labels();
+        let names = labels.iter().map(|label| to_place_name(label));
         let indices: Vec<usize> =
             names.map(|name| places.insert_full(to_key(name), name.to_owned()).0).collect();
-        let mut notes = std::mem::take(&mut graph.notes);
         let heading = &graph.columns[column];
-        let is_one_way = headings::is_one_way(heading);
-        let spans = parse_column(&graph, column, headings::unit(heading).unwrap_or(Unit::Ms))?;
+        let (is_one_way, unit) = (headings::is_one_way(heading), read_unit(heading)?);
+        let spans =
+            parse_column(&graph, column, unit.unwrap_or(Unit::Ms)).map_err(|cell| cell.to_message())?;
+        // The first edge between each two places.
+        let mut spellings: IndexMap<[usize; 2], [usize; 2]> = IndexMap::default();
         for (edge, span) in graph.edges.iter().zip(spans) {
+            let pair = edge.ends.map(|index| indices[index]);
+            let first = *spellings.entry(pair).or_insert(edge.ends);
+            if let Some((a, b)) = first.into_iter().zip(edge.ends).find(|(a, b)| a != b) {
+                let text = "`§` and `§` count as the same place, but each has its own times; spell them alike, or rename one";
+                return Err(Message::new(edge.line, text).quoting(labels[a]).quoting(labels[b]));
+            }
             // Zero stands for a cell that was not measured, such as those of the diagonal.
             if let Some(span) = span.filter(|span| !span.is_zero()) {
-                let round_trip = if is_one_way { span + span } else { span };
-                times.entry(edge.ends.map(|index| indices[index])).or_default().push(round_trip);
+                times.entry(pair).or_default().push(if is_one_way { span + span } else { span });
             }
+        }
+        let mut numbers =
+            graph.edges.iter().filter_map(|edge| edge.cell(column)).filter(|cell| is_quantity(cell));
+        if unit != Some(Unit::Ms) && !numbers.all(has_unit) {
+            notes.push(Message::new(
+                None,
+                format!("the times are read in {}", unit.unwrap_or(Unit::Ms).symbol()),
+            ));
         }
         notes.extend(
             is_one_way
@@ -53,11 +72,34 @@ impl Matrix {
             notes.push(Message::new(None, "some pairs are measured several times; each gets its mean"));
         }
         notes.extend(describe_unused(&graph, Some(column)));
-        Ok(Matrix { places, times, notes })
+        let has_both_ways = times.keys().any(|[from, to]| from != to && times.contains_key(&[*to, *from]));
+        let [rows, columns] =
+            [0, 1].map(|side| spellings.keys().map(|pair| pair[side]).collect::<IndexSet<_>>());
+        let one_sided = if graph.is_matrix && has_both_ways { &rows ^ &columns } else { IndexSet::default() };
+        Ok(Matrix { places, times, one_sided, notes })
     }
 
-    pub(crate) fn places(&self) -> Vec<&str> {
+    fn places(&self) -> Vec<&str> {
         self.places.values().map(String::as_str).collect()
+    }
+
+    /// Returns the places that become regions if the scenario names none, and a note for each sum or average that is left out.
+    pub(crate) fn choose_places(&self) -> Result<(Vec<&str>, Vec<Message>), Message> {
+        let (mut chosen, mut notes) = (Vec::new(), Vec::new());
+        for (index, name) in self.places().into_iter().enumerate() {
+            if headings::is_summary(name) {
+                notes.push(
+                    Message::new(None, "`§` is left out as a summary of the other places").quoting(name),
+                );
+            } else if self.one_sided.contains(&index) {
+                let text = "`§` has only a row or only a column, so it may be misspelt, or no place; correct or remove it, or \
+                    choose the places in `regions.places`";
+                return Err(Message::new(None, text).quoting(name));
+            } else {
+                chosen.push(name);
+            }
+        }
+        Ok((chosen, notes))
     }
 
     /// Returns the index of a place. Case, spaces and punctuation do not matter.
@@ -95,8 +137,16 @@ fn to_place_name(label: &str) -> &str {
     label.split(|c: char| c.is_whitespace() || "()".contains(c)).find(is_code).unwrap_or(label)
 }
 
+/// Removes case, spaces and punctuation from a name, but keeps two numbers apart, as in an address.
 fn to_key(name: &str) -> String {
-    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+    let mut key = String::new();
+    for word in name.split(|c: char| !c.is_alphanumeric()) {
+        if key.ends_with(char::is_numeric) && word.starts_with(char::is_numeric) {
+            key.push('.');
+        }
+        key += &word.to_lowercase();
+    }
+    key
 }
 
 /// Reads a matrix, or else a table with a pair of places in each row.
@@ -120,7 +170,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
         ));
     };
     let (titles, heading) = (&rows[..start], &rows[start]);
-    let column_name = describe_times(&rows[..first]);
+    let column_name = describe_times(&rows[..first])?;
     let data: Vec<&Row> = rows[start + 1..].iter().filter(|row| !is_unit_row(row) || is_data(row)).collect();
     let names = column_names(heading, &data);
     let has_row_names = !is_time(rows[first].cell(0));
@@ -128,7 +178,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
         let text = format!("the matrix has {} rows without names, but {} columns", data.len(), names.len());
         return Err(Message::new(heading.line, text));
     }
-    let mut graph = Graph::default();
+    let mut graph = Graph { is_matrix: true, ..Graph::default() };
     graph.notes.extend(titles.iter().map(|row| table.message(row, "`§` is skipped as a title")));
     let first_column = usize::from(has_row_names);
     let has_only_text = |column: &usize| {
@@ -149,6 +199,9 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             let text = "`§` does not fit the heading; a row has a name, and a time for each column. Put quotes around decimal commas";
             return Err(table.message(row, text));
         }
+        if cells.is_empty() && !names.contains(&from) {
+            graph.notes.push(table.message(row, "`§` is skipped, because it has no times"));
+        }
         for (_, (to, cell)) in
             names.iter().zip(cells).enumerate().filter(|(column, _)| !remarks.contains(column))
         {
@@ -161,14 +214,14 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
 /// Returns whether a row repeats one unit in all its columns of times.
 fn is_unit_row(row: &Row) -> bool {
     row.cells.len() > 2
-        && headings::unit(row.cell(1)).is_some()
+        && headings::has_unit(row.cell(1))
         && row.cells[2..].iter().all(|cell| cell == row.cell(1))
 }
 
 /// Returns the names above the columns of times, without the cell in the corner and without units.
 fn column_names<'a>(heading: &'a Row, data: &[&Row]) -> Vec<&'a str> {
     let without_unit = |cell: &'a String| match cell.rsplit_once(['(', '[']) {
-        Some((name, unit)) if headings::unit(unit).is_some() => name.trim_end(),
+        Some((name, unit)) if headings::has_unit(unit) => name.trim_end(),
         Some(_) | None => cell,
     };
     // R writes no cell in the corner, and with spaces between cells an empty one cannot be seen.
@@ -179,25 +232,25 @@ fn column_names<'a>(heading: &'a Row, data: &[&Row]) -> Vec<&'a str> {
 }
 
 /// Returns a heading for the times, from what the rows above them say: a title, the corner, the headings or a row of units.
-fn describe_times(above: &[Row]) -> String {
-    let unit_in = |row: &Row| {
+fn describe_times(above: &[Row]) -> Result<String, Message> {
+    let mut unit = None;
+    for row in above {
         // A place may be called "us" or "ns".
         let has_units = is_unit_row(row);
-        row.cells
-            .iter()
-            .filter(|cell| has_units || cell.len() > 2 || *cell == "ms")
-            .find_map(|cell| headings::unit(cell))
-    };
-    let unit = match above.iter().rev().find_map(unit_in) {
-        Some(Unit::Ns) => "(ns)",
-        Some(Unit::Us) => "(us)",
-        Some(Unit::Ms) | None => "(ms)",
-        Some(Unit::S) => "(s)",
-    };
+        for cell in row.cells.iter().filter(|cell| has_units || cell.len() > 2 || *cell == "ms") {
+            let found = read_unit(cell).map_err(|error| Message { line: Some(row.line), ..error })?;
+            if unit.zip(found).is_some_and(|(unit, found)| unit != found) {
+                let text = "`§` has another unit of time than the text before it; keep one";
+                return Err(Message::new(row.line, text).quoting(cell));
+            }
+            unit = unit.or(found);
+        }
+    }
+    let unit = unit.map_or_else(String::new, |unit| format!("({})", unit.symbol()));
     let way = if above.iter().flat_map(|row| &row.cells).any(|cell| headings::is_one_way(cell)) {
         "one way"
     } else {
         ""
     };
-    format!("latency {way} {unit}")
+    Ok(format!("latency {way} {unit}"))
 }

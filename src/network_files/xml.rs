@@ -110,7 +110,9 @@ impl Parser {
                 let id = take(&["id"]);
                 let name = Some(take(&["attr.name", "title", "yfiles.type"])).filter(|name| !name.is_empty());
                 let name = name.unwrap_or_else(|| id.clone());
-                let is_of_edges = self.class == "edge" || ["edge", "all"].contains(&take(&["for"]).as_str());
+                // In GraphML, a key without `for` is for all elements.
+                let owner = if self.class.is_empty() { take(&["for"]) } else { self.class.clone() };
+                let is_of_edges = ["edge", "all", ""].contains(&owner.as_str());
                 self.declared = is_of_edges.then(|| name.clone());
                 self.names.insert((self.class.clone(), id), name);
             }
@@ -149,9 +151,13 @@ impl Parser {
                 let attribute = (name, text.trim().to_owned());
                 match &mut self.element {
                     Some((_, _, attributes)) => attributes.push(attribute),
-                    None if tag == "default" && self.edge_defaults.len() < MAX_DEFAULTS => {
-                        self.edge_defaults.push(attribute)
+                    None if tag == "default" && self.edge_defaults.len() == MAX_DEFAULTS => {
+                        let text = format!(
+                            "more than {MAX_DEFAULTS} attributes of links have a default; remove some"
+                        );
+                        return Err(Message::new(None, text));
                     }
+                    None if tag == "default" => self.edge_defaults.push(attribute),
                     None => {}
                 }
             }

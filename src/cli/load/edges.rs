@@ -4,7 +4,7 @@ use rumormill_core::internal::with_value;
 use serde::{Deserialize, Deserializer};
 use serde_json::json;
 
-use super::named_file::{NamedFile, Source};
+use super::named_file::{NamedFile, Source, print_once};
 use crate::cli::Failure;
 use crate::network_files::links::{self, NodeCount};
 use crate::network_files::{LatencyChoice, LatencyColumn, Unit};
@@ -26,11 +26,12 @@ fn deserialize_column<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Late
 }
 
 /// If `edges` names a file, sets `edges`, `nodes` and `names` from it. `source_of` says where the value of a key was written.
+/// Returns a note if it has guessed which column has the latencies.
 pub(super) fn inline_graph(
     scenario_name: &str,
     source_of: &dyn Fn(&str) -> Source,
     document: &mut Document,
-) -> Result<(), Failure> {
+) -> Result<Option<String>, Failure> {
     let has_keys = document.root().child("edges").is_some_and(|edges| !edges.keys().is_empty());
     let (EdgesFile { file, latency, unit }, source) = match (document.get::<String>("edges"), has_keys) {
         (Some(Ok(file)), _) => {
@@ -40,7 +41,7 @@ pub(super) fn inline_graph(
             let choice = document.get("edges").expect("the key exists").map_err(Failure::bad_scenario)?;
             (choice, source_of("edges.file"))
         }
-        (Some(Err(_)), false) | (None, _) => return Ok(()),
+        (Some(Err(_)), false) | (None, _) => return Ok(None),
     };
     // A key of the scenario was written for another graph if an option replaces the graph, but not that key.
     let is_outdated = |key| source != Source::Scenario && source_of(key) == Source::Scenario;
@@ -56,12 +57,15 @@ pub(super) fn inline_graph(
         Some(_) => {
             // Parsing the scenario reports the invalid `nodes`.
             document.remove_key("edges");
-            return Ok(());
+            return Ok(None);
         }
     };
+    let advice = format!(r#"to ignore it, write "edges": {{ "file": {}, "latency": null }}"#, json!(file));
     let file = NamedFile::read(scenario_name, &file, source)?;
     let network = links::read(&file.text, count, &LatencyChoice { column: latency, unit })
         .map_err(|error| file.to_failure(&error))?;
+    let guess = network.guess.map(|guess| format!("{}; {advice}", file.format_note(&guess)));
+    guess.iter().for_each(|guess| print_once(format!("note: {guess}")));
     file.print_notes(&network.notes);
     if let NodeCount::Replaceable(given) = count
         && given != network.node_count
@@ -86,5 +90,5 @@ pub(super) fn inline_graph(
     }
     *document =
         with_value(document, "edges", serde_json::to_string(&network.links).map_err(Failure::internal)?);
-    Ok(())
+    Ok(guess)
 }

@@ -82,10 +82,15 @@ impl NamedFile {
         Failure::bad_scenario(format!("{}: {text}", self.locate(error)))
     }
 
+    /// Returns a note with the name of the file, and without the words that may not be shown.
+    pub(super) fn format_note(&self, note: &Message) -> String {
+        let text = if self.may_show_names() { note.text() } else { note.text_without_quotes() };
+        format!("{}: {text}", self.locate(note))
+    }
+
     pub(super) fn print_notes(&self, notes: &[Message]) {
         for note in notes {
-            let text = if self.may_show_names() { note.text() } else { note.text_without_quotes() };
-            print_once(format!("note: {}: {text}", self.locate(note)));
+            print_once(format!("note: {}", self.format_note(note)));
         }
     }
 

@@ -68,7 +68,9 @@ fn divide_nodes(file: &NamedFile, matrix: &Matrix, document: &mut Document) -> R
     let Some(Ok(node_count @ 1..=MAX_NODES)) = document.get::<u32>("nodes") else { return Ok(()) };
     let mut names = regions_in(document, "regions.places");
     if names.is_empty() && file.may_show_names() {
-        names = matrix.places();
+        let (places, notes) = matrix.choose_places().map_err(|error| file.to_failure(&error))?;
+        file.print_notes(&notes);
+        names = places;
     }
     if names.is_empty() || names.len() > node_count as usize {
         let text = format!(

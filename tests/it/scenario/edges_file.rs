@@ -77,7 +77,7 @@ fn words_of_a_file_outside_the_folder_are_shown_only_if_the_command_line_names_i
         workspace.write("outside", text);
         assert_eq!(shows("check case/s.json"), (0, false), "{text}");
     }
-    for text in ["a,b,80\nb,a,hunter2\n", "<graphml></hunter2>", r#"[{ "hunter2": 1 }]"#] {
+    for text in ["from,to,delay\nb,a,hunter2\n", "<graphml></hunter2>", r#"[{ "hunter2": 1 }]"#] {
         workspace.write("outside", text);
         assert_eq!(shows("check case/s.json --set edges=../outside"), (65, false), "{text}");
     }

@@ -100,6 +100,7 @@ fn what_is_assumed_or_left_out_gets_a_note() {
         ("0 1 5\n1 0 7\n", "graph:2: merged: 1 link between nodes that have one already, with the mean"),
         ("x,y\nOslo,Rome\nRome,Lima\n", "graph:1: `x,y` is read as the heading"),
         ("from,to\nOslo,Rome\nROME,Lima\n", "graph:3: `Rome` and `ROME` are read as two nodes"),
+        ("source,target\nsource,a\na,target\n", "graph:1: `source,target` is read as the heading"),
         ("0 1\n2 3\n", "no path leads from n0 to 2 of the 4 nodes"),
         ("graph [ directed 1 node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 ] ]", "is directed"),
     ] {
@@ -123,7 +124,11 @@ fn what_is_ambiguous_or_damaged_is_refused_with_its_line() {
         ("from,to,ms\na,b,80,5\n", ":2: `a,b,80,5` has more cells than the heading"),
         ("from;to;ms\na;b;1,234\n", ":2: the comma in `1,234` may mark decimals or thousands"),
         ("from,to,ms\na,b,-1\n", ":2: `-1` is negative"),
-        ("0 1 1082040961\n", "more than an hour"),
+        ("from,to,delay\n0,1,1082040961\n", "more than an hour"),
+        ("New York Oslo 5\nOslo Rome 7\n", ":1: `New York Oslo 5` may name more than two nodes"),
+        ("0;1;1,234\n", "may mark decimals or thousands"),
+        ("(0, 0) (1, 0) {}\n(0, 0) (0, 1) {}\n", ":1: `(0,0) (1,0)` has a name that is split"),
+        ("FROM,TO,DELAY IN US\na,b,70\n", "may end with a place or with a unit"),
         ("from,to,min_delay,max_delay\na,b,1,2\n", "each of min_delay, max_delay may be the latency"),
         ("0,1,0\n1,0,1\n0,1,0\n", "this is a matrix"),
         (",a,b\na,0,1\nb,1,0\n", "this is a matrix"),
@@ -142,6 +147,53 @@ fn what_is_ambiguous_or_damaged_is_refused_with_its_line() {
     for deep in ["<graphml>".to_owned() + &"<a>".repeat(50_000), "graph [".to_owned() + &"a [".repeat(50_000)]
     {
         assert!(check(deep).stderr.contains("the file ends before"));
+    }
+}
+
+#[test]
+fn a_third_column_that_cannot_be_a_latency_is_ignored() {
+    for (text, column) in [
+        ("0,1,1500000000\n1,2,1500000060\n", "column 3"),
+        ("0 1 1\n1 2 -1\n", "column 3"),
+        ("0,1,5\n1,2,slow\n", "column 3"),
+        ("[[0, 1, -3], [1, 2, 4]]", "column 3"),
+        ("from,to,weight\n0,1,0.5\n1,2,-0.5\n", "weight"),
+        ("from,to,time_ms\n0,1,1500000000000\n1,2,1500000060000\n", "time_ms"),
+    ] {
+        assert_eq!(read(text), json!([3, null, [["n0", "n1"], ["n1", "n2"]]]), "{text}");
+        assert!(check(text).stderr.contains(&format!("`{column}` is ignored")), "{text}");
+    }
+}
+
+#[test]
+fn a_failure_names_the_column_that_was_taken_for_the_latency() {
+    let workspace = workspace("source,target,weight\n0,1,90000\n1,2,70000\n");
+    let failure = workspace.run(["run", "s.json"]);
+    let choice = r#"{ "file": "graph", "latency": null }"#;
+    assert!(failure.code == 1 && failure.contains("`weight` is read as the one-way latency"), "{failure:?}");
+    assert!(failure.in_one_line().contains(choice), "{failure:?}");
+    assert_eq!(workspace.run(["run", "s.json", "--set", &format!("edges={choice}")]).code, 0);
+}
+
+#[test]
+fn a_link_whose_names_look_like_headings_is_kept() {
+    for text in [
+        "src-a,dst-a\ndst-a,relay\nrelay,src-a\n",
+        "src-1,dst-1\nsrc-2,dst-2\nsrc-3,dst-2\n",
+        "Depot,Start Bay\nStart Bay,West End\nWest End,Depot\n",
+    ] {
+        assert_eq!(read(text)[2].as_array().unwrap().len(), 3, "{text}");
+    }
+}
+
+#[test]
+fn a_default_of_graphml_applies_unless_its_key_is_for_other_elements() {
+    for (owner, edge) in [("", json!(["n0", "n1", "7ms"])), (r#"for="node""#, json!(["n0", "n1"]))] {
+        let text = format!(
+            r#"<graphml><key id="k" {owner} attr.name="delay"><default>7</default></key>
+               <graph><node id="x"/><node id="y"/><edge source="x" target="y"/></graph></graphml>"#
+        );
+        assert_eq!(read(text)[2][0], edge);
     }
 }
 
@@ -185,10 +237,12 @@ fn names_stand_for_nodes_and_outlive_their_file() {
         workspace.run(["sweep", "s.json", "--set", cut, "--seeds", "0..2", "--out", "stored"]).code,
         1
     );
-    assert!(workspace.run(["shrink", "s.json", "--set", cut, "--out", "small.json"]).code <= 1);
+    assert_eq!(workspace.run(["shrink", "s.json", "--set", cut, "--out", "small.json"]).code, 0);
     std::fs::remove_file(workspace.path("graph")).unwrap();
     let saved = workspace.run(["run", "failures/s-seed-0.json", "--json"]).json();
     assert_eq!((&saved["digest"], &saved["names"][2]), (&digest, &json!("Lima")));
     assert_eq!(workspace.run(["merge", "stored", "--out", "merged"]).code, 1);
-    assert!(workspace.run(["run", "small.json"]).contains("as expected"));
+    let small = workspace.run(["run", "small.json", "--json"]);
+    assert_eq!((small.code, &small.json()["verdict"]), (0, &json!("fail")), "{small:?}");
+    assert_eq!(small.json()["names"][0], "Oslo");
 }

@@ -37,6 +37,10 @@ fn matrices_are_read_alike_in_every_form() {
         "One-way delay\n,eu (ms),us (ms)\nus,37.75\nasia,100,75\n",
         ",eu,us,remark\n,s,s,s\nus,0.0755,,checked\nasia,0.2,0.15,old\n",
         "// May\n{ \"eu\": { \"eu\": NaN, \"us\": 75.5, \"asia\": 200 }, \"us\": { \"asia\": 150, } }",
+        &format!("Latency in US\n{MATRIX}"),
+        &format!("Mean of 30 seconds\n{MATRIX}"),
+        "Latency in us\n,eu,us\nus,75500\nasia,200000,150000\n",
+        r#"{ "us": { "eu": { "us": 75.5, "asia": 200 }, "us": { "asia": 150 } } }"#,
         "eu,us,75.5\neu,asia,200\nus,asia,150\n",
         "src,dst,rtt_min,rtt_avg\neu,us,1,75.5\neu,asia,1,200\nus,asia,1,140\nus,asia,1,160\n",
         r#"{ "metadata": { "percentile": "p_50" }, "data": { "eu": { "us": 75.5, "asia": 200 }, "us": { "us": null, "asia": "150ms" } } }"#,
@@ -57,12 +61,35 @@ fn a_matrix_that_does_not_fit_is_refused_with_the_cause() {
         (&MATRIX.replace("75.5", "75,5"), "matrix:2: `eu,0,75,5,200` does not fit the heading"),
         (&MATRIX.replace("150", "fast"), "matrix:3: `fast` is no latency"),
         (&MATRIX.replace("eu,0", "eu,#REF!"), "matrix:2: `#REF!` is no latency"),
+        (
+            &format!("LATENCY IN US\n{MATRIX}"),
+            "matrix:1: `LATENCY IN US` may end with a place or with a unit",
+        ),
+        (&format!("In seconds\nRTT (ms){MATRIX}"), "matrix:2: `RTT (ms)` has another unit"),
+        (&format!("{MATRIX}U.S.,1,2,3\n"), "matrix:5: `us` and `U.S.` count as the same place"),
         ("0,1,2\n1,0,3\n2,3,0\n", "the matrix has no names"),
         (r#"{ "p50": { "eu": { "us": 1 } }, "p99": { "eu": { "us": 2 } } }"#, "several matrices (p50, p99)"),
     ] {
         let output = workspace(&three_regions(), text).run(["check", "s.json"]);
         assert!(output.code == 65 && output.stderr.contains(error), "{text}: {}", output.stderr);
     }
+}
+
+#[test]
+fn each_place_becomes_a_region_and_a_summary_does_not() {
+    let check = |text: &str| workspace(&json!({ "round_trips": "matrix" }), text).run(["check", "s.json"]);
+    let regions = |text: &str| check(text).json()["regions"]["nodes"].as_object().unwrap().len();
+    assert_eq!(regions(",10.1.1.12,10.1.11.2\n10.1.1.12,1,40\n10.1.11.2,40,1\n"), 2);
+    let pair = ",a,b\na,1,40\nb,40,1\n";
+    for text in [&format!("{pair}Total,41,41\n"), ",a,b,Mean\na,2,40,21\nb,40,2,21\nMean,21,21,21\n"] {
+        assert_eq!(regions(text), 2, "{text}");
+        assert!(check(text).stderr.contains("is left out as a summary"), "{text}");
+    }
+    let unclear = check(&format!("{pair}Gesamt,41,41\n"));
+    assert!(unclear.code == 65 && unclear.stderr.contains("`Gesamt` has only a row"), "{unclear:?}");
+    assert_eq!(regions(",a,b\nb,40\nc,50,60\n"), 3, "a triangle needs no diagonal");
+    assert!(check(&format!("{pair}All in seconds")).stderr.contains("matrix:4: `All in seconds` is skipped"));
+    assert!(check(pair).stderr.contains("the times are read in ms"));
 }
 
 #[test]
@@ -107,9 +134,9 @@ fn estimates_are_called_so() {
         "sweep s.json --seeds 0..2 -v",
     ] {
         let output = workspace.run(command.split(' '));
+        assert_eq!(output.code, 0, "{output:?}");
         assert!(output.contains("ms, estimated from distance") && output.contains("3.9 times"), "{output:?}");
     }
-    assert!(
-        !workspace.run(["run", "s.json", "--set", "regions.round_trips.a.b=341ms"]).contains("estimated")
-    );
+    let measured = workspace.run(["run", "s.json", "--set", "regions.round_trips.a.b=341ms"]);
+    assert_eq!((measured.code, measured.row("round trips")), (0, "341 ms, measured"), "{measured:?}");
 }
