@@ -2,10 +2,12 @@
 //!
 //! `syntax` and `log_lines` find the entries of a text, `pairing` makes operations of them, and `order` puts those in order. `trace` reads
 //! our own traces. None of these knows a workload: `requests` translates the operations, and `judging` decides. No module here opens a file.
+//! What is ignored or assumed gets a warning or a note, and what is ambiguous is an error.
 
 use std::fmt;
 use std::rc::Rc;
 
+use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
@@ -17,14 +19,22 @@ mod edn;
 mod entry;
 mod judging;
 mod log_lines;
+mod names;
+mod naming;
+mod numbers;
 mod order;
 mod pairing;
 mod requests;
+mod size;
 mod syntax;
 mod trace;
 
 pub(crate) use judging::{Judgement, Settings, WorkloadKind};
+use names::Names;
+pub(crate) use names::Rename;
+pub(crate) use numbers::normalize_numbers;
 use pairing::Pairing;
+pub(crate) use size::check_size;
 use trace::Trace;
 
 /// Maximum size of a history, in bytes, also after unpacking.
@@ -33,6 +43,8 @@ pub(crate) const MAX_BYTES: u64 = 1 << 30;
 const MAX_OPERATIONS: usize = 5_000_000;
 /// Maximum length of a quotation from the file, in characters.
 const MAX_QUOTED_CHARS: usize = 60;
+/// Maximum number of keys that a message names.
+const MAX_QUOTED_KEYS: usize = 8;
 
 /// The operations of a file, before any workload has given them a meaning.
 pub(crate) struct History<'a> {
@@ -48,6 +60,12 @@ pub(crate) struct History<'a> {
     pub(crate) nemesis: Vec<NemesisEntry>,
     /// What the reader had to skip or to assume, one sentence each.
     pub(crate) warnings: Vec<String>,
+    /// How the entries were ordered, if their times, their indices and the file disagree.
+    pub(crate) order_note: Option<String>,
+    /// Whether the events happened in the order of the file.
+    pub(crate) is_in_order: bool,
+    /// The sentence that names the ignored keys. It is also a warning.
+    ignored_keys: Option<String>,
     trace: Option<Trace<'a>>,
 }
 
@@ -85,6 +103,8 @@ pub(crate) enum Clock {
 pub(crate) struct Naming {
     /// Whether the file names nodes. If not, each client gets a node with its own number.
     pub(crate) has_nodes: bool,
+    /// What the nodes stand for whose names are not those of the file.
+    pub(crate) nodes: IndexMap<NodeId, String>,
     /// The names of the clients by their numbers. Empty if the file has small numbers for them, which are kept.
     pub(crate) clients: Vec<String>,
 }
@@ -167,8 +187,8 @@ impl Counts {
 
 impl<'a> History<'a> {
     /// Reads a history in any of its forms. Lines must end with `\n`.
-    pub(crate) fn read(text: &'a str) -> Result<History<'a>, HistoryError> {
-        let start = syntax::find_start(text);
+    pub(crate) fn read(text: &'a str, renames: &[Rename]) -> Result<History<'a>, HistoryError> {
+        let (start, names) = (syntax::find_start(text), Names(renames));
         let mut pairing = Pairing::default();
         match start {
             Some(start)
@@ -178,9 +198,9 @@ impl<'a> History<'a> {
             }
             // A log also has maps, such as the settings of the test.
             Some(start) if start.title.is_none() || !log_lines::has_operations(text) => {
-                syntax::read(text, start, &mut pairing)?;
+                pairing = syntax::read(text, start, names)?;
             }
-            _ if log_lines::has_operations(text) => log_lines::read(text, &mut pairing)?,
+            _ if log_lines::has_operations(text) => log_lines::read(text, names, &mut pairing)?,
             _ if text.trim().is_empty() => {}
             _ => {
                 return Err(HistoryError::new(
@@ -189,7 +209,9 @@ impl<'a> History<'a> {
                 ));
             }
         }
-        pairing.finish()
+        let mut history = pairing.finish()?;
+        history.warnings.extend(names.describe_unused());
+        Ok(history)
     }
 
     pub(crate) fn count_outcomes(&self) -> Counts {
@@ -214,6 +236,15 @@ impl<'a> History<'a> {
 
 fn quote(text: &str) -> String {
     format!("`{}`", truncate_chars(text.trim(), MAX_QUOTED_CHARS))
+}
+
+/// Lists the first few of some keys.
+fn quote_keys<'a>(keys: impl Iterator<Item = &'a str>) -> String {
+    let mut quoted: Vec<String> = keys.take(MAX_QUOTED_KEYS + 1).map(quote).collect();
+    if let Some(excess) = quoted.get_mut(MAX_QUOTED_KEYS) {
+        "and more".clone_into(excess);
+    }
+    quoted.join(", ")
 }
 
 /// Returns the message of a JSON error without its position, which refers to a part of the file or to converted text.

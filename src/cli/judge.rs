@@ -8,7 +8,7 @@ use super::page::{Annotations, Html, RunPage};
 use super::{CliResult, Failure, load, output_paths, print, shell_words, text_file};
 use crate::base::text::file_names::from_os;
 use crate::base::value::Value;
-use crate::history::{History, MAX_BYTES, Settings, WorkloadKind};
+use crate::history::{History, MAX_BYTES, Rename, Settings, WorkloadKind, check_size, normalize_numbers};
 use crate::report::short::HistoryReport;
 use crate::report::terminal::{Row, Terminal};
 use crate::watch::recording::Recorder;
@@ -19,9 +19,13 @@ use crate::workload::txn::config::Config as TxnConfig;
 /// The files in which Jepsen and Maelstrom save the history of a test, the best first.
 const STORED_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
 
+/// Minimum size of a plain file whose operations are counted before it is parsed, in bytes. A smaller one cannot have too many.
+const MIN_COUNTED_BYTES: usize = 50_000_000;
+
 const AFTER_HELP: &str = r#"Examples:
   rumormill judge -w lin-kv store/latest/history.edn --html history.html
   rumormill judge -w txn-list-append history.json --consistency-models serializable
+  rumormill judge -w set log.jsonl --rename put-item=add,worker=client
 
 The forms of a history:
   Jepsen's EDN or JSON, in one vector or one entry after the other
@@ -51,9 +55,13 @@ pub(super) struct Args {
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     consistency_models: Vec<String>,
     /// The value of each register at the start, as JSON. The default is null.
-    #[arg(long, value_name = "VALUE", value_parser = Value::parse, allow_negative_numbers = true)]
+    #[arg(long, value_name = "VALUE", value_parser = |json: &str| Value::parse(&normalize_numbers(json)), allow_negative_numbers = true)]
     initial: Option<Value>,
-    /// Fail a read of a value that no transaction writes. By default, txn-rw-register only warns of it, because Elle accepts it.
+    /// Say what the file's names of operations, keys and outcomes mean, such as put-item=add,worker=client. KEY= ignores a key.
+    #[arg(long, value_name = "YOURS=OURS", value_delimiter = ',')]
+    rename: Vec<Rename>,
+    /// Fail what Jepsen accepts, and is otherwise a warning: a transaction that reads a value that nothing writes, or a process whose
+    /// last read of a set lacks a value.
     #[arg(long)]
     strict: bool,
     /// Print the result as JSON.
@@ -76,8 +84,8 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
     };
     let name = if is_stdin(&path) { "stdin".to_owned() } else { path.display().to_string() };
     let to_failure = |error| Failure::bad_scenario(format!("{name}: {error}"));
-    let text = read_text(&path, &name)?;
-    let history = History::read(&text).map_err(to_failure)?;
+    let text = read_text(&path, &name, &args.rename)?;
+    let history = History::read(&text, &args.rename).map_err(to_failure)?;
     let workload = args.workload.map_or_else(|| history.infer_workload(), Ok).map_err(to_failure)?;
     args.check_options(workload)?;
     let judgement = history.judge(workload, &settings).map_err(to_failure)?;
@@ -142,6 +150,12 @@ impl Args {
         if let Some(initial) = &self.initial {
             words.extend(["--initial".to_owned(), initial.to_string()]);
         }
+        if !self.rename.is_empty() {
+            words.push(format!(
+                "--rename={}",
+                self.rename.iter().map(Rename::to_string).collect::<Vec<_>>().join(",")
+            ));
+        }
         words.extend(self.strict.then(|| "--strict".to_owned()));
         format!("{} judge {}", load::program_path(), shell_words(&words))
     }
@@ -164,7 +178,7 @@ fn find_file(path: &Path) -> Result<PathBuf, Failure> {
     })
 }
 
-fn read_text(path: &Path, name: &str) -> Result<String, Failure> {
+fn read_text(path: &Path, name: &str, renames: &[Rename]) -> Result<String, Failure> {
     let to_failure = |error| Failure::io(name, &error);
     let (source, length): (Box<dyn Read>, u64) = if is_stdin(path) {
         (Box::new(io::stdin()), 0)
@@ -181,6 +195,10 @@ fn read_text(path: &Path, name: &str) -> Result<String, Failure> {
     if length.max(bytes.len() as u64) > MAX_BYTES {
         let limit = format!("a history has at most {} MiB; split it by key", MAX_BYTES >> 20);
         return Err(Failure::bad_scenario(format!("{name}: this file is too large: {limit}")));
+    }
+    if text_file::is_packed(&bytes) || bytes.len() >= MIN_COUNTED_BYTES {
+        check_size(text_file::unpack(&bytes), renames)
+            .map_err(|error| Failure::bad_scenario(format!("{name}: this file is too large: {error}")))?;
     }
     text_file::decode(bytes, MAX_BYTES).map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))
 }

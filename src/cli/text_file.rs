@@ -1,7 +1,7 @@
 //! Decodes a text file as other programs save it: UTF-8 or UTF-16, with or without a byte-order mark, or the Windows-1252 of old
 //! spreadsheets; with any line ends; plain or packed with gzip. It knows no format, and its errors quote nothing of the file.
 
-use std::io::Read as _;
+use std::io::Read;
 
 use flate2::read::MultiGzDecoder;
 
@@ -35,7 +35,7 @@ const WINDOWS_1252: [char; 32] = [
 /// Returns the text of a file, without a byte-order mark and with `\n` for each line end. Bytes that are not UTF-8 are read as Windows-1252.
 /// `max_bytes` limits what gzip unpacks to. Plain UTF-8 is not copied.
 pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> {
-    let bytes = if bytes.starts_with(&[0x1F, 0x8B]) { gunzip(&bytes, max_bytes)? } else { bytes };
+    let bytes = if is_packed(&bytes) { gunzip(&bytes, max_bytes)? } else { bytes };
     match bytes[..] {
         [b'P', b'K', 3 | 5 | 7, ..] => return Err(NotText::Zip),
         [0xD0, 0xCF, 0x11, 0xE0, ..] => return Err(NotText::OldWorkbook),
@@ -65,9 +65,18 @@ pub(super) fn line_at(text: &str, offset: usize) -> usize {
     1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
 }
 
+pub(super) fn is_packed(bytes: &[u8]) -> bool {
+    bytes.starts_with(&[0x1F, 0x8B])
+}
+
+/// Returns a reader of a file's bytes, which unpacks them if they are packed.
+pub(super) fn unpack(bytes: &[u8]) -> Box<dyn Read + '_> {
+    if is_packed(bytes) { Box::new(MultiGzDecoder::new(bytes)) } else { Box::new(bytes) }
+}
+
 fn gunzip(packed: &[u8], max_bytes: u64) -> Result<Vec<u8>, NotText> {
     let mut bytes = Vec::new();
-    let mut reader = MultiGzDecoder::new(packed).take(max_bytes.saturating_add(1));
+    let mut reader = unpack(packed).take(max_bytes.saturating_add(1));
     reader.read_to_end(&mut bytes).map_err(|_| NotText::DamagedGzip)?;
     if bytes.len() as u64 > max_bytes { Err(NotText::TooLarge { max_bytes }) } else { Ok(bytes) }
 }

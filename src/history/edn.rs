@@ -131,11 +131,16 @@ impl<'a> EdnReader<'a> {
         Ok(())
     }
 
-    /// Converts a form that begins with `#`: a set, a symbolic value such as `##Inf`, or a tagged form.
+    /// Converts a form that begins with `#`: a set, a symbolic value such as `##Inf`, a var, a pattern, an object, or a tagged form.
     fn convert_dispatch(&mut self, json: &mut String, depth: usize) -> Result<(), EdnError> {
-        if self.rest().starts_with("##") {
+        if self.rest().starts_with("##") || self.rest().starts_with("#'") {
             push_string(self.take_word(), json);
             return Ok(());
+        }
+        if let Some(close) =
+            [("#\"", '"'), ("#<", '>')].iter().find(|(open, _)| self.rest().starts_with(open))
+        {
+            return self.take_verbatim(close.1).map(|text| push_string(text, json));
         }
         if !self.rest().starts_with("#{") {
             self.take_word();
@@ -165,6 +170,22 @@ impl<'a> EdnReader<'a> {
             }
         }
         &self.text[start..self.offset]
+    }
+
+    /// Takes a form such as `#"\d+"`, whose escapes are not those of strings, and returns the text between its delimiters.
+    fn take_verbatim(&mut self, close: char) -> Result<&'a str, EdnError> {
+        let (rest, mut is_escaped) = (&self.rest()[2..], false);
+        let is_end = |c: char| {
+            let is_end = c == close && !is_escaped;
+            is_escaped = c == '\\' && !is_escaped;
+            is_end
+        };
+        let text = &rest[..rest.find(is_end).ok_or(EdnError::Unclosed(close))?];
+        if close == '>' && text.contains('\n') {
+            return Err(EdnError::Unclosed(close));
+        }
+        self.offset += text.len() + 3;
+        Ok(text)
     }
 
     fn take_string(&mut self) -> Result<Cow<'a, str>, EdnError> {

@@ -4,8 +4,10 @@
 use rumormill_core::internal::Remark;
 
 use super::requests::{Fit, Recorded, Translation, assess, translate};
-use super::{History, HistoryError};
+use super::{History, HistoryError, quote_keys};
+use crate::base::hash::IndexSet;
 use crate::base::id::Members;
+use crate::base::text::capitalized;
 use crate::base::value::Value;
 use crate::run::{Summary, summarize};
 use crate::sim::{Counters, Observer};
@@ -25,6 +27,8 @@ mod final_reads;
 mod registers;
 mod sets;
 mod transactions;
+
+use sets::LastReads;
 
 /// The workloads whose histories can be judged. The aliases are the names of Jepsen's checkers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -51,7 +55,7 @@ pub(crate) struct Settings {
     pub(crate) transactions: TxnConfig,
     /// The value of each register before the first write.
     pub(crate) initial: Option<Value>,
-    /// Whether a transaction fails if it reads a value that the history does not write.
+    /// Whether a transaction fails if it reads a value that the history does not write, and the last read of each process is final.
     pub(crate) is_strict: bool,
 }
 
@@ -109,8 +113,13 @@ impl History<'_> {
             Ok(kinds) => {
                 Err(HistoryError::new(format!("several workloads fit; add {}", list_options(&kinds))))
             }
-            Err(error) => Err(error.with_advice("No other workload fits the history either")),
+            Err(error) => Err(self.explain_misfit(error)),
         }
+    }
+
+    fn explain_misfit(&self, error: HistoryError) -> HistoryError {
+        let error = error.with_advice("No other workload fits the history either");
+        self.ignored_keys.iter().fold(error, |error, text| error.with_advice(&capitalized(text)))
     }
 
     /// Returns at least one workload, or else the error of the workload that fits the most operations.
@@ -140,10 +149,11 @@ impl History<'_> {
             WorkloadKind::TxnRwRegister => {
                 translate(self).map(|txns| transactions::judge_registers(self, txns, settings))
             }
-            WorkloadKind::GSet => self.judge_each_key::<GSet>(sets::judge::<GSet>),
-            WorkloadKind::Broadcast => self.judge_each_key::<Broadcast>(sets::judge::<Broadcast>),
-            WorkloadKind::GCounter => self.judge_each_key::<GCounter>(counters::judge),
-            WorkloadKind::PnCounter => self.judge_each_key::<PnCounter>(counters::judge),
+            WorkloadKind::GSet if settings.is_strict => sets::judge::<GSet>(self, LastReads::Final),
+            WorkloadKind::GSet => sets::judge::<GSet>(self, LastReads::MayBeStale),
+            WorkloadKind::Broadcast => sets::judge::<Broadcast>(self, LastReads::Final),
+            WorkloadKind::GCounter => counters::judge::<GCounter>(self),
+            WorkloadKind::PnCounter => counters::judge::<PnCounter>(self),
             WorkloadKind::UniqueIds => {
                 translate(self).map(|ids| self.judge_as_run::<UniqueIds>(&Default::default(), ids))
             }
@@ -153,8 +163,15 @@ impl History<'_> {
         };
         let mut judgement = judgement.map_err(|error| match self.fitting_workloads() {
             Ok(kinds) => error.with_advice(&format!("The history fits {}", list_options(&kinds))),
-            Err(_) => error.with_advice("No other workload fits the history either"),
+            Err(_) => self.explain_misfit(error),
         })?;
+        let has_one_key = kind.has_transactions() || kind == WorkloadKind::UniqueIds;
+        if has_one_key && self.operations.iter().any(|operation| operation.key.is_some()) {
+            judgement
+                .summary
+                .warnings
+                .push(format!("`key` is ignored in {}; judge each key in a file of its own", kind.name()));
+        }
         let verdict = judgement.summary.verdict;
         if let Some(of_run) =
             self.trace.as_ref().and_then(|trace| trace.verdict).filter(|of_run| *of_run != verdict)
@@ -186,6 +203,16 @@ impl History<'_> {
         entries: &[EntryOf<W>],
         members: &Members,
     ) -> Summary {
+        self.summarize_with_figures::<W>(config, entries, members, &[])
+    }
+
+    fn summarize_with_figures<W: Workload>(
+        &self,
+        config: &W::Config,
+        entries: &[EntryOf<W>],
+        members: &Members,
+        figures: &[&str],
+    ) -> Summary {
         let mut witness = W::witness(&self.members);
         let wipes = self.trace.as_ref().map_or(&[][..], |trace| &trace.wipes);
         // Only the events of nodes show whether a value was lost with the only disk that had it.
@@ -194,7 +221,8 @@ impl History<'_> {
         }
         let context =
             RunContext { wipes, storm_end: self.ended, ended: self.ended, ..RunContext::new(members) };
-        let mut summary = summarize::<W>(config, entries, &witness, &context, Counters::default(), Some(&[]));
+        let mut summary =
+            summarize::<W>(config, entries, &witness, &context, Counters::default(), Some(figures));
         let omissions = summary.rows.iter().filter(|(label, _)| *label == Remark::NotChecked.id());
         summary.warnings.extend(omissions.map(|(_, text)| format!("not checked: {text}")));
         summary
@@ -208,13 +236,37 @@ impl History<'_> {
         if summary.verdict == Verdict::Pass && self.count_outcomes().ok == 0 {
             summary.verdict = Verdict::Unknown;
         }
-        if summary.verdict == Verdict::Pass && !operations.entries.iter().any(is_observation) {
-            summary.warnings.insert(0, "no read succeeded, so this pass proves nothing".to_owned());
+        if summary.verdict == Verdict::Pass {
+            // The writes of initial values are not operations of the history.
+            let is_update = |(entry, number): (&EntryOf<W>, &usize)| {
+                (self.trace.is_some() || *number < self.operations.len())
+                    && matches!(entry.outcome, Outcome::Ok(_))
+                    && W::writes(&entry.request)
+            };
+            let warning = if !operations.entries.iter().any(is_observation) {
+                Some("no read succeeded, so this pass proves nothing".to_owned())
+            } else if !operations.entries.iter().zip(&operations.numbers).any(is_update) {
+                Some("no write succeeded, so this pass proves nothing".to_owned())
+            } else {
+                self.describe_functions_without_success()
+            };
+            summary.warnings.splice(..0, warning);
         }
         let total = operations.entries.len();
         let drawn = events::select(operations, summary.evidence());
         let drawn_count = Some(drawn.entries.len()).filter(|count| *count < total && self.trace.is_none());
         Judgement { summary, notes: Vec::new(), drawn_count, drawn: Box::new(drawn) }
+    }
+
+    fn describe_functions_without_success(&self) -> Option<String> {
+        let (mut tried, mut succeeded) = (IndexSet::default(), IndexSet::default());
+        for operation in &self.operations {
+            let is_ok = matches!(operation.outcome, Outcome::Ok(_));
+            if is_ok { &mut succeeded } else { &mut tried }.insert(&*operation.function);
+        }
+        let functions = quote_keys(tried.difference(&succeeded).copied());
+        (!functions.is_empty())
+            .then(|| format!("no {functions} succeeded, which Jepsen's stats checker does not accept"))
     }
 }
 

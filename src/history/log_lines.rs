@@ -5,9 +5,10 @@
 //! ```
 
 use super::edn::EdnReader;
-use super::entry::{Entry, EntryType};
+use super::entry::Entry;
+use super::names::{EntryType, Names};
 use super::pairing::Pairing;
-use super::{HistoryError, Place, describe_json_error, quote};
+use super::{HistoryError, Place, quote};
 
 /// The loggers with which Jepsen's versions print operations.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -26,18 +27,19 @@ pub(super) fn has_operations(text: &str) -> bool {
 }
 
 /// Passes all entries to `pairing`. Other output of the test is skipped.
-pub(super) fn read(text: &str, pairing: &mut Pairing) -> Result<(), HistoryError> {
-    for (index, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
+pub(super) fn read(text: &str, names: Names<'_>, pairing: &mut Pairing) -> Result<(), HistoryError> {
+    for (index, line) in text.split_inclusive('\n').enumerate().filter(|(_, line)| !line.trim().is_empty()) {
         let place = Place::at_line(index + 1);
         let Some(columns) = split_columns(line) else {
             pairing.skip_line(place);
             continue;
         };
         let damaged = |cause: String| HistoryError::at(place, format!("this line is damaged: {cause}"));
-        let json = columns.to_json().map_err(damaged)?;
-        let entry =
-            serde_json::from_str::<Entry<'_>>(&json).map_err(|error| damaged(describe_json_error(&error)))?;
-        pairing.add(place, &entry)?;
+        match columns.to_json() {
+            Ok(json) => pairing.add(place, &Entry::parse(&json, names).map_err(damaged)?)?,
+            Err(_) if !line.ends_with('\n') => pairing.skip_cut_line(place),
+            Err(cause) => return Err(damaged(cause)),
+        }
     }
     Ok(())
 }

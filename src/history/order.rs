@@ -1,15 +1,12 @@
 //! Puts the invocations and completions of a history in order, and gives them times that never go back.
 //!
-//! As in Jepsen, the order of the file counts, or that of the indices. Times decide only if the file is evidently not in order of time.
+//! As in Jepsen, indices decide. Without them times do, so that the logs of several clients can be joined, and without times the file does.
 
-use super::entry::{ATTOS_PER_NANO, Attos};
+use super::numbers::{ATTOS_PER_NANO, Attos};
 use super::{Clock, HistoryError, Operation, Place};
 use crate::base::time::{Span, Time};
 use crate::workload::{HistoryIndex, Outcome};
 
-/// Jepsen's threads read the clock before they append to the history, so its times go back a little. A step back by more than this
-/// fraction of the whole duration shows that the file was put together from several logs.
-const DISORDER_DIVISOR: Attos = 20;
 /// Minimum mean time between events, in nanoseconds. Smaller times are counters, or have another unit, and are not shown.
 const MIN_MEAN_GAP_NANOS: Attos = 1_000;
 
@@ -18,7 +15,6 @@ pub(super) struct Event {
     /// The index of the operation, in the order of the file.
     pub(super) operation: usize,
     pub(super) side: Side,
-    pub(super) index: Option<u64>,
     pub(super) time: Option<Attos>,
     pub(super) place: Place,
 }
@@ -29,21 +25,56 @@ pub(super) enum Side {
     End,
 }
 
+/// Sorts the events by their times if these go back, and may decide. Returns a sentence on what has decided in that case.
+pub(super) fn resolve_disorder(
+    events: &mut [Event],
+    operations: &[Operation],
+    is_in_order_of_indices: bool,
+) -> Option<String> {
+    let timed = || events.iter().filter(|event| event.time.is_some());
+    let (_, Event { place, .. }) = timed().zip(timed().skip(1)).find(|(a, b)| b.time < a.time)?;
+    let step_back = format!("the `time` goes back in {place}");
+    if is_in_order_of_indices {
+        return Some(format!(
+            "{step_back}, but `index` decides the order. With --rename index= the times do"
+        ));
+    }
+    Some(match find_flaw_of_times(events, operations.len()) {
+        Some(flaw) => format!("{step_back}, but the file decides the order, because {flaw}"),
+        None => {
+            sort_by_time(events, operations);
+            format!("{step_back}, so the entries are ordered by time. With --rename time= the file decides")
+        }
+    })
+}
+
+/// Says why the times cannot be those at which the events happened.
+fn find_flaw_of_times(events: &[Event], operation_count: usize) -> Option<String> {
+    let (mut starts, mut has_durations) = (vec![0; operation_count], false);
+    for Event { operation, side, time, place } in events {
+        match (*time, side) {
+            (None, _) => return Some(format!("{place} has no time")),
+            (Some(time), Side::Start) => starts[*operation] = time,
+            (Some(time), Side::End) if time < starts[*operation] => {
+                return Some(format!("the operation of {place} would end before it starts"));
+            }
+            (Some(time), Side::End) => has_durations |= time > starts[*operation],
+        }
+    }
+    let has_overlap =
+        events.windows(2).any(|pair| pair[1].side == Side::End && pair[0].operation != pair[1].operation);
+    (has_overlap && !has_durations).then(|| "each completion repeats the time of its invocation".to_owned())
+}
+
 /// Sets the positions and the times of the operations, and sorts and numbers them by their invocations. Also returns the last time.
 pub(super) fn put_in_order(
     operations: &mut [Operation],
-    mut events: Vec<Event>,
-    has_intervals: bool,
+    events: &[Event],
 ) -> Result<(Clock, Time), HistoryError> {
     let times = events.iter().filter_map(|event| event.time);
     let range =
         times.clone().min().zip(times.max()).filter(|_| events.iter().all(|event| event.time.is_some()));
     let duration = range.map(|(first, last)| last.saturating_sub(first));
-    if !has_intervals && has_distinct_indices(&events) {
-        events.sort_by_key(|event| event.index);
-    } else if duration.is_some_and(|duration| has_intervals || is_out_of_order(&events, duration)) {
-        sort_by_time(&mut events, operations);
-    }
     let shown_nanos = MIN_MEAN_GAP_NANOS * events.len() as Attos..=Span::MAX_PARSED.as_nanos().into();
     let clock = if duration.is_some_and(|duration| shown_nanos.contains(&(duration / ATTOS_PER_NANO))) {
         Clock::Recorded
@@ -58,7 +89,7 @@ pub(super) fn put_in_order(
     let is_offset = |(first, last): &(Attos, Attos)| *first < 0 || last / ATTOS_PER_NANO > *shown_nanos.end();
     let origin = range.filter(is_offset).map_or(0, |(first, _)| first);
     let (mut now, mut has_started) = (Time::ZERO, vec![false; operations.len()]);
-    for (index, event) in (0..).zip(&events) {
+    for (index, event) in (0..).zip(events) {
         let nanos = match clock {
             Clock::Recorded => event.time.map_or(0, |time| ((time - origin) / ATTOS_PER_NANO) as u64),
             Clock::Lines => Span::from_secs(event.place.line.into()).as_nanos(),
@@ -74,7 +105,7 @@ pub(super) fn put_in_order(
             Side::End => {
                 return Err(HistoryError::at(
                     event.place,
-                    "by its `index` or `time`, this operation completes before it is invoked",
+                    "by its `time`, this operation completes before it is invoked",
                 ));
             }
         }
@@ -90,25 +121,9 @@ pub(super) fn put_in_order(
     Ok((clock, now))
 }
 
-/// Returns whether each entry has an index of its own. Both events of a whole operation are one entry.
-fn has_distinct_indices(events: &[Event]) -> bool {
-    let mut indices: Vec<_> = events.iter().map(|event| (event.index, event.place)).collect();
-    indices.sort_unstable();
-    indices.dedup();
-    indices.iter().all(|(index, _)| index.is_some()) && indices.windows(2).all(|pair| pair[0].0 != pair[1].0)
-}
-
-/// Returns whether times go back far, or go back in a file that lists each operation's completion directly after its invocation.
-fn is_out_of_order(events: &[Event], duration: Attos) -> bool {
-    let steps_back = events.windows(2).filter_map(|pair| Some(pair[0].time?.saturating_sub(pair[1].time?)));
-    let has_overlap =
-        events.windows(2).any(|pair| pair[1].side == Side::End && pair[0].operation != pair[1].operation);
-    steps_back.max().is_some_and(|step| step > if has_overlap { duration / DISORDER_DIVISOR } else { 0 })
-}
-
 /// Sorts by time. Operations that touch at an instant overlap, since a coarse clock hides their order. Only one client can keep its own
 /// order at an instant: that of two clients would order an operation of one before an operation of the other.
-fn sort_by_time(events: &mut [Event], operations: &[Operation]) {
+pub(super) fn sort_by_time(events: &mut [Event], operations: &[Operation]) {
     events.sort_by_key(|event| (event.time, event.operation, event.side));
     for instant in events.chunk_by_mut(|a, b| a.time == b.time).filter(|instant| instant.len() > 1) {
         let client_of = |event: &Event| operations[event.operation].client;

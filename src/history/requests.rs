@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use super::names::READS;
 use super::{History, HistoryError, Operation, describe_json_error, quote};
 use crate::base::value::{Value, ValueList};
 use crate::node::wire::decode;
@@ -27,6 +28,10 @@ pub(super) struct Call<'a> {
     argument: Option<&'a str>,
     /// The value of the completion, or null unless the operation is ok.
     result: &'a str,
+    /// Whether the values of the history begin with a key.
+    has_pairs: bool,
+    /// Whether this operation names a key.
+    has_key: bool,
 }
 
 /// A workload whose histories can be read.
@@ -42,6 +47,11 @@ pub(super) trait Recorded: Workload {
     /// Returns whether the response to a request shows anything that could be wrong.
     fn observes(request: &Self::Request) -> bool {
         Self::is_read(request)
+    }
+
+    /// Returns whether a request gives later ones something to observe.
+    fn writes(request: &Self::Request) -> bool {
+        !Self::is_read(request)
     }
 }
 
@@ -149,9 +159,12 @@ impl<'a> Call<'a> {
         let [keyed_argument, keyed_result] =
             [argument, result].map(|json| split_pair(json.filter(|_| has_pairs)?));
         let key = keyed_argument.or(keyed_result).and_then(|(key, _)| Value::parse(key).ok());
+        let key = key.or_else(|| operation.key.clone());
         Call {
             function: &operation.function,
-            key: key.or_else(|| operation.key.clone()).unwrap_or(Value::from(0)),
+            has_pairs,
+            has_key: key.is_some(),
+            key: key.unwrap_or(Value::from(0)),
             argument: keyed_argument.map(|(_, value)| value).or(argument),
             result: keyed_result.map(|(_, value)| value).or(result).unwrap_or("null"),
         }
@@ -170,7 +183,10 @@ impl<'a> Call<'a> {
     }
 
     fn unknown_function<T>(&self, known: &str) -> Result<T, String> {
-        Err(format!("it has {known}, but not {}", quote(self.function)))
+        Err(format!(
+            "it has {known}, but not {}; --rename NAME=OURS says what a name means",
+            quote(self.function)
+        ))
     }
 
     fn read_values(&self) -> Result<ValueList, String> {
@@ -184,7 +200,7 @@ fn result_of(operation: &Operation) -> Option<&str> {
 }
 
 fn is_read(operation: &Operation) -> bool {
-    ["read", "get", "r"].contains(&&*operation.function)
+    READS.contains(&&*operation.function)
 }
 
 fn split_pair(json: &str) -> Option<(&str, &str)> {
@@ -192,12 +208,40 @@ fn split_pair(json: &str) -> Option<(&str, &str)> {
     pair.flatten().map(|(first, second)| (first.get(), second.get()))
 }
 
+/// Parses the value `[key from to]` of a cas.
+fn split_flat_cas(function: &str, argument: Option<&str>) -> Option<(Value, Value, Value)> {
+    serde_json::from_str(argument.filter(|_| function == "cas")?).ok()
+}
+
+fn is_flat_cas(operation: &Operation) -> bool {
+    split_flat_cas(&operation.function, operation.argument.as_deref()).is_some()
+}
+
+fn is_of_lock(operation: &Operation) -> bool {
+    matches!(&*operation.function, "acquire" | "release")
+}
+
+/// Says which values may name keys, although the history is judged as that of one register.
+pub(super) fn describe_possible_keys(operations: &[Operation]) -> Option<&'static str> {
+    if LinKv::has_pairs(operations) || operations.iter().any(|operation| operation.key.is_some()) {
+        return None;
+    }
+    let lock_values =
+        || operations.iter().filter(|operation| is_of_lock(operation)).map(|lock| &lock.argument);
+    if lock_values().zip(lock_values().skip(1)).any(|(a, b)| a != b) {
+        return Some("all operations count for one lock. If their values name locks, add --rename value=key");
+    }
+    are_all_pairs(operations, |_| true).then_some(
+        "the pairs count as values of one register. If they begin with a key, invoke reads with [key nil], or write the key in `key`",
+    )
+}
+
 /// Returns whether all updates and all results of reads are pairs, and the second part of each such result is as expected.
 fn are_all_pairs(operations: &[Operation], is_result: fn(&str) -> bool) -> bool {
     operations.iter().all(|operation| match is_read(operation) {
         true => result_of(operation)
             .is_none_or(|json| split_pair(json).is_some_and(|(_, value)| is_result(value))),
-        false => operation.argument.as_deref().and_then(split_pair).is_some(),
+        false => operation.argument.as_deref().and_then(split_pair).is_some() || is_flat_cas(operation),
     })
 }
 
@@ -228,8 +272,19 @@ impl Recorded for LinKv {
                 key != "null" && split_pair(key).is_none() && split_pair(value).is_some()
             })
         };
+        // Without keys, a lock is invoked with nil or with its owner.
+        let names_lock = |operation: &Operation| {
+            is_of_lock(operation)
+                && operation
+                    .argument
+                    .as_deref()
+                    .and_then(split_pair)
+                    .is_some_and(|(_, value)| value == "null")
+        };
+        let shows_key =
+            |operation| is_keyed_cas(operation) || is_flat_cas(operation) || names_lock(operation);
         operations.iter().any(names_key_of_read)
-            || (operations.iter().any(is_keyed_cas) && are_all_pairs(operations, |_| true))
+            || (operations.iter().any(shows_key) && are_all_pairs(operations, |_| true))
     }
 
     fn translate(call: &Call<'_>) -> Result<(lin_kv::Request, lin_kv::Response), String> {
@@ -237,6 +292,14 @@ impl Recorded for LinKv {
         let key = call.key.clone();
         if call.argument.is_some_and(is_transaction) {
             return Err("its value is a transaction".to_owned());
+        }
+        if call.has_pairs && !call.has_key {
+            if let Some((key, from, to)) = split_flat_cas(call.function, call.argument) {
+                return Ok((Request::Cas { key, from, to }, Response::CasOk));
+            }
+            if !READS.contains(&call.function) {
+                return Err("its value has no key, although others are [key value]".to_owned());
+            }
         }
         Ok(match call.function {
             "read" | "get" | "r" => {
@@ -246,7 +309,11 @@ impl Recorded for LinKv {
                 (Request::Write { key, value: call.parse_argument("a value")? }, Response::WriteOk)
             }
             "cas" => {
-                let (from, to) = call.parse_argument("[from, to]")?;
+                let (from, to) = call.parse_argument(if call.has_pairs {
+                    "[key [from to]] or [key from to]"
+                } else {
+                    "[from, to]"
+                })?;
                 (Request::Cas { key, from, to }, Response::CasOk)
             }
             // A lock is a register that is null while the lock is free.
@@ -281,6 +348,10 @@ impl<S: Store> Recorded for Txn<S> {
 
     fn observes(txn::Request::Txn { txn }: &txn::Request<S>) -> bool {
         txn.iter().any(|step| matches!(step, Step::Read { .. }))
+    }
+
+    fn writes(txn::Request::Txn { txn }: &txn::Request<S>) -> bool {
+        txn.iter().any(|step| !matches!(step, Step::Read { .. }))
     }
 }
 

@@ -1,11 +1,15 @@
-//! Finds the entries of a text in EDN or JSON: in one vector, or one after the other. It holds only one entry in memory at a time.
+//! Finds the entries of a text in EDN or JSON: in one vector, which may be in a map, or one after the other. It holds only one entry in
+//! memory at a time.
+
+use std::ops::Range;
 
 use serde_json::value::RawValue;
 
 use super::edn::EdnReader;
-use super::entry::Entry;
+use super::entry::{Entry, Members, to_name};
+use super::names::{Field, KeyMeaning, Names};
 use super::pairing::Pairing;
-use super::{HistoryError, Place, describe_json_error, quote};
+use super::{HistoryError, Place, describe_json_error, quote, quote_keys};
 
 /// Where the entries of a text begin.
 #[derive(Clone, Copy)]
@@ -47,63 +51,182 @@ fn begins_with_map(text: &str) -> bool {
     untagged.unwrap_or(text).starts_with('{')
 }
 
-/// Passes all entries to `pairing`.
-pub(super) fn read(text: &str, start: Start, pairing: &mut Pairing) -> Result<(), HistoryError> {
-    if let Some(title) = start.title {
-        pairing.skip_line(title);
+/// Pairs all entries: in the order of their indices if each has its own, or else in that of the file.
+pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing, HistoryError> {
+    let (range, outer_keys) = find_entries(text, start.offset, names)?;
+    let mut parser = EntryParser { text: &text[..range.end], names, json: String::new(), notation: None };
+    let (mut pairing, mut first_error) = (Pairing::default(), None);
+    // The index, the offset and the place of each entry, as long as all operations have an index.
+    let mut indexed: Option<Vec<(Option<u64>, usize, Place)>> = Some(Vec::new());
+    let mut has_index = false;
+    let cut_line = parser.for_each(range.start, |offset, place, entry| {
+        let index = entry.index().filter(|_| !entry.is_of_nemesis());
+        has_index |= index.is_some();
+        indexed.take_if(|_| index.is_none() && !entry.is_of_nemesis());
+        if let Some(indexed) = &mut indexed {
+            indexed.push((index, offset, place));
+        }
+        if first_error.is_none() {
+            first_error = pairing.add(place, entry).err();
+        }
+        // The error may vanish when the entries are sorted.
+        first_error.take_if(|_| indexed.is_none()).map_or(Ok(()), Err)
+    })?;
+    let mut indexed = indexed.unwrap_or_default();
+    let is_sorted = indexed.iter().filter_map(|(index, ..)| *index).is_sorted();
+    indexed.sort_unstable();
+    let is_distinct = indexed.windows(2).all(|pair| pair[0].0.is_none() || pair[0].0 != pair[1].0);
+    if is_distinct && !is_sorted {
+        pairing = Pairing::default();
+        for (_, offset, place) in &indexed {
+            let (entry, _) = parser.parse(*offset).map_err(|cause| HistoryError::at(*place, cause))?;
+            pairing.add(*place, &entry)?;
+        }
+    } else if let Some(error) = first_error {
+        return Err(error);
     }
-    let (mut reader, mut places) = (EdnReader::new(text, start.offset), Places::new(text));
-    let (mut json, mut notation) = (String::new(), None);
-    // The bracket that closes the vector around the entries.
-    let mut vector: Option<u8> = None;
-    loop {
-        let before = reader.offset;
-        let next = reader.peek().map_err(|error| HistoryError::at(places.next(before), error.to_string()))?;
-        let offset = reader.offset;
-        match (next, vector) {
-            (None, None) => return Ok(()),
-            (None, Some(close)) => {
-                let end = text.trim_end().len();
-                let text = format!(
-                    "the file ends before the `{}` that closes the history; it is cut off",
-                    char::from(close)
-                );
-                return Err(HistoryError::at(Place::at_line(places.line_at(end)), text));
-            }
-            (Some(open @ (b'[' | b'(')), None) => {
-                vector = Some(if open == b'[' { b']' } else { b')' });
-                reader.offset += 1;
-            }
-            (Some(byte), Some(close)) if byte == close => {
-                vector = None;
-                reader.offset += 1;
-            }
-            (Some(byte), _) => {
-                let place = places.next(offset);
-                let damaged = |cause: &str| {
-                    let line = text[offset..].lines().next().unwrap_or_default();
-                    HistoryError::at(
-                        place,
-                        format!("this entry is damaged: {cause}. It begins with {}", quote(line)),
-                    )
-                };
-                if byte != b'{' && byte != b'#' {
-                    return Err(damaged("a `{` is missing"));
+    pairing.is_in_order_of_indices = is_distinct && !indexed.is_empty();
+    let unused_index = (has_index && !pairing.is_in_order_of_indices).then_some("index");
+    pairing.ignore_keys(outer_keys.iter().map(String::as_str).chain(unused_index));
+    start.title.into_iter().for_each(|title| pairing.skip_line(title));
+    cut_line.into_iter().for_each(|line| pairing.skip_cut_line(line));
+    Ok(pairing)
+}
+
+/// Returns where the entries are. If the text is one map with a list of them, also returns its other keys.
+fn find_entries(
+    text: &str,
+    offset: usize,
+    names: Names<'_>,
+) -> Result<(Range<usize>, Vec<String>), HistoryError> {
+    let mut members = split_single_map(text, offset).unwrap_or_default();
+    members.retain(|(key, _)| names.look_up_key(key) != KeyMeaning::Dropped);
+    let is_process =
+        |key: &str| matches!(names.look_up_key(key), KeyMeaning::Known { field: Field::Process, .. });
+    let is_entry = members.iter().any(|(key, _)| is_process(key));
+    let (lists, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|(_, value)| {
+        text[value.clone()].strip_prefix(['[', '(']).is_some_and(|inner| begins_with_map(inner.trim_start()))
+    });
+    match &lists[..] {
+        _ if is_entry || lists.is_empty() => Ok((offset..text.len(), Vec::new())),
+        [(_, list)] => Ok((list.clone(), others.into_iter().map(|(key, _)| key).collect())),
+        _ => Err(HistoryError::new(format!(
+            "each of {} may have the operations. Join the lists, or ignore the others with --rename KEY=",
+            quote_keys(lists.iter().map(|(key, _)| key.as_str()))
+        ))),
+    }
+}
+
+/// Returns the keys of the map at `offset`, and where their values are. Returns `None` unless the text ends after that map.
+fn split_single_map(text: &str, offset: usize) -> Option<Vec<(String, Range<usize>)>> {
+    let map = Some(&text[offset..]).filter(|map| map.starts_with('{'))?;
+    if detect_notation(map) == Notation::Json {
+        let Members(members) = serde_json::from_str(map).ok()?;
+        let locate = |value: &str| {
+            let start = value.as_ptr().addr() - text.as_ptr().addr();
+            start..start + value.len()
+        };
+        return Some(
+            members.iter().map(|(key, value)| (to_name(key.get()).into(), locate(value.get()))).collect(),
+        );
+    }
+    let (mut reader, mut members) = (EdnReader::new(text, offset + 1), Vec::new());
+    while reader.peek().ok()?? != b'}' {
+        let mut key = String::new();
+        reader.convert(&mut key).and_then(|()| reader.peek()).ok()?;
+        let start = reader.offset;
+        reader.convert(&mut String::new()).ok()?;
+        members.push((to_name(&key).into(), start..reader.offset));
+    }
+    reader.offset += 1;
+    reader.peek().ok()?.is_none().then_some(members)
+}
+
+struct EntryParser<'a> {
+    text: &'a str,
+    names: Names<'a>,
+    /// The last entry, if it was converted from EDN.
+    json: String,
+    /// The notation of the first entry.
+    notation: Option<Notation>,
+}
+
+impl EntryParser<'_> {
+    /// Passes each entry from `start` on to `visit`, with its offset. Returns the place of the last line if it is cut off.
+    fn for_each(
+        &mut self,
+        start: usize,
+        mut visit: impl FnMut(usize, Place, &Entry<'_>) -> Result<(), HistoryError>,
+    ) -> Result<Option<Place>, HistoryError> {
+        let text = self.text;
+        let (mut reader, mut places) = (EdnReader::new(text, start), Places::new(text));
+        // The bracket that closes the vector around the entries.
+        let mut vector: Option<u8> = None;
+        loop {
+            let before = reader.offset;
+            let next =
+                reader.peek().map_err(|error| HistoryError::at(places.next(before), error.to_string()))?;
+            let offset = reader.offset;
+            match (next, vector) {
+                (None, None) => return Ok(None),
+                (None, Some(close)) => {
+                    let end = text.trim_end().len();
+                    let text = format!(
+                        "the file ends before the `{}` that closes the history; it is cut off",
+                        char::from(close)
+                    );
+                    return Err(HistoryError::at(Place::at_line(places.line_at(end)), text));
                 }
-                let entry = match *notation.get_or_insert_with(|| detect_notation(&text[offset..])) {
-                    Notation::Json => {
-                        take_json(&text[offset..]).inspect(|entry| reader.offset += entry.len())
+                (Some(open @ (b'[' | b'(')), None) => {
+                    vector = Some(if open == b'[' { b']' } else { b')' });
+                    reader.offset += 1;
+                }
+                (Some(byte), Some(close)) if byte == close => {
+                    vector = None;
+                    reader.offset += 1;
+                }
+                (Some(_), _) => {
+                    let place = places.next(offset);
+                    let has_own_line = offset > start && vector.is_none() && place.entry == 1;
+                    match self.parse(offset) {
+                        Ok((entry, end)) => {
+                            visit(offset, place, &entry)?;
+                            reader.offset = end;
+                        }
+                        Err(_) if has_own_line && is_cut_line(&text[offset..]) => return Ok(Some(place)),
+                        Err(cause) => {
+                            let line = quote(text[offset..].lines().next().unwrap_or_default());
+                            let text = format!("this entry is damaged: {cause}. It begins with {line}");
+                            return Err(HistoryError::at(place, text));
+                        }
                     }
-                    Notation::Edn => {
-                        json.clear();
-                        reader.convert(&mut json).map(|()| json.as_str()).map_err(|error| error.to_string())
-                    }
-                };
-                let entry = serde_json::from_str::<Entry<'_>>(entry.map_err(|cause| damaged(&cause))?);
-                pairing.add(place, &entry.map_err(|error| damaged(&describe_json_error(&error)))?)?;
+                }
             }
         }
     }
+
+    /// Returns the entry at an offset, and the offset of its end.
+    fn parse(&mut self, offset: usize) -> Result<(Entry<'_>, usize), String> {
+        let rest = &self.text[offset..];
+        if !rest.starts_with(['{', '#']) {
+            return Err("a `{` is missing".to_owned());
+        }
+        let (json, end) = match *self.notation.get_or_insert_with(|| detect_notation(rest)) {
+            Notation::Json => take_json(rest).map(|json| (json, offset + json.len()))?,
+            Notation::Edn => {
+                let mut reader = EdnReader::new(self.text, offset);
+                self.json.clear();
+                reader.convert(&mut self.json).map_err(|error| error.to_string())?;
+                (self.json.as_str(), reader.offset)
+            }
+        };
+        Ok((Entry::parse(json, self.names)?, end))
+    }
+}
+
+/// Returns whether the rest of a file is one line with a map that is not closed, as a program leaves it that is killed while it writes.
+fn is_cut_line(rest: &str) -> bool {
+    !rest.trim_end().contains('\n') && rest.matches('{').count() > rest.matches('}').count()
 }
 
 /// Returns JSON if the first key of the map is a string with a colon after it.

@@ -78,9 +78,12 @@ pub(super) fn read(text: &str) -> Result<History<'_>, HistoryError> {
         members: reader.header.members(),
         ended: now,
         clock: Clock::Recorded,
-        naming: Naming { has_nodes: true, clients: Vec::new() },
+        naming: Naming { has_nodes: true, nodes: IndexMap::default(), clients: Vec::new() },
         nemesis: Vec::new(),
         warnings: Vec::from_iter(reader.cut_off.map(|line| format!("the trace is cut off in line {line}"))),
+        order_note: None,
+        is_in_order: true,
+        ignored_keys: None,
         trace: Some(Trace { text, verdict, wipes }),
     })
 }

@@ -18,7 +18,7 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
         return None;
     }
     if maelstrom == Verdict::Pass {
-        return Some(missing_rule(scenario, summary).to_owned());
+        return Some(missing_rule(&scenario.workload.name, summary).to_owned());
     }
     let mut reasons = Vec::new();
     if summary.stats.verdict() == maelstrom {
@@ -49,7 +49,7 @@ fn checker_reason(scenario: &Scenario, maelstrom: Verdict) -> &'static str {
 }
 
 /// Returns what Maelstrom does not check, for a run that it passes and the strict verdict does not.
-fn missing_rule(scenario: &Scenario, summary: &Summary) -> &'static str {
+pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {
     use ProblemKind::{
         Behind, Disagree, ImpossibleRead, Invariant, Invented, InventedCommit, NeverArrived, NeverShown,
         NoOrder, NonmonotonicPoll, PollSkip, RejectedButAdded, ShownTwice, Silent, Unacceptable, Vanished,
@@ -58,7 +58,7 @@ fn missing_rule(scenario: &Scenario, summary: &Summary) -> &'static str {
     let Some(problem) = summary.problems.first() else {
         return "it also passes a run in which nothing was acknowledged";
     };
-    match (scenario.workload.name.as_str(), ProblemKind::of(problem)) {
+    match (workload, ProblemKind::of(problem)) {
         (_, Some(Silent)) => "it does not require every node to answer in the end",
         (_, Some(WrongAnswer)) => "it takes a response of the wrong type for an unknown outcome",
         (_, Some(Invariant)) => "it does not check the invariants of nodes",

@@ -4,6 +4,8 @@ use std::io::Read as _;
 
 use crate::program::{CommandOutput, Workspace};
 
+mod own_files;
+
 const PASS: i32 = 0;
 const FAIL: i32 = 1;
 const UNKNOWN: i32 = 2;

@@ -2,22 +2,34 @@
 
 use rumormill_core::internal::ProblemKind;
 
+use super::Judgement;
 use super::final_reads::{settle, without_verdict};
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
-use crate::history::History;
+use crate::history::requests::Recorded;
+use crate::history::{History, HistoryError};
 use crate::node::Interface;
 use crate::run::Summary;
 use crate::workload::counter::{Event, Figures, PnCounter, Request, Response};
 use crate::workload::load::Load;
 use crate::workload::{
-    Citation, Entry, Figure, HistoryIndex, Judged, Operation, Outcome, Problem, RunContext, Verdict, Workload,
+    Citation, Entry, Figure, HistoryIndex, Judged, Operation, Outcome, Phase, Problem, RunContext, Verdict,
+    Workload,
 };
 
 type CounterEntry = Entry<Request, Response>;
 
-pub(super) fn judge(history: &History<'_>, mut entries: Vec<CounterEntry>) -> Summary {
+pub(super) fn judge<W>(history: &History<'_>) -> Result<Judgement, HistoryError>
+where
+    W: Recorded<Request = Request, Response = Response>,
+{
+    let has_final_reads = history.operations.iter().any(|operation| operation.phase == Phase::Final);
+    history
+        .judge_each_key::<W>(&|entries| judge_key(history, entries), has_final_reads.then_some("Maelstrom"))
+}
+
+fn judge_key(history: &History<'_>, mut entries: Vec<CounterEntry>) -> Summary {
     let load = Load::default();
     if !history.marks_final_reads(&entries) {
         return history.summarize::<FreshCounter>(&load, &entries, &history.members);

@@ -10,15 +10,18 @@ use crate::base::value::Value;
 use crate::history::pairing::to_members;
 use crate::history::requests::{Recorded, Translation, translate};
 use crate::history::{History, HistoryError};
+use crate::report::difference::missing_rule;
 use crate::run::Summary;
 use crate::workload::{Entry, EntryOf, Outcome, Phase, Problem, Reason, Verdict, Workload};
 
-/// The judge of one key. It may change the entries, but not their positions.
-type KeyJudge<W> = fn(&History<'_>, Vec<EntryOf<W>>) -> Summary;
-
 impl History<'_> {
-    /// Judges each key, and returns the result of the first that fails, or else of the first that passes.
-    pub(super) fn judge_each_key<W: Recorded>(&self, judge: KeyJudge<W>) -> Result<Judgement, HistoryError> {
+    /// Judges each key, and returns the result of the first that fails, or else of the first that passes. `judge` may change the entries of
+    /// its key, but not their positions. `checker` is Jepsen's judge of such a history, if `Summary::maelstrom` is its verdict.
+    pub(super) fn judge_each_key<W: Recorded>(
+        &self,
+        judge: &dyn Fn(Vec<EntryOf<W>>) -> Summary,
+        checker: Option<&str>,
+    ) -> Result<Judgement, HistoryError> {
         let mut by_key: IndexMap<Value, Translation<W>> = IndexMap::default();
         for (entry, number, key) in translate::<W>(self)?.into_rows() {
             by_key.entry(key.clone()).or_default().push(entry, number, key);
@@ -29,7 +32,7 @@ impl History<'_> {
         };
         let mut chosen: Option<(Summary, Translation<W>)> = None;
         for (key, operations) in by_key {
-            let mut summary = judge(self, operations.entries.clone());
+            let mut summary = judge(operations.entries.clone());
             verdicts.push(summary.verdict);
             if chosen.as_ref().is_none_or(|(other, _)| rank(summary.verdict) > rank(other.verdict)) {
                 if key_count > 1 {
@@ -38,8 +41,7 @@ impl History<'_> {
                 chosen = Some((summary, operations));
             }
         }
-        let (mut summary, operations) =
-            chosen.unwrap_or_else(|| (judge(self, Vec::new()), Translation::default()));
+        let (mut summary, operations) = chosen.unwrap_or_else(|| (judge(Vec::new()), Translation::default()));
         let count = |verdict| verdicts.iter().filter(|other| **other == verdict).count() as u64;
         if let (Verdict::Pass, unknown @ 1..) = (summary.verdict, count(Verdict::Unknown)) {
             summary.warnings.push(format!(
@@ -50,6 +52,17 @@ impl History<'_> {
         let mut judgement = self.conclude(summary, operations);
         if let failed @ 2.. = count(Verdict::Fail) {
             judgement.notes.push(format!("{failed} of {key_count} keys fail; this is the first"));
+        }
+        if let Some(checker) = checker.filter(|_| judgement.summary.verdict == Verdict::Fail) {
+            let subject = if key_count > 1 { "this key" } else { "this history" };
+            judgement.notes.extend(match judgement.summary.maelstrom {
+                Verdict::Pass => Some(format!(
+                    "{checker} would pass {subject}, because {}",
+                    missing_rule(W::NAME, &judgement.summary)
+                )),
+                Verdict::Unknown => Some(format!("{checker} would give {subject} no verdict")),
+                Verdict::Fail => None,
+            });
         }
         Ok(judgement)
     }

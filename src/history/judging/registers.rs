@@ -7,7 +7,7 @@ use crate::base::hash::IndexSet;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::history::History;
-use crate::history::requests::Translation;
+use crate::history::requests::{Translation, describe_possible_keys};
 use crate::workload::evidence::Proof;
 use crate::workload::lin_kv::{LinKv, Request, Response};
 use crate::workload::{Entry, HistoryIndex, Outcome, Verdict};
@@ -34,6 +34,7 @@ pub(super) fn judge(
             .notes
             .push("keys begin as null. If yours began with a value, add --initial VALUE".to_owned());
     }
+    judgement.notes.extend(describe_possible_keys(&history.operations).map(str::to_owned));
     if summary.maelstrom == Verdict::Pass {
         judgement
             .notes

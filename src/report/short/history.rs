@@ -10,6 +10,7 @@ use super::failure::{
 use super::figures::describe_answers;
 use super::pass::warning_rows;
 use crate::base::hash::IndexSet;
+use crate::base::id::NodeId;
 use crate::base::text::{format_count, truncate_chars};
 use crate::history::{Clock, Counts, History, Judgement, Place, WorkloadKind};
 use crate::report::json::{ProblemEvidence, problem_evidence};
@@ -21,7 +22,7 @@ use crate::workload::evidence::CitedOperation;
 
 /// Maximum number of operations whose places and clients are named.
 const MAX_NAMED_OPERATIONS: usize = 8;
-/// Maximum length of the name of a client, in characters.
+/// Maximum length of the name of a client or a node, in characters.
 const MAX_NAME_CHARS: usize = 40;
 /// Maximum number of problems that `--verbose` lists.
 const MAX_LISTED_PROBLEMS: usize = 20;
@@ -121,7 +122,7 @@ impl HistoryReport<'_> {
             verdict: summary.verdict,
             sentence: self.sentence(),
             warnings: self.warnings(),
-            notes: self.judgement.notes.iter().cloned().chain(self.describe_names()).collect(),
+            notes: self.notes().chain(self.describe_names()).collect(),
             problems: summary.problems.iter().map(|problem| problem.text.as_str()).collect(),
             evidence: problem_evidence(summary),
             lines: cited.into_iter().map(to_lines).collect(),
@@ -152,7 +153,7 @@ impl HistoryReport<'_> {
             stories: Vec::new(),
             unmet: Vec::new(),
             warnings: self.warnings(),
-            notes: self.judgement.notes.iter().cloned().chain(self.describe_names()).chain(excerpt).collect(),
+            notes: self.notes().chain(self.describe_names()).chain(excerpt).collect(),
             text: screen.finish(),
             figures: Vec::new(),
             digest: String::new(),
@@ -178,6 +179,10 @@ impl HistoryReport<'_> {
 
     fn warnings(&self) -> Vec<String> {
         [&self.judgement.summary.warnings[..], &self.history.warnings].concat()
+    }
+
+    fn notes(&self) -> impl Iterator<Item = String> {
+        self.judgement.notes.iter().chain(&self.history.order_note).cloned()
     }
 
     fn draw_diagram(&self, terminal: Terminal, lines: usize) -> String {
@@ -211,7 +216,7 @@ impl HistoryReport<'_> {
         }
         rows.extend(self.nemesis_row());
         let names = self.describe_names().filter(|_| summary.evidence().is_some());
-        rows.extend(self.judgement.notes.iter().chain(&names).map(|note| Row::text("note", note)));
+        rows.extend(self.notes().chain(names).map(|note| Row::text("note", &note)));
         rows
     }
 
@@ -250,10 +255,11 @@ impl HistoryReport<'_> {
             .then(|| Row::text("in the file", &join_facts(places.iter().map(|(_, text)| text))))
     }
 
-    /// Counts the entries of the nemesis. For a failure, names the last one before it.
+    /// Counts the entries of the nemesis. For a failure, names the last one before it, if the file is in order.
     fn nemesis_row(&self) -> Option<Row> {
         let nemesis = &self.history.nemesis;
-        let text = match self.cited().into_iter().filter_map(|cited| self.place_of(cited)).max() {
+        let failure = self.cited().into_iter().filter_map(|cited| self.place_of(cited)).max();
+        let text = match failure.filter(|_| self.history.is_in_order) {
             Some(failure) => {
                 let last = nemesis.iter().rfind(|entry| entry.place < failure)?;
                 format!("its last entry before that is {}: {}", last.place, last.text)
@@ -288,6 +294,10 @@ impl HistoryReport<'_> {
             } else if name.is_some() {
                 clauses.push(format!("c{client} is process {process}"));
             }
+        }
+        let nodes: IndexSet<NodeId> = self.cited().iter().map(|cited| cited.node).collect();
+        for (node, name) in nodes.iter().filter_map(|node| naming.nodes.get_key_value(node)) {
+            clauses.push(format!("{node} is {}", truncate_chars(name, MAX_NAME_CHARS)));
         }
         match clock {
             Clock::Recorded => {}
