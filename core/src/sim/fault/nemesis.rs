@@ -335,7 +335,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
         NemesisKind::Disk => {
-            let (nodes, fails) = (pick_up_to(stream, third), stream.below(4) == 0);
+            let (nodes, fails) = (pick_up_to(stream, third), stream.below(2) == 0);
             let sync = (!fails).then_some(Latency::Exponential { mean: Span::from_millis(200) });
             FaultKind::Disk(DiskFault { nodes, sync, fails })
         }
