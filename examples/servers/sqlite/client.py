@@ -6,7 +6,8 @@ import sqlite3
 import sys
 
 database = sqlite3.connect(os.environ["RUMORMILL_DATA"] + "/set.db", isolation_level=None)
-for pragma in sys.argv[1:]:
+# With the default, FULL, a power loss can undo the removal of the journal, and so the last commit.
+for pragma in ["synchronous=EXTRA", *sys.argv[1:]]:
     database.execute("PRAGMA " + pragma)
 database.execute("CREATE TABLE IF NOT EXISTS elements (element INTEGER PRIMARY KEY)")
 for line in sys.stdin:

@@ -55,8 +55,8 @@ fn a_fix_that_answers_after_the_saved_crash_gets_more_time() {
             "\"$RUMORMILL\" {command} lost.json --client 'python3 client.py' -- synchronous={setting}"
         ))
     };
-    assert_eq!((run("regress", "OFF").code, run("run", "FULL").code), (1, 2));
-    let fixed = run("regress", "FULL");
+    assert_eq!((run("regress", "OFF").code, run("run", "EXTRA").code), (1, 2));
+    let fixed = run("regress", "EXTRA");
     assert!(fixed.code == 0 && fixed.in_one_line().contains("more before each fault"), "{fixed:?}");
 }
 

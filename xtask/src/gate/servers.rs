@@ -19,7 +19,7 @@ pub(super) fn test_examples() -> Outcome {
         || {
             Ok::<_, String>(
                 test(SQLITE, "--seeds 0..4", 0)?
-                    + &test(SQLITE, "--seeds 0..20 --fail-fast -- synchronous=OFF", 1)?,
+                    + &test(SQLITE, "--seeds 0..20 --fail-fast -- synchronous=FULL", 1)?,
             )
         },
     );

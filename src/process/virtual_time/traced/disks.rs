@@ -29,13 +29,18 @@ mod paths;
 mod power_loss;
 mod real_folder;
 mod resolver;
+mod survival;
+mod syncs;
+mod write_back;
 
-pub(super) use content::{SizeChange, WHOLE_FILE};
+pub(super) use content::WHOLE_FILE;
 pub(in crate::process::virtual_time) use copies::KeptDisks;
 pub(super) use disk::{Disk, Inode};
-pub(super) use journal::{NameChange, SyncTarget};
+pub(super) use journal::NameChange;
 pub(super) use lower_layer::with_rights;
 pub(super) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
+pub(super) use syncs::SyncTarget;
+pub(super) use write_back::SizeChange;
 
 /// Maximum number of crashes whose losses a report lists.
 const MAX_LISTED_CRASHES: usize = 5;
@@ -93,14 +98,14 @@ impl Disks {
 
     /// Returns how many syncs the processes of a node have begun since the last call. The simulator must be told of each.
     pub(in crate::process::virtual_time) fn take_new_syncs(&self, node: NodeId) -> usize {
-        self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).journal.new_syncs))
+        self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).syncs.new_count))
     }
 
     /// Completes the syncs that a node has begun, and that no simulator will end.
     pub(in crate::process::virtual_time) fn end_syncs_of(&self, node: NodeId) {
         if let Some(disk) = self.find(node) {
             let disk = &mut *lock(&disk);
-            while disk.journal.has_pending_sync() {
+            while !disk.syncs.pending.is_empty() {
                 disk.end_sync(SyncOutcome::Durable);
             }
         }
@@ -108,7 +113,7 @@ impl Disks {
 
     /// Returns whether a sync of this node has failed since its last start.
     pub(in crate::process::virtual_time) fn has_failed(&self, node: NodeId) -> bool {
-        self.find(node).is_some_and(|disk| !lock(&disk).journal.failed_syncs.is_empty())
+        self.find(node).is_some_and(|disk| !lock(&disk).syncs.failed.is_empty())
     }
 
     /// Returns the first error of the real file system.
@@ -157,9 +162,9 @@ impl ProgramDisks for Disks {
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
-        disk.journal.abandon_syncs();
+        disk.abandon_syncs();
         let losses = match loss {
-            DataLoss::Nothing => return None,
+            DataLoss::Nothing => disk.close_all().map(|()| None),
             DataLoss::WholeDisk => {
                 let disks = &mut *lock(&self.0);
                 disks.by_node.swap_remove(&node);

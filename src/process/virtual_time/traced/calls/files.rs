@@ -125,6 +125,7 @@ pub(in super::super) fn list_file_traps() -> Vec<(i64, Condition)> {
         libc::SYS_mmap,
         Condition::HasBits(3, libc::MAP_SHARED | libc::MAP_ANONYMOUS, libc::MAP_SHARED),
     ));
+    traps.push((libc::SYS_fcntl, Condition::Equals(1, libc::F_SETFL)));
     traps.push((libc::SYS_mprotect, Condition::HasBits(2, libc::PROT_WRITE, libc::PROT_WRITE)));
     traps
 }

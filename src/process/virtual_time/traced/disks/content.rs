@@ -1,71 +1,69 @@
-//! The content of one file: what of it is durable, and which pages of the real file may differ from that.
+//! The content of one file on its way to the disk: dirty pages, writes in flight, the blocks and the size in the journal, and what is durable.
 //!
 //! The plain version would read the whole file at each sync. With the dirty pages known, a sync costs only as much as was written. The
-//! exception is a file with a writable memory map, whose changes cannot be seen: it is compared with its durable content.
+//! exception is a file with a writable memory map, whose changes cannot be seen: it is compared with what was last written.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
-
-use rumormill_core::internal::DiskModel;
 
 use super::extents::Extents;
-use super::image::{Image, PAGE, Page, ZEROS, read_padded, to_pages, visit_pages};
-use crate::base::rng::Stream;
+use super::image::{Image, PAGE, SharedPage, ZEROS, read_page, share, to_pages, to_whole_pages, visit_pages};
 
 pub(in super::super) const WHOLE_FILE: Range<u64> = 0..u64::MAX;
 
-/// Number of bytes that the strict model writes atomically.
-const SECTOR: usize = 512;
+/// Maximum number of versions that are kept of a page that is not durable.
+const MAX_VERSIONS: usize = 4;
 
 #[derive(Debug, Default)]
 pub(super) struct Content {
-    durable: Image,
-    /// The step of the disk at which `durable` was read. It includes all earlier changes of size.
-    durable_step: u64,
-    /// The numbers of the pages that may differ from `durable`, each with the step of its last change.
-    dirty: BTreeMap<u64, u64>,
+    /// It has a page for each block that has been written.
+    pub(super) durable: Image,
+    /// The size that the next commit makes durable. Appended data counts only when it has a block.
+    size: u64,
+    /// The pages that have a block with data. A change of such a page is written in place, and needs no commit.
+    written: Extents,
+    /// The pages that have a block from fallocate(2). It reads as zeros until a commit records its first write.
+    preallocated: Extents,
+    /// The pages that take up space, also those whose allocation is delayed.
     pub(super) extents: Extents,
+    /// The pages that have changed since their last write, each with the step of its last change.
+    dirty: BTreeMap<u64, u64>,
+    /// Writes that have begun, and for which nothing has waited.
+    pub(super) in_flight: BTreeMap<u64, Version>,
+    /// What the kernel may have written to each page since its durable version, oldest first.
+    pub(super) versions: BTreeMap<u64, Vec<Version>>,
     pub(super) has_unseen_writes: bool,
+    /// The step of the last change of the inode that fsync(2) must commit, and that fdatasync(2) must.
+    pub(super) inode_step: u64,
+    pub(super) layout_step: u64,
+    /// The wall clock at which the time of modification last advanced, in nanoseconds.
+    pub(super) stamped_at: u64,
 }
 
-/// The dirty pages of a file, or of a part of it, as they were at one step.
-#[derive(Debug)]
-pub(super) struct Snapshot {
-    pages: Vec<u64>,
-    image: Image,
-    is_whole: bool,
-    step: u64,
+/// A page as it was after the change at `step`.
+#[derive(Clone, Debug)]
+pub(super) struct Version {
+    pub(super) step: u64,
+    pub(super) bytes: SharedPage,
+    /// The offset in the file at which the data of this page ends.
+    pub(super) end: u64,
 }
 
-/// A call that sets the size of a file.
-#[derive(Clone, Copy, Debug)]
-pub(in super::super) struct SizeChange {
-    pub(in super::super) from: u64,
-    pub(in super::super) to: u64,
+/// An atomic change of a durable file. Its parts apply in this order.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Update {
+    /// The bytes whose whole pages lose their blocks. If there is no upper bound, the file is cut off at the first.
+    pub(super) freed: Range<u64>,
+    pub(super) pages: BTreeMap<u64, Version>,
+    pub(super) min_size: u64,
 }
 
-impl SizeChange {
-    /// Applies the change to an earlier image of the file, which may lack appended data.
-    fn apply_to(self, image: &mut Image) {
-        image.resize(if self.to > self.from { self.to.max(image.size) } else { self.to.min(image.size) });
-    }
-}
-
-/// Which unsynced writes of a file survive a power loss.
-pub(super) enum Survival<'a> {
-    None,
-    Some(DiskModel, &'a mut Stream),
-    All,
-}
-
-impl Snapshot {
-    pub(super) fn resize(&mut self, change: SizeChange, step: u64) {
-        if self.step < step {
-            change.apply_to(&mut self.image);
-        }
+impl Update {
+    /// Returns the pages of which no earlier version outlives this update.
+    fn outdated_pages(&self) -> Range<u64> {
+        if self.freed.end == u64::MAX { to_pages(&self.freed) } else { to_whole_pages(&self.freed) }
     }
 }
 
@@ -76,145 +74,173 @@ impl Content {
         content.durable.size = file.metadata()?.len();
         visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
             if *page != ZEROS {
-                content.durable.set_page(number, page);
-                content.extents.add(&(number..number + 1));
+                content.durable.set_page(number, share(page));
             }
             Ok(())
         })?;
+        content.restart();
         Ok(content)
     }
 
-    pub(super) fn may_have_changed(&self) -> bool {
-        self.has_unseen_writes || !self.dirty.is_empty()
+    /// Forgets all that is not durable.
+    pub(super) fn restart(&mut self) {
+        let (size, durable) = (self.durable.size, std::mem::take(&mut self.durable));
+        let [extents, preallocated] = [&mut self.extents, &mut self.preallocated].map(|pages| {
+            pages.remove(&(size.div_ceil(PAGE)..u64::MAX));
+            std::mem::take(pages)
+        });
+        *self = Content { size, extents, preallocated, ..Content::default() };
+        for number in durable.list_pages() {
+            self.written.add(&(number..number + 1));
+            self.extents.add(&(number..number + 1));
+        }
+        self.durable = durable;
     }
 
-    pub(super) fn write(&mut self, bytes: &Range<u64>, step: u64) {
+    pub(super) fn may_have_changed(&self) -> bool {
+        self.has_unseen_writes || !self.dirty.is_empty() || !self.versions.is_empty()
+    }
+
+    /// Returns whether a dirty page has no block yet.
+    pub(super) fn has_delayed_pages(&self) -> bool {
+        self.dirty
+            .keys()
+            .any(|number| !self.written.contains(*number) && !self.preallocated.contains(*number))
+    }
+
+    /// Returns whether a page with these bytes has been dirty since before this step.
+    pub(super) fn is_dirty_since(&self, bytes: &Range<u64>, step: u64) -> bool {
+        self.dirty.range(to_pages(bytes)).any(|(_, changed_at)| *changed_at < step)
+    }
+
+    pub(super) fn mark_dirty(&mut self, bytes: &Range<u64>, step: u64) {
         self.dirty.extend(to_pages(bytes).map(|number| (number, step)));
         self.extents.add(&to_pages(bytes));
     }
 
-    /// Records that these bytes have become a hole, or have been cut off.
-    pub(super) fn clear(&mut self, bytes: &Range<u64>, step: u64) {
-        for (_, changed_at) in self.dirty.range_mut(to_pages(bytes)) {
-            *changed_at = step;
-        }
-        self.dirty.extend(self.durable.list_pages(to_pages(bytes)).map(|number| (number, step)));
-        self.extents.remove(&(bytes.start.div_ceil(PAGE)..bytes.end / PAGE));
+    /// Returns the size that reaches the journal ahead of its data, if these bytes are appended to a block that has been written.
+    pub(super) fn find_size_ahead(&self, bytes: &Range<u64>, old_size: u64) -> Option<u64> {
+        let (last, end) = (old_size / PAGE, bytes.end.min(old_size.next_multiple_of(PAGE)));
+        (end > old_size && bytes.start < end && self.written.contains(last)).then_some(end)
     }
 
-    /// Makes a change of size durable.
-    pub(super) fn resize(&mut self, change: SizeChange, step: u64) {
-        if self.durable_step < step {
-            change.apply_to(&mut self.durable);
-        }
+    /// Raises the size in the journal. Returns the update, if there is one.
+    pub(super) fn grow(&mut self, size: u64, step: u64) -> Option<Update> {
+        (size > self.size).then(|| {
+            (self.size, self.layout_step) = (size, step);
+            Update { min_size: size, ..Update::default() }
+        })
     }
 
-    /// Reads the dirty pages with these bytes.
-    pub(super) fn take_snapshot(
+    pub(super) fn preallocate(&mut self, pages: &Range<u64>, step: u64) {
+        self.layout_step = step;
+        self.preallocated.add(pages);
+    }
+
+    /// Records that these bytes have become a hole or, if they have no upper bound, that the file now ends at the first.
+    pub(super) fn free(&mut self, bytes: &Range<u64>, step: u64) -> Update {
+        let (pages, old) =
+            (to_whole_pages(bytes), (self.size, self.written.count(), self.preallocated.count()));
+        if bytes.end == u64::MAX {
+            self.size = bytes.start;
+        }
+        for set in [&mut self.written, &mut self.preallocated, &mut self.extents] {
+            set.remove(&pages);
+        }
+        self.dirty.retain(|number, _| !pages.contains(number));
+        self.in_flight.retain(|number, _| !to_pages(bytes).contains(number));
+        // A part of a page is filled with zeros in memory, like any other write.
+        for number in
+            [bytes.start, bytes.end].into_iter().filter(|edge| edge % PAGE != 0).map(|edge| edge / PAGE)
+        {
+            if self.written.contains(number) || self.dirty.contains_key(&number) {
+                self.dirty.insert(number, step);
+            }
+        }
+        if bytes.end != u64::MAX || old != (self.size, self.written.count(), self.preallocated.count()) {
+            self.layout_step = step;
+        }
+        Update { freed: bytes.clone(), pages: BTreeMap::new(), min_size: self.size }
+    }
+
+    /// Marks the pages with these bytes that have changed through a memory map.
+    pub(super) fn find_unseen_writes(
         &mut self,
         file: &File,
         bytes: &Range<u64>,
         step: u64,
-    ) -> io::Result<Snapshot> {
-        if self.has_unseen_writes {
-            visit_pages(file, &to_pages(bytes), |number, page| {
-                if page != self.durable.page(number) {
-                    self.write(&(number * PAGE..(number + 1) * PAGE), step);
-                }
-                Ok(())
-            })?;
+    ) -> io::Result<()> {
+        if !self.has_unseen_writes {
+            return Ok(());
         }
-        let pages: Vec<u64> = self.dirty.range(to_pages(bytes)).map(|(number, _)| *number).collect();
-        let (mut image, mut page) = (Image::default(), ZEROS);
-        image.size = file.metadata()?.len().min(to_pages(bytes).end.saturating_mul(PAGE));
-        for number in &pages {
-            read_padded(file, number * PAGE, &mut page)?;
-            image.set_page(*number, &page);
-        }
-        Ok(Snapshot { pages, image, is_whole: *bytes == WHOLE_FILE, step })
+        visit_pages(file, &to_pages(bytes), |number, page| {
+            let known = match self.versions.get(&number).and_then(|versions| versions.last()) {
+                _ if !self.written.contains(number) && !self.dirty.contains_key(&number) => &ZEROS,
+                Some(version) => &*version.bytes,
+                None => self.durable.page(number),
+            };
+            if page != known {
+                self.mark_dirty(&(number * PAGE..(number + 1) * PAGE), step);
+            }
+            Ok(())
+        })
     }
 
-    /// Makes a snapshot durable, unless a later one is durable already.
-    pub(super) fn write_back(&mut self, snapshot: &Snapshot) {
-        if snapshot.step < self.durable_step {
-            return;
+    /// Adds the dirty pages with these bytes to their versions. Returns the update that a write of them makes.
+    pub(super) fn read_dirty_pages(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<Update> {
+        let (size, mut update) =
+            (file.metadata()?.len(), Update { min_size: self.size, ..Update::default() });
+        for (&number, &step) in self.dirty.range(to_pages(bytes)).filter(|(number, _)| **number * PAGE < size)
+        {
+            let version =
+                Version { step, bytes: read_page(file, number)?, end: size.min((number + 1) * PAGE) };
+            let versions = self.versions.entry(number).or_default();
+            versions.retain(|earlier| earlier.step != step);
+            if versions.len() == MAX_VERSIONS {
+                versions.remove(0);
+            }
+            versions.push(version.clone());
+            update.min_size = update.min_size.max(version.end);
+            update.pages.insert(number, version);
         }
-        for number in &snapshot.pages {
-            self.durable.set_page(*number, snapshot.image.page(*number));
-            if self.dirty.get(number).is_some_and(|changed_at| *changed_at <= snapshot.step) {
+        Ok(update)
+    }
+
+    /// Returns whether a write changes blocks or the size, so that it is durable only with a commit.
+    pub(super) fn changes_layout(&self, write: &Update) -> bool {
+        write.min_size > self.size || write.pages.keys().any(|number| !self.written.contains(*number))
+    }
+
+    /// Marks the pages of a write at this step as clean, unless they have changed since.
+    pub(super) fn mark_clean(&mut self, write: &Update, step: u64) {
+        if self.changes_layout(write) {
+            self.layout_step = self.layout_step.max(step);
+        }
+        self.size = self.size.max(write.min_size);
+        for (number, version) in &write.pages {
+            self.written.add(&(*number..number + 1));
+            if self.dirty.get(number) == Some(&version.step) {
                 self.dirty.remove(number);
             }
         }
-        let size = snapshot.image.size;
-        self.durable.resize(if snapshot.is_whole { size } else { size.max(self.durable.size) });
-        self.durable_step = snapshot.step;
     }
 
-    /// Makes the real file hold what survives. Returns the number of bytes that are lost, without zeros that only fill up the file.
-    pub(super) fn lose_power(
-        &mut self,
-        file: &File,
-        mut survival: Survival<'_>,
-        step: u64,
-    ) -> io::Result<u64> {
-        let Snapshot { pages, image: current, .. } = self.take_snapshot(file, &WHOLE_FILE, step)?;
-        let old_size = self.durable.size;
-        let size = match &mut survival {
-            Survival::None => old_size,
-            Survival::Some(model, stream) => draw_size(*model, old_size..current.size.max(old_size), stream),
-            Survival::All => current.size,
-        };
-        let mut lost_bytes = 0;
-        for number in pages {
-            let (offset, new) = (number * PAGE, current.page(number));
-            let mut page = *self.durable.page(number);
-            if page == *new {
-                continue;
-            }
-            match &mut survival {
-                Survival::None => {}
-                // The size of a file covers appended data only after that is on disk.
-                Survival::Some(DiskModel::Ordered, _) if size > old_size && offset + PAGE > old_size => {
-                    page = *new
-                }
-                Survival::Some(DiskModel::Ordered, stream) => mix(&mut page, new, PAGE as usize, stream),
-                Survival::Some(DiskModel::Strict, stream) => mix(&mut page, new, SECTOR, stream),
-                Survival::All => page = *new,
-            }
-            let [written, kept] =
-                [current.size, size].map(|end| end.saturating_sub(offset).min(PAGE) as usize);
-            let compared = if page == *new { 0 } else { written.min(kept) };
-            lost_bytes +=
-                written.saturating_sub(kept) + (0..compared).filter(|i| page[*i] != new[*i]).count();
-            if page != *new && kept > 0 {
-                file.write_all_at(&page[..kept], offset)?;
-                self.extents.add(&(number..number + 1));
-            }
-            self.durable.set_page(number, &page);
+    /// Makes the update of this step durable.
+    pub(super) fn commit(&mut self, update: Update, step: u64) {
+        self.durable.free(&update.freed);
+        self.drop_versions(update.outdated_pages(), step);
+        for (number, version) in update.pages {
+            self.durable.set_page(number, version.bytes);
+            self.drop_versions(number..number + 1, version.step);
         }
-        file.set_len(size)?;
-        self.durable.resize(size);
-        self.extents.remove(&(size.div_ceil(PAGE)..u64::MAX));
-        (self.dirty, self.durable_step, self.has_unseen_writes) = (BTreeMap::new(), step, false);
-        Ok(lost_bytes as u64)
+        self.durable.size = self.durable.size.max(update.min_size);
     }
-}
 
-/// Draws how much of an append survives. `sizes` goes from the durable size to the current one.
-fn draw_size(model: DiskModel, sizes: Range<u64>, stream: &mut Stream) -> u64 {
-    let size = sizes.start + stream.below(sizes.end - sizes.start + 1);
-    match model {
-        DiskModel::Ordered => size.next_multiple_of(PAGE).min(sizes.end),
-        DiskModel::Strict if stream.below(2) == 0 => size,
-        DiskModel::Strict => sizes.end,
-    }
-}
-
-/// Replaces a random half of the parts of `page`, each of `unit` bytes, by those of `new`.
-fn mix(page: &mut Page, new: &Page, unit: usize, stream: &mut Stream) {
-    for (old, new) in page.chunks_mut(unit).zip(new.chunks(unit)) {
-        if stream.below(2) == 1 {
-            old.copy_from_slice(new);
-        }
+    fn drop_versions(&mut self, pages: Range<u64>, last_step: u64) {
+        let emptied = self.versions.extract_if(pages, |_, versions| {
+            versions.retain(|version| version.step > last_step);
+            versions.is_empty()
+        });
+        emptied.for_each(drop);
     }
 }

@@ -1,8 +1,8 @@
 //! The disk of one node: its files and folders with their numbers, times and space.
 //!
-//! The tracer reports each change. `journal` decides when one becomes durable, and `power_loss` undoes the others.
+//! The tracer reports each change. `write_back`, `journal` and `syncs` decide when one becomes durable, and `power_loss` undoes the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File, Metadata, Permissions};
 use std::io;
@@ -21,6 +21,7 @@ use super::journal::Journal;
 use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
 use super::real_folder::RealFolder;
+use super::syncs::Syncs;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
@@ -64,6 +65,13 @@ pub(in super::super) struct Disk {
     pub(super) times: IndexMap<Inode, Times>,
     pub(super) lower: LowerLayer,
     pub(super) journal: Journal,
+    pub(super) syncs: Syncs,
+    /// The files with writes in flight, each with the wall clock at which they end.
+    pub(super) write_ends: BTreeMap<Inode, u64>,
+    /// The files that have been truncated to nothing since they were last closed.
+    pub(super) truncated: BTreeSet<Inode>,
+    /// The files that were opened with O_TMPFILE, and have been neither linked nor closed.
+    pub(super) nameless: BTreeSet<Inode>,
     pub(super) capacity_pages: u64,
     pub(super) used_pages: u64,
     /// Whether a call has failed for lack of space.
@@ -98,6 +106,10 @@ impl Disk {
             times: IndexMap::default(),
             lower: LowerLayer::default(),
             journal: Journal::default(),
+            syncs: Syncs::default(),
+            write_ends: BTreeMap::new(),
+            truncated: BTreeSet::new(),
+            nameless: BTreeSet::new(),
             capacity_pages: options.size_bytes / PAGE,
             used_pages: 0,
             was_full: false,
@@ -150,13 +162,24 @@ impl Disk {
         self.times.entry(inode).or_insert(Times { accessed: start, modified: start, changed: start })
     }
 
+    pub(super) fn mark_created(&mut self, inode: Inode) {
+        self.mark_modified(inode);
+        self.change_content(inode, |content| content.layout_step = content.inode_step);
+    }
+
     pub(super) fn mark_modified(&mut self, inode: Inode) {
-        self.times_mut(inode).modified = self.now;
+        let now = self.now;
+        self.times_mut(inode).modified = now;
+        self.change_content(inode, |content| content.stamped_at = now);
         self.mark_changed(inode);
     }
 
+    /// Records a change of an inode. The next fsync(2) of its file commits the journal.
     pub(in super::super) fn mark_changed(&mut self, inode: Inode) {
         self.times_mut(inode).changed = self.now;
+        if let Some(content) = self.files.get_mut(&inode) {
+            content.inode_step = self.journal.next_step();
+        }
     }
 
     /// Numbers something that is new on this disk. What it holds already counts as durable.
@@ -186,7 +209,7 @@ impl Disk {
     }
 
     /// Opens a file whatever its permissions are. Returns `None` if it is no regular file.
-    pub(super) fn open(&self, file: Inode) -> io::Result<Option<File>> {
+    fn open(&self, file: Inode) -> io::Result<Option<File>> {
         let path = self.real.hidden_link(file);
         let real = fs::symlink_metadata(&path)?;
         if !real.is_file() {
@@ -205,7 +228,7 @@ impl Disk {
         fs::set_permissions(&path, real.permissions()).and(result)
     }
 
-    /// Changes the content of a file, and counts the space that this takes or frees. Returns `None` for a file without a name.
+    /// Changes the content of a file, and counts the space that this takes or frees. Returns `None` for a file that no power loss can bring back.
     pub(super) fn change_content<T>(
         &mut self,
         file: Inode,
@@ -218,11 +241,21 @@ impl Disk {
         Some(result)
     }
 
+    /// Like `change_content`, with the real file. Also returns `None` for anything but a regular file.
+    pub(super) fn change_opened<T>(
+        &mut self,
+        file: Inode,
+        change: impl FnOnce(&mut Content, &File) -> io::Result<T>,
+    ) -> io::Result<Option<T>> {
+        let opened = if self.files.contains_key(&file) { self.open(file)? } else { None };
+        opened.and_then(|opened| self.change_content(file, |content| change(content, &opened))).transpose()
+    }
+
     /// Returns whether this many pages are free. Like ext4, it commits the journal before it gives up, which frees replaced files.
     pub(super) fn has_room(&mut self, pages: u64) -> bool {
         let fits = |disk: &Disk| pages <= disk.capacity_pages.saturating_sub(disk.used_pages);
         if !fits(self) {
-            self.commit(&mut |_| true);
+            self.commit_all();
         }
         self.was_full |= !fits(self);
         fits(self)
@@ -231,7 +264,7 @@ impl Disk {
     /// Returns whether another file or folder fits. There are as many inodes as pages.
     pub(in super::super) fn has_free_inode(&mut self) -> bool {
         if self.count_own_inodes() >= self.capacity_pages {
-            self.commit(&mut |_| true);
+            self.commit_all();
         }
         let is_free = self.count_own_inodes() < self.capacity_pages;
         self.was_full |= !is_free;
@@ -245,7 +278,7 @@ impl Disk {
     }
 
     /// Takes the space for these bytes of a file. Returns false if the disk is full.
-    pub(in super::super) fn allocate(&mut self, file: Inode, bytes: &Range<u64>) -> bool {
+    pub(super) fn take_space(&mut self, file: Inode, bytes: &Range<u64>) -> bool {
         let pages = to_pages(bytes);
         // A file without a name is not counted, but cannot grow beyond the free space.
         let missing =
@@ -255,24 +288,6 @@ impl Disk {
             self.change_content(file, |content| content.extents.add(&pages));
         }
         has_room
-    }
-
-    /// Records a write that is about to be made. Returns false if the disk is full.
-    pub(in super::super) fn write(&mut self, file: Inode, bytes: &Range<u64>) -> bool {
-        if !self.allocate(file, bytes) {
-            return false;
-        }
-        let step = self.journal.next_step();
-        self.change_content(file, |content| content.write(bytes, step));
-        self.mark_modified(file);
-        true
-    }
-
-    /// Records that these bytes of a file have become a hole, or have been cut off.
-    pub(in super::super) fn clear(&mut self, file: Inode, bytes: &Range<u64>) {
-        let step = self.journal.next_step();
-        self.change_content(file, |content| content.clear(bytes, step));
-        self.mark_modified(file);
     }
 
     /// Records that a file may change without a system call from now on.

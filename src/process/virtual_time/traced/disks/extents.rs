@@ -1,4 +1,4 @@
-//! The pages of a file that take up space on its disk. They are counted here, because real file systems count differently.
+//! Sets of the pages of a file, such as those that take up space. They are counted here, because real file systems count differently.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,6 +14,10 @@ pub(super) struct Extents {
 impl Extents {
     pub(super) fn count(&self) -> u64 {
         self.count
+    }
+
+    pub(super) fn contains(&self, page: u64) -> bool {
+        self.ranges.range(..=page).next_back().is_some_and(|(_, end)| page < *end)
     }
 
     /// Returns the ranges that overlap or touch `pages`, the last one first.

@@ -1,44 +1,43 @@
-//! When the changes of a disk become durable. Changes of folders and of sizes wait in a journal until a sync commits them.
+//! The journal of a disk: changes of folders, and of the sizes and blocks of files, wait here until a commit makes them durable.
 //!
-//! A sync protects what its files held when it began, from the moment it ends. Steps order all changes and syncs of a disk.
+//! In the ordered model these changes are the running transaction of ext4. Steps order all changes and syncs of a disk.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
 use std::io;
-use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rumormill_core::internal::{DiskModel, SyncOutcome};
-
-use super::content::{SizeChange, Snapshot, WHOLE_FILE};
+use super::content::Update;
 use super::disk::{Disk, Inode};
 use crate::base::hash::IndexMap;
 
 /// Number of changes at which the journal is committed without a sync. It limits memory, and the time that a sync takes to compute.
 const MAX_CHANGES: usize = 4_096;
 
+/// Number of written pages in the changes at which the same happens.
+const MAX_PAGES: usize = 16_384;
+
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     step: u64,
+    /// The step of the last sync, or of the last change other than an append.
+    last_event: u64,
+    /// The step up to which ext4 has committed all changes. The strict model may still lose some of them.
+    pub(super) committed_step: u64,
     /// The durable entries of each folder, each with the step that has set it. `None` keeps an earlier change from undoing a removal.
     names: IndexMap<Inode, BTreeMap<OsString, (u64, Option<Inode>)>>,
-    /// Changes that are not durable yet, oldest first.
+    /// Changes that are not durable yet, in the order in which they become so.
     changes: Vec<Change>,
-    /// How many entries in `names` and `changes` lead to each file or folder.
+    /// How many entries in `names` and `changes` lead to each file or folder. An open file without a name counts as one.
     references: IndexMap<Inode, u32>,
-    syncs: VecDeque<PendingSync>,
-    /// Number of syncs of which the simulator has not been told.
-    pub(super) new_syncs: usize,
-    /// The steps of the syncs that have failed since the node started.
-    pub(super) failed_syncs: BTreeSet<u64>,
 }
 
 #[derive(Debug)]
 pub(super) struct Change {
-    step: u64,
-    /// The paths as a report names them: one, or two for a renaming.
+    pub(super) step: u64,
+    /// The paths as a report names them: one, two for a renaming, and none if it names only the lost bytes.
     pub(super) paths: Vec<String>,
     pub(super) effect: Effect,
 }
@@ -47,7 +46,7 @@ pub(super) struct Change {
 pub(super) enum Effect {
     /// Sets or removes entries of folders, atomically.
     Names(NameChange, Vec<Entry>),
-    Resize(Inode, SizeChange),
+    Content(Inode, Update),
 }
 
 #[derive(Debug)]
@@ -68,39 +67,41 @@ pub(in super::super) enum NameChange {
     Replace,
 }
 
-/// What a sync makes durable.
-#[derive(Debug)]
-pub(in super::super) enum SyncTarget {
-    /// Ranges of bytes in files, or folders.
-    Inodes(Vec<(Inode, Range<u64>)>),
-    Everything,
-}
-
-#[derive(Debug)]
-struct PendingSync {
-    step: u64,
-    target: SyncTarget,
-    snapshots: Vec<(Inode, Snapshot)>,
-}
-
 impl Change {
-    /// Returns whether this changes the entries of that folder, or the size of that file.
-    fn concerns(&self, inode: Inode) -> bool {
+    /// Returns whether this changes the entries of that folder, or the content of that file.
+    pub(super) fn concerns(&self, inode: Inode) -> bool {
         match &self.effect {
             Effect::Names(_, entries) => entries.iter().any(|entry| entry.folder == inode),
-            Effect::Resize(file, _) => *file == inode,
+            Effect::Content(file, _) => *file == inode,
+        }
+    }
+
+    fn count_pages(&self) -> usize {
+        match &self.effect {
+            Effect::Names(..) => 0,
+            Effect::Content(_, update) => update.pages.len(),
         }
     }
 }
 
 impl Journal {
-    pub(super) fn has_pending_sync(&self) -> bool {
-        !self.syncs.is_empty()
-    }
-
     pub(super) fn next_step(&mut self) -> u64 {
         self.step += 1;
         self.step
+    }
+
+    /// Returns the step of a sync.
+    pub(super) fn next_event(&mut self) -> u64 {
+        self.last_event = self.next_step();
+        self.last_event
+    }
+
+    pub(super) fn last_event(&self) -> u64 {
+        self.last_event
+    }
+
+    pub(super) fn add_reference(&mut self, target: Inode) {
+        *self.references.entry(target).or_default() += 1;
     }
 
     pub(super) fn change_count(&self) -> usize {
@@ -110,7 +111,7 @@ impl Journal {
     /// Adds an entry that was there before the run.
     pub(super) fn add_durable_name(&mut self, folder: Inode, name: OsString, target: Inode) {
         self.names.entry(folder).or_default().insert(name, (0, Some(target)));
-        *self.references.entry(target).or_default() += 1;
+        self.add_reference(target);
     }
 
     pub(super) fn list_durable_names(&self, folder: Inode) -> Vec<(OsString, Inode)> {
@@ -118,11 +119,40 @@ impl Journal {
         entries.filter_map(|(name, (_, target))| Some((name.clone(), (*target)?))).collect()
     }
 
-    /// Forgets the syncs of a node that goes down. Their data stays unsynced.
-    pub(super) fn abandon_syncs(&mut self) {
-        self.syncs.clear();
-        self.failed_syncs.clear();
-        self.new_syncs = 0;
+    /// Returns what an entry of a folder leads to after all recorded changes.
+    fn look_up(&self, folder: Inode, name: &OsString) -> Option<Inode> {
+        let mut entries = self.changes.iter().rev().flat_map(|change| match &change.effect {
+            Effect::Names(_, entries) => entries.as_slice(),
+            Effect::Content(..) => &[],
+        });
+        match entries.find(|entry| entry.folder == folder && entry.name == *name) {
+            Some(entry) => entry.target,
+            None => self.names.get(&folder)?.get(name)?.1,
+        }
+    }
+
+    /// Records the pages that a sync writes, and returns the step of that change. It goes before the sizes of the appends that have just
+    /// been made: nothing has come between those and the sync, so no commit has one without the other.
+    pub(super) fn record_sync_write(&mut self, file: Inode, update: Update) -> u64 {
+        let earlier = self.changes.iter().rposition(|change| change.step <= self.last_event);
+        let step = self.next_step();
+        let change = Change { step, paths: Vec::new(), effect: Effect::Content(file, update) };
+        self.changes.insert(earlier.map_or(0, |index| index + 1), change);
+        step
+    }
+
+    /// Removes the pages from the change with this step, and keeps its size.
+    pub(super) fn drop_data(&mut self, step: u64) {
+        if let Some(Change { effect: Effect::Content(_, update), .. }) =
+            self.changes.iter_mut().find(|change| change.step == step)
+        {
+            update.pages.clear();
+        }
+    }
+
+    /// Removes the change of content with this step.
+    pub(super) fn withdraw(&mut self, step: u64) {
+        self.changes.retain(|change| change.step != step);
     }
 }
 
@@ -140,60 +170,76 @@ impl Disk {
             self.mark_modified(folder);
             entries.push(Entry { folder, name: name.to_owned(), target });
         }
-        let is_ordered = self.model == DiskModel::Ordered;
-        // ext4 writes a file before it commits a renaming by which that file replaces another.
-        if let Some(file) = entries.last().and_then(|entry| entry.target)
-            && change == NameChange::Replace
-            && is_ordered
+        // After an exchange, both names lead somewhere.
+        if let (NameChange::Replace, [Entry { target: None, .. }, Entry { target: Some(file), .. }]) =
+            (change, &entries[..])
         {
-            let step = self.journal.next_step();
-            if let Some(snapshot) = self.take_snapshot(file, &WHOLE_FILE, step)? {
-                self.change_content(file, |content| content.write_back(&snapshot));
+            self.allocate_delayed_pages(*file)?;
+        }
+        for entry in &entries {
+            let old_target = if change == NameChange::Create {
+                None
+            } else {
+                self.journal.look_up(entry.folder, &entry.name)
+            };
+            // A renaming does nothing if both names lead to the same file.
+            if old_target.is_some() && old_target == entry.target {
+                return Ok(());
             }
+            old_target.into_iter().chain(entry.target).for_each(|inode| self.mark_changed(inode));
         }
         for target in entries.iter().filter_map(|entry| entry.target) {
-            *self.journal.references.entry(target).or_default() += 1;
+            // The first name of a file takes over the reference of its descriptor.
+            if !self.nameless.remove(&target) {
+                self.journal.add_reference(target);
+            }
         }
-        self.record(paths, Effect::Names(change, entries));
-        // By default SQLite commits by removing its journal, and does not sync the folder afterwards.
-        if change == NameChange::Remove && is_ordered {
-            self.commit(&mut |_| true);
-        }
+        let step = self.journal.next_event();
+        self.record(step, paths, Effect::Names(change, entries));
         Ok(())
     }
 
     /// Returns the number of what a changed entry leads to.
     fn find_target(&mut self, change: NameChange, path: &Path, real: Metadata) -> io::Result<Inode> {
         if change == NameChange::Create {
-            return self.adopt(path);
+            let inode = self.adopt(path)?;
+            self.mark_created(inode);
+            return Ok(inode);
         }
         let inode = self.inode(real.ino());
-        // A file that was opened with O_TMPFILE gets its first name.
+        // A file without a name has been passed on in a way that has made it look closed.
         if !self.journal.references.contains_key(&inode) {
             self.adopt_as(inode, path, real)?;
         }
-        self.mark_changed(inode);
         Ok(inode)
     }
 
-    /// Records that a call has truncated or extended the file at this real path.
-    pub(in super::super) fn change_size(&mut self, file: Inode, path: &Path, change: SizeChange) {
-        self.mark_modified(file);
-        if change.to < change.from {
-            self.clear(file, &(change.to..u64::MAX));
-        }
-        if change.to != change.from && self.files.contains_key(&file) {
-            self.record(&[path], Effect::Resize(file, change));
+    /// Records a change of the content of a file. A report names it by these real paths.
+    pub(super) fn record_update(&mut self, file: Inode, step: u64, paths: &[&Path], update: Update) {
+        let has_pages = !update.pages.is_empty();
+        self.journal.next_event();
+        self.record(step, paths, Effect::Content(file, update));
+        if has_pages && self.journal.changes.iter().map(Change::count_pages).sum::<usize>() >= MAX_PAGES {
+            self.commit_all();
         }
     }
 
-    fn record(&mut self, paths: &[&Path], effect: Effect) {
-        let (step, paths) =
-            (self.journal.next_step(), paths.iter().map(|path| self.describe(path)).collect());
+    /// Records the size after an append.
+    pub(super) fn record_append(&mut self, file: Inode, step: u64, growth: Update) {
+        self.record(step, &[], Effect::Content(file, growth));
+    }
+
+    fn record(&mut self, step: u64, paths: &[&Path], effect: Effect) {
+        let paths = paths.iter().map(|path| self.describe(path)).collect();
         self.journal.changes.push(Change { step, paths, effect });
         if self.journal.changes.len() >= MAX_CHANGES {
-            self.commit(&mut |_| true);
+            self.commit_all();
         }
+    }
+
+    pub(super) fn commit_all(&mut self) {
+        self.journal.committed_step = self.journal.next_event();
+        self.commit(&mut |_| true);
     }
 
     /// Makes the selected changes durable.
@@ -206,12 +252,8 @@ impl Disk {
                 Effect::Names(_, entries) => {
                     released.extend(entries.into_iter().filter_map(|entry| self.commit_entry(entry, step)));
                 }
-                Effect::Resize(file, change) => {
-                    let pending = self.journal.syncs.iter_mut().flat_map(|sync| &mut sync.snapshots);
-                    for (_, snapshot) in pending.filter(|(inode, _)| *inode == file) {
-                        snapshot.resize(change, step);
-                    }
-                    self.change_content(file, |content| content.resize(change, step));
+                Effect::Content(file, update) => {
+                    _ = self.change_content(file, |content| content.commit(update, step))
                 }
             }
         }
@@ -253,7 +295,7 @@ impl Disk {
     }
 
     /// Drops one reference to each of these. Frees what has no name, and what no power loss can bring back.
-    fn release(&mut self, mut inodes: Vec<Inode>) {
+    pub(super) fn release(&mut self, mut inodes: Vec<Inode>) {
         while let Some(inode) = inodes.pop() {
             let Some(count) = self.journal.references.get_mut(&inode) else { continue };
             *count -= 1;
@@ -263,6 +305,7 @@ impl Disk {
             self.journal.references.swap_remove(&inode);
             self.folders.swap_remove(&inode);
             self.lower.forget(inode);
+            self.truncated.remove(&inode);
             let entries = self.journal.names.swap_remove(&inode).unwrap_or_default();
             inodes.extend(entries.into_values().filter_map(|(_, target)| target));
             if let Some(content) = self.files.remove(&inode) {
@@ -270,57 +313,5 @@ impl Disk {
                 _ = fs::remove_file(self.real.hidden_link(inode));
             }
         }
-    }
-
-    /// Returns `None` for anything but a regular file with a name.
-    fn take_snapshot(&mut self, file: Inode, bytes: &Range<u64>, step: u64) -> io::Result<Option<Snapshot>> {
-        let opened = if self.files.contains_key(&file) { self.open(file)? } else { None };
-        let Some(opened) = opened else { return Ok(None) };
-        self.change_content(file, |content| content.take_snapshot(&opened, bytes, step)).transpose()
-    }
-
-    /// Reads what a sync will make durable. Returns the step of the sync.
-    pub(in super::super) fn begin_sync(&mut self, target: SyncTarget) -> io::Result<u64> {
-        let (step, mut snapshots) = (self.journal.next_step(), Vec::new());
-        let ranges = match &target {
-            SyncTarget::Inodes(ranges) => ranges.clone(),
-            SyncTarget::Everything => {
-                let changed = self.files.iter().filter(|(_, content)| content.may_have_changed());
-                changed.map(|(file, _)| (*file, WHOLE_FILE)).collect()
-            }
-        };
-        for (file, bytes) in ranges {
-            snapshots.extend(self.take_snapshot(file, &bytes, step)?.map(|snapshot| (file, snapshot)));
-        }
-        self.journal.syncs.push_back(PendingSync { step, target, snapshots });
-        self.journal.new_syncs += 1;
-        Ok(step)
-    }
-
-    /// Ends the oldest sync.
-    pub(super) fn end_sync(&mut self, outcome: SyncOutcome) {
-        let Some(PendingSync { step, target, snapshots }) = self.journal.syncs.pop_front() else { return };
-        if outcome == SyncOutcome::Failed {
-            self.journal.failed_syncs.insert(step);
-            return;
-        }
-        let is_ordered = self.model == DiskModel::Ordered;
-        let is_covered = |change: &Change| match &target {
-            SyncTarget::Inodes(ranges) => {
-                is_ordered || ranges.iter().any(|(inode, _)| change.concerns(*inode))
-            }
-            SyncTarget::Everything => true,
-        };
-        self.commit(&mut |change| change.step < step && is_covered(change));
-        for (file, snapshot) in snapshots {
-            self.change_content(file, |content| content.write_back(&snapshot));
-        }
-    }
-
-    /// Returns how the sync with this step has ended, or `None` if it is still going on.
-    pub(in super::super) fn find_sync_outcome(&self, step: u64) -> Option<SyncOutcome> {
-        let has_ended = self.journal.syncs.front().is_none_or(|oldest| oldest.step > step);
-        let has_failed = self.journal.failed_syncs.contains(&step);
-        has_ended.then_some(if has_failed { SyncOutcome::Failed } else { SyncOutcome::Durable })
     }
 }

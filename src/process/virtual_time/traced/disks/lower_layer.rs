@@ -273,7 +273,7 @@ impl Disk {
     /// Returns whether a file has lost its last name. The kernel does not know that, because the disk keeps hidden ones.
     pub(in super::super) fn is_removed(&mut self, real: &Metadata) -> bool {
         let file = self.inode(real.ino());
-        self.files.contains_key(&file) && self.count_names(file, real) == 0
+        self.files.contains_key(&file) && !self.nameless.contains(&file) && self.count_names(file, real) == 0
     }
 
     /// Returns the number of copies whose originals a process may have open.

@@ -1,5 +1,6 @@
 //! Draws what survives a power loss, and makes the real folder hold exactly that.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, symlink};
@@ -8,12 +9,13 @@ use std::path::Path;
 use rumormill_core::internal::DiskModel;
 
 use super::super::host::Leftovers;
-use super::content::Survival;
+use super::content::{Content, Update, WHOLE_FILE};
 use super::copies::copy_attributes;
 use super::disk::{Disk, Inode, ROOT, sorted_names, walk};
 use super::journal::{Change, Effect, NameChange};
 use super::paths::{SHARED_MEMORY, is_volatile};
 use super::real_folder::remove_tree;
+use super::survival::LostChanges;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::rng::Stream;
 use crate::base::text::format_thousands;
@@ -26,6 +28,9 @@ impl Disk {
     ///
     /// Returns what is lost, in words that follow "n1 loses".
     pub(super) fn lose_power(&mut self, mut stream: Option<&mut Stream>) -> io::Result<Option<String>> {
+        self.truncated.clear();
+        self.write_ends.clear();
+        self.close_all()?;
         let mut paths = IndexMap::default();
         for (path, real) in walk(self.root())? {
             let inode = self.inode(real.ino());
@@ -35,10 +40,10 @@ impl Disk {
                 paths.insert(inode, self.describe(&path));
             }
         }
-        stream.take_if(|stream| !self.commit_random_changes(stream));
+        let model = stream.as_deref_mut().map_or(self.model, |stream| self.commit_random_changes(stream));
         let lost_changes = self.take_changes();
         let mut losses = Vec::new();
-        for (file, bytes) in self.lose_writes(&lost_changes, stream)? {
+        for (file, bytes) in self.lose_writes(&lost_changes, model, stream)? {
             if let Some(path) = paths.get(&file).filter(|path| !is_volatile(path)) {
                 let plural = if bytes == 1 { "" } else { "s" };
                 losses.push(format!("{} unsynced byte{plural} of {path}", format_thousands(bytes)));
@@ -51,55 +56,60 @@ impl Disk {
             self.forget_changes(&lost_changes);
         }
         self.clear_memory()?;
-        losses
-            .extend(lost_changes.iter().filter(|change| !is_volatile(&change.paths[0])).map(describe_change));
+        let is_named = |change: &&Change| change.paths.first().is_some_and(|path| !is_volatile(path));
+        losses.extend(lost_changes.iter().filter(is_named).map(describe_change));
         Ok(summarize(losses))
     }
 
-    /// Commits a random part of the journal. Returns whether unsynced data may survive, too.
-    fn commit_random_changes(&mut self, stream: &mut Stream) -> bool {
-        if self.model == DiskModel::Strict {
+    /// Commits a random part of the journal. Returns the model by which data survives.
+    fn commit_random_changes(&mut self, stream: &mut Stream) -> DiskModel {
+        // In the remaining cases the strict model does what ext4 does, so it reaches all of its states.
+        if self.model == DiskModel::Strict && stream.below(4) > 0 {
             self.commit(&mut |_| stream.below(2) == 1);
-            return true;
+            return DiskModel::Strict;
         }
-        // Data survives only with the whole journal, because it may depend on any earlier change.
+        let committed_step = self.journal.committed_step;
+        self.commit(&mut |change| change.step < committed_step);
+        // ext4 also commits by a timer, which may have fired after any change.
         let length = self.journal.change_count() as u64;
-        let keeps_data = length == 0 || stream.below(2) == 1;
-        let (count, mut index) = (if keeps_data { length } else { 1 + stream.below(length) }, 0);
+        let counts = [0, length, stream.below(length + 1)];
+        self.commit_first(counts[stream.below(3) as usize]);
+        DiskModel::Ordered
+    }
+
+    fn commit_first(&mut self, count: u64) {
+        let mut index = 0;
         self.commit(&mut |_| {
             index += 1;
             index <= count
         });
-        keeps_data
     }
 
     /// Restores the content of all files. Returns those that have lost bytes, with the number of bytes.
     fn lose_writes(
         &mut self,
         lost_changes: &[Change],
+        model: DiskModel,
         mut stream: Option<&mut Stream>,
     ) -> io::Result<Vec<(Inode, u64)>> {
-        let resized_file = |change: &Change| match change.effect {
-            Effect::Resize(file, _) => Some(file),
-            Effect::Names(..) => None,
-        };
-        let resized: IndexSet<Inode> = lost_changes.iter().filter_map(resized_file).collect();
-        let changed =
-            self.files.iter().filter(|(file, content)| content.may_have_changed() || resized.contains(*file));
-        let changed: Vec<Inode> = changed.map(|(file, _)| *file).collect();
-        let (step, mut losses) = (self.journal.next_step(), Vec::new());
-        for file in changed {
-            let Some(opened) = self.open(file)? else { continue };
-            let survival = match stream.as_deref_mut().filter(|_| !resized.contains(&file)) {
-                None => Survival::None,
-                Some(stream) => match stream.below(3) {
-                    0 => Survival::None,
-                    1 => Survival::Some(self.model, stream),
-                    _ => Survival::All,
-                },
-            };
-            let bytes = self.change_content(file, |content| content.lose_power(&opened, survival, step));
-            losses.extend(bytes.transpose()?.filter(|bytes| *bytes > 0).map(|bytes| (file, bytes)));
+        let changed = self.files.iter().filter(|(_, content)| content.may_have_changed());
+        let mut changed: BTreeMap<Inode, Vec<(u64, &Update)>> =
+            changed.map(|(file, _)| (*file, Vec::new())).collect();
+        for change in lost_changes {
+            if let Effect::Content(file, update) = &change.effect {
+                changed.entry(*file).or_default().push((change.step, update));
+            }
+        }
+        let (first_step, mut losses) =
+            (lost_changes.first().map_or(u64::MAX, |change| change.step), Vec::new());
+        for (file, updates) in changed {
+            if let Some(stream) = stream.as_deref_mut() {
+                self.prepare_write(file, &WHOLE_FILE)?;
+                let lost = LostChanges { first_step, updates: &updates };
+                self.change_content(file, |content| content.keep_random_writes(model, &lost, stream));
+            }
+            let bytes = self.change_opened(file, Content::restore)?;
+            losses.extend(bytes.filter(|bytes| *bytes > 0).map(|bytes| (file, bytes)));
         }
         Ok(losses)
     }
@@ -133,7 +143,7 @@ impl Disk {
             self.change_names(NameChange::Remove, &[&folder.join(name)])?;
         }
         self.clear_run_folder()?;
-        self.commit(&mut |_| true);
+        self.commit_all();
         Ok(())
     }
 }
@@ -143,8 +153,8 @@ fn describe_change(change: &Change) -> String {
         Effect::Names(NameChange::Create | NameChange::Link, _) => "creation",
         Effect::Names(NameChange::Remove, _) => "removal",
         Effect::Names(NameChange::Rename | NameChange::Replace, _) => "renaming",
-        Effect::Resize(_, change) if change.to > change.from => "extension",
-        Effect::Resize(..) => "truncation",
+        Effect::Content(_, ref update) if update.freed.is_empty() => "extension",
+        Effect::Content(..) => "truncation",
     };
     format!("the {noun} of {}", change.paths.join(" to "))
 }

@@ -18,6 +18,7 @@ impl Ptracer {
     /// Handles a call that closes the descriptors `fds`. The files that other threads wait for are moved first.
     pub(super) fn close_files(&mut self, id: ThreadId, call: &Syscall, fds: &RangeInclusive<u32>) -> Action {
         let (closer, pid) = (self.scheduler.threads[&id].tracee, self.scheduler.threads[&id].pid);
+        self.note_closing(pid, fds);
         // Processes that clone(2) has made may share their descriptors.
         for process in self.processes.values() {
             process.file_names.forget(fds);

@@ -12,7 +12,7 @@ use std::sync::MutexGuard;
 use nix::libc;
 use rumormill_core::internal::SyncOutcome;
 
-use super::super::calls::{StatLayout, Syscall};
+use super::super::calls::{PathUse, StatLayout, Syscall};
 use super::super::disks::{Disk, Inode, SharedDisk, SyncTarget, WHOLE_FILE};
 use super::super::host::IpcKind;
 use super::super::scheduler::{Action, ThreadId, WaitKind};
@@ -24,6 +24,7 @@ use crate::process::lock;
 use crate::process::process_tree::{find_field, read_proc};
 
 mod descriptors;
+mod open_files;
 mod paths;
 mod socket_names;
 mod writes;
@@ -41,6 +42,7 @@ pub(in super::super) struct Mount {
     last_executed: Option<paths::ExecutedPath>,
     /// For each process, the number of held copies at which its descriptors were last checked.
     checked_copies: IndexMap<i32, usize>,
+    open_files: open_files::OpenFiles,
 }
 
 impl Mount {
@@ -51,6 +53,7 @@ impl Mount {
             read_only_maps: IndexSet::default(),
             last_executed: None,
             checked_copies: IndexMap::default(),
+            open_files: open_files::OpenFiles::default(),
         }
     }
 }
@@ -129,10 +132,18 @@ impl Ptracer {
     pub(super) fn handle_disk_call(&mut self, id: ThreadId, call: Syscall) -> Option<Action> {
         self.mount.as_ref()?;
         let now = self.environment(id).clock.read(ClockKind::Wall);
-        self.disk().now = now;
+        self.disk().set_time(now);
+        if let Err(error) = self.report_closed_files(&call) {
+            return Some(self.fail_for_real(error));
+        }
         let is_retry = self.scheduler.thread(id).pending.is_some();
         let result = match call.to_path_call() {
-            Some((usage, paths)) => self.handle_disk_path_call(id, call, usage, &paths),
+            Some((usage, paths)) => self.handle_disk_path_call(id, call, usage, &paths).and_then(|action| {
+                if matches!(usage, PathUse::Open(_)) && action == Some(Action::Continue) {
+                    self.note_opened(id, call.open_flags(usage))?;
+                }
+                Ok(action)
+            }),
             None if is_retry => return None,
             None => self.handle_call_without_path(id, call),
         };
@@ -142,11 +153,14 @@ impl Ptracer {
             && !call.is_trapped();
         match result {
             Ok(action) => action.or(is_passed.then_some(Action::Continue)),
-            Err(error) => {
-                self.disk().error.get_or_insert(error);
-                Some(fail(libc::EIO))
-            }
+            Err(error) => Some(self.fail_for_real(error)),
         }
+    }
+
+    /// Ends a call after an error of the real file system, which also ends the run.
+    fn fail_for_real(&mut self, error: io::Error) -> Action {
+        self.disk().error.get_or_insert(error);
+        fail(libc::EIO)
     }
 
     fn handle_call_without_path(&mut self, id: ThreadId, call: Syscall) -> Handled {
@@ -164,8 +178,8 @@ impl Ptracer {
             libc::SYS_msync => self.handle_map_sync(id, call),
             libc::SYS_fsync | libc::SYS_fdatasync | libc::SYS_syncfs => self.handle_file_sync(id, call),
             libc::SYS_sync => self.begin_sync(id, &call, SyncTarget::Everything, 0),
-            // It neither commits the journal nor flushes the cache of the device, so it promises nothing.
-            libc::SYS_sync_file_range => Ok(self.find_open_file(id, first)?.map(|_| Action::Return(0))),
+            libc::SYS_sync_file_range => self.handle_range_sync(id, call),
+            libc::SYS_fcntl if second as i32 == libc::F_SETFL => self.handle_new_flags(id, call),
             libc::SYS_fstat | libc::SYS_fstatfs => {
                 let Some(file) = self.find_open_file(id, first)? else { return Ok(None) };
                 let is_stat = call.number == libc::SYS_fstat;
@@ -297,7 +311,13 @@ impl Ptracer {
         };
         let target = match file {
             Some(file) if !file.real.is_file() && !file.real.is_dir() => return Ok(None),
+            Some(_) if Cursor::read(thread, fd).flags & libc::O_PATH != 0 => {
+                return Ok(Some(fail(libc::EBADF)));
+            }
             Some(_) if call.number == libc::SYS_syncfs => SyncTarget::Everything,
+            Some(file) if call.number == libc::SYS_fdatasync => {
+                SyncTarget::Data(vec![(file.inode, WHOLE_FILE)])
+            }
             Some(file) => SyncTarget::Inodes(vec![(file.inode, WHOLE_FILE)]),
             None if !is_stored() => return Ok(None),
             None if Cursor::read(thread, fd).is_writable() => return Ok(None),

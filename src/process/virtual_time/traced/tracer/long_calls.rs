@@ -126,7 +126,7 @@ impl Ptracer {
         if result != -i64::from(EAGAIN) || !waits {
             tracee.set_result(result);
             self.end_call(id, result);
-            return Action::Continue;
+            return self.sync_copy(id, &call, pending.bytes_done).unwrap_or(Action::Continue);
         }
         thread.stops_at_next_call = true;
         tracee.set_restart_code(RESTART_AFTER_HANDLER);

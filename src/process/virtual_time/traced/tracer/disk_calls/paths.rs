@@ -392,7 +392,7 @@ impl Ptracer {
             return Ok(Some(fail(libc::ENOSPC)));
         }
         let mut call = original;
-        // Not every real file system has O_DIRECT, and it protects nothing.
+        // Not every real file system has O_DIRECT, so `open_files` emulates it.
         if let PathUse::Open(Some(index)) = usage {
             call.arguments[index] &= !(libc::O_DIRECT as u64);
         }

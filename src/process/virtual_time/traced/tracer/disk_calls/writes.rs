@@ -7,7 +7,7 @@ use std::path::Path;
 use nix::libc;
 
 use super::super::super::calls::Syscall;
-use super::super::super::disks::{SizeChange, SyncTarget};
+use super::super::super::disks::{Inode, SizeChange, SyncTarget};
 use super::super::super::scheduler::{Action, ThreadId};
 use super::super::Ptracer;
 use super::{Cursor, Handled, OpenFile, descriptor_link, fail};
@@ -16,10 +16,35 @@ use crate::process::process_tree::read_proc;
 /// Maximum number of bytes that Linux moves in one call (MAX_RW_COUNT).
 const MAX_WRITE_BYTES: u64 = 0x7fff_f000;
 
+/// Number of bytes to which the offset and the length of a write with O_DIRECT must be aligned.
+const DIRECT_ALIGNMENT: u64 = 512;
+
+/// Number of bytes to which a range must be aligned that fallocate(2) removes or inserts.
+const BLOCK: u64 = 4_096;
+
+/// Returns the sync that follows a write with these flags of its descriptor and of pwritev2(2), if any.
+fn to_sync(file: Inode, bytes: Range<u64>, flags: i32, call_flags: i32) -> Option<SyncTarget> {
+    if flags & libc::O_SYNC == libc::O_SYNC || call_flags & libc::RWF_SYNC != 0 {
+        return Some(SyncTarget::Inodes(vec![(file, bytes)]));
+    }
+    (flags & libc::O_DSYNC != 0 || call_flags & libc::RWF_DSYNC != 0)
+        .then(|| SyncTarget::Data(vec![(file, bytes)]))
+}
+
 /// Returns the bytes that a call changes, or `None` if the kernel will refuse them or there are none.
 fn to_range(start: u64, length: u64) -> Option<Range<u64>> {
     let end = start.checked_add(length).filter(|end| length > 0 && i64::try_from(*end).is_ok())?;
     Some(start..end)
+}
+
+/// Returns the source and the target of a copy, and its length. Each side has a descriptor, and the address of a position or 0.
+fn decode_copy(call: &Syscall) -> ([(u64, u64); 2], u64) {
+    match (call.number, call.arguments) {
+        (libc::SYS_sendfile, [target, source, position, length, ..]) => {
+            ([(source, position), (target, 0)], length)
+        }
+        (_, [source, from, target, to, length, _]) => ([(source, from), (target, to)], length),
+    }
 }
 
 impl Ptracer {
@@ -50,75 +75,136 @@ impl Ptracer {
         let Some(bytes) = to_range(start, length.min(MAX_WRITE_BYTES)) else {
             return Ok(Some(Action::Continue));
         };
-        if !self.disk().write(file.inode, &bytes) {
+        let is_direct = self.is_direct(id, fd, &file);
+        if is_direct && !(bytes.start | bytes.end).is_multiple_of(DIRECT_ALIGNMENT) {
+            return Ok(Some(fail(libc::EINVAL)));
+        }
+        if !self.disk().write(file.inode, &bytes, file.real.len())? {
             return Ok(Some(fail(libc::ENOSPC)));
         }
-        if cursor.flags & libc::O_DSYNC == 0 && call_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) == 0 {
+        let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
+        if sync.is_none() && !is_direct {
             return Ok(Some(Action::Continue));
         }
-        match self.execute(id, &call, &call) {
-            Ok(count) => self.begin_sync(id, &call, SyncTarget::Inodes(vec![(file.inode, bytes)]), count),
-            Err(action) => Ok(Some(action)),
+        match (self.execute(id, &call, &call), sync) {
+            (Ok(count), Some(sync)) => self.begin_sync(id, &call, sync, count),
+            (Ok(_), None) => self.disk().write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue)),
+            (Err(action), _) => Ok(Some(action)),
         }
+    }
+
+    /// Handles sync_file_range(2). It neither commits the journal nor flushes the cache of the device, so alone it protects nothing.
+    pub(super) fn handle_range_sync(&mut self, id: ThreadId, call: Syscall) -> Handled {
+        let [fd, start, length, flags, ..] = call.arguments;
+        let Some(file) = self.find_open_file(id, fd)? else { return Ok(None) };
+        let bytes = start..if length == 0 { u64::MAX } else { start.saturating_add(length) };
+        match [libc::SYNC_FILE_RANGE_WRITE, libc::SYNC_FILE_RANGE_WAIT_AFTER]
+            .map(|flag| flags as u32 & flag != 0)
+        {
+            [true, true] => self.disk().write_and_wait(file.inode, &bytes)?,
+            [true, false] => self.disk().start_write(file.inode, &bytes)?,
+            [false, _] => {}
+        }
+        Ok(Some(Action::Return(0)))
     }
 
     /// Handles sendfile(2), splice(2) and copy_file_range(2).
     pub(super) fn handle_copy(&mut self, id: ThreadId, call: Syscall) -> Handled {
-        // Each side has a descriptor, and the address of a position or 0.
-        let ([source, target], length) = match (call.number, call.arguments) {
-            (libc::SYS_sendfile, [target, source, position, length, ..]) => {
-                ([(source, position), (target, 0)], length)
-            }
-            (_, [source, from, target, to, length, _]) => ([(source, from), (target, to)], length),
-        };
-        let Some((file, cursor)) = self.find_writable_file(id, target.0)? else { return Ok(None) };
+        let ([source, target], length) = decode_copy(&call);
+        let Some((file, _)) = self.find_writable_file(id, target.0)? else { return Ok(None) };
         let thread = self.real_id(id);
-        let memory = &self.environment(id).memory;
-        let [from, to] = [source, target].map(|(fd, address)| match address {
-            0 => Cursor::read(thread, fd).position,
-            _ => memory.read_words(address, 1).map_or(u64::MAX, |words| words[0]),
-        });
+        let [from, to] = [source, target].map(|side| self.read_position(id, side));
         // Whether the kernel can do these depends on the real file systems. Programs then read and write instead.
         if call.number == libc::SYS_copy_file_range && self.find_open_file(id, source.0)?.is_none() {
             return Ok(Some(fail(libc::EXDEV)));
         }
-        if cursor.flags & libc::O_DSYNC != 0 {
-            return Ok(Some(fail(libc::EINVAL)));
-        }
-        let source = fs::metadata(descriptor_link(thread, source.0 as i32));
-        let Some(source) = source.ok().filter(|source| source.is_file()) else {
-            // How much a pipe will give is not known.
+        let source =
+            fs::metadata(descriptor_link(thread, source.0 as i32)).ok().filter(|source| source.is_file());
+        // How much a pipe will give is not known.
+        let length = source.as_ref().map_or(1, |source| length.min(source.len().saturating_sub(from)));
+        if source.is_none() {
             self.disk().expect_unseen_writes(file.inode);
-            let is_full = to_range(to, 1).is_some_and(|bytes| !self.disk().write(file.inode, &bytes));
-            return Ok(is_full.then(|| fail(libc::ENOSPC)));
-        };
-        let bytes = to_range(to, length.min(source.len().saturating_sub(from)).min(MAX_WRITE_BYTES));
-        if bytes.is_some_and(|bytes| !self.disk().write(file.inode, &bytes)) {
-            return Ok(Some(fail(libc::ENOSPC)));
         }
-        Ok(Some(self.begin_attempt(id, call)))
+        if let Some(bytes) = to_range(to, length.min(MAX_WRITE_BYTES)) {
+            // Its size must not reach the journal before the data is there.
+            let size = if source.is_some() { file.real.len() } else { bytes.end };
+            if !self.disk().write(file.inode, &bytes, size)? {
+                return Ok(Some(fail(libc::ENOSPC)));
+            }
+        }
+        Ok(source.map(|_| self.begin_attempt(id, call)))
     }
 
-    /// Handles ftruncate(2) and fallocate(2).
+    fn read_position(&mut self, id: ThreadId, (fd, address): (u64, u64)) -> u64 {
+        match address {
+            0 => Cursor::read(self.real_id(id), fd).position,
+            _ => self.environment(id).memory.read_words(address, 1).map_or(u64::MAX, |words| words[0]),
+        }
+    }
+
+    /// Begins the sync of a copy that has moved this many bytes, if its target has O_DSYNC and is on the disk.
+    pub(in super::super) fn sync_copy(&mut self, id: ThreadId, call: &Syscall, count: u64) -> Option<Action> {
+        if self.mount.is_none() || count == 0 || matches!(call.number, libc::SYS_tee | libc::SYS_vmsplice) {
+            return None;
+        }
+        let ([_, target], _) = decode_copy(call);
+        let (file, cursor) = self.find_writable_file(id, target.0).ok()??;
+        let end = self.read_position(id, target);
+        let sync = to_sync(file.inode, end.saturating_sub(count)..end, cursor.flags, 0)?;
+        self.begin_sync(id, call, sync, count).unwrap_or_else(|error| Some(self.fail_for_real(error)))
+    }
+
+    /// Handles ftruncate(2) and fallocate(2). The disk carries out the latter, because real file systems differ in its modes.
     pub(super) fn handle_allocation(&mut self, id: ThreadId, call: Syscall) -> Handled {
-        const PUNCH_HOLE: i32 = libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE;
+        use libc::{FALLOC_FL_KEEP_SIZE as KEEP_SIZE, FALLOC_FL_ZERO_RANGE as ZERO_RANGE};
         let [fd, mode, start, length, ..] = call.arguments;
         let Some((file, _)) = self.find_writable_file(id, fd)? else { return Ok(None) };
         if call.number == libc::SYS_ftruncate {
-            return Ok(Some(self.resize(id, &call, &file, call.arguments[1])));
+            let action = self.resize(id, &call, &file, call.arguments[1]);
+            if self.scheduler.threads.contains_key(&id) {
+                self.watch_if_truncated(id, fd, &file);
+            }
+            return Ok(Some(action));
         }
         let Some(bytes) = to_range(start, length) else { return Ok(None) };
-        Ok(Some(match mode as i32 {
-            0 | libc::FALLOC_FL_KEEP_SIZE if !self.disk().allocate(file.inode, &bytes) => fail(libc::ENOSPC),
-            // Reserved space would take real memory, so it stays a hole.
-            0 if bytes.end > file.real.len() => self.resize(id, &call, &file, bytes.end),
-            0 | libc::FALLOC_FL_KEEP_SIZE => Action::Return(0),
-            PUNCH_HOLE => {
-                self.disk().clear(file.inode, &bytes);
-                Action::Continue
+        let (size, keeps_size) = (file.real.len(), mode as i32 & KEEP_SIZE != 0);
+        let is_aligned = (start | length).is_multiple_of(BLOCK);
+        let mut disk = self.disk();
+        let is_done = match (mode as i32 & !KEEP_SIZE, keeps_size) {
+            (mode @ (0 | ZERO_RANGE), _) => {
+                if mode == ZERO_RANGE && !disk.punch_hole(file.inode, &bytes, size)? {
+                    return Ok(Some(fail(libc::EOPNOTSUPP)));
+                }
+                // Reserved space would take real memory, so it stays a hole.
+                if !disk.preallocate(file.inode, &bytes) {
+                    return Ok(Some(fail(libc::ENOSPC)));
+                }
+                if !keeps_size && bytes.end > size {
+                    drop(disk);
+                    return Ok(Some(self.resize(id, &call, &file, bytes.end)));
+                } else if !keeps_size {
+                    disk.confirm_size(file.inode, bytes.end);
+                }
+                true
             }
-            _ => fail(libc::EOPNOTSUPP),
-        }))
+            (libc::FALLOC_FL_PUNCH_HOLE, true) if disk.punch_hole(file.inode, &bytes, size)? => true,
+            // The file has been removed for good.
+            (libc::FALLOC_FL_PUNCH_HOLE, true) => return Ok(Some(Action::Continue)),
+            (libc::FALLOC_FL_COLLAPSE_RANGE, false) if is_aligned && bytes.end < size => {
+                disk.move_tail(file.inode, bytes.end, start)?
+            }
+            (libc::FALLOC_FL_INSERT_RANGE, false) if is_aligned && start < size => {
+                if to_range(size, length).is_none() {
+                    return Ok(Some(fail(libc::EFBIG)));
+                }
+                disk.move_tail(file.inode, start, bytes.end)?
+            }
+            (libc::FALLOC_FL_COLLAPSE_RANGE | libc::FALLOC_FL_INSERT_RANGE, false) => {
+                return Ok(Some(fail(libc::EINVAL)));
+            }
+            _ => false,
+        };
+        Ok(Some(if is_done { Action::Return(0) } else { fail(libc::EOPNOTSUPP) }))
     }
 
     fn resize(&mut self, id: ThreadId, call: &Syscall, file: &OpenFile, size: u64) -> Action {
@@ -184,6 +270,6 @@ impl Ptracer {
             Some((disk.inode(inode.parse().ok()?), offset + from - start..offset + to - start))
         };
         let ranges: Vec<_> = maps.lines().filter_map(mapped_bytes).collect();
-        if ranges.is_empty() { Ok(None) } else { self.begin_sync(id, &call, SyncTarget::Inodes(ranges), 0) }
+        if ranges.is_empty() { Ok(None) } else { self.begin_sync(id, &call, SyncTarget::Data(ranges), 0) }
     }
 }
