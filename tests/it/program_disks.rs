@@ -17,7 +17,7 @@ pub(crate) fn workspace() -> Option<Workspace> {
         return None;
     }
     let workspace = Workspace::new();
-    workspace.shell(&format!("cp \"{}\"/*.py .", root().join("tests/fixtures/disks").display()));
+    workspace.shell(&format!("cp \"{}\"/*.* .", root().join("tests/fixtures/disks").display()));
     Some(workspace)
 }
 
@@ -67,11 +67,60 @@ fn a_power_loss_leaves_only_states_that_the_model_allows() {
     }
 }
 
+/// Runs a command with ext4.py, which looks for states among those of a model. Returns `None` if the test is skipped.
+fn look_for_states(command: &str) -> Option<CommandOutput> {
+    Some(workspace().filter(|_| !skip_without(&["cc"]))?.shell(command))
+}
+
+#[test]
+fn the_model_reaches_the_states_that_ext4_has_left() {
+    let Some(output) = look_for_states("python3 ext4.py check ordered 300 < seen.txt") else { return };
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn the_strict_model_reaches_the_states_that_ext4_has_left() {
+    let command = format!("head -n {} seen.txt | python3 ext4.py check strict 3000", few_or_many(10, 100));
+    let Some(output) = look_for_states(&command) else { return };
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn the_model_does_not_lose_what_ext4_protects() {
+    let command = format!("python3 ext4.py check ordered {} < excluded.txt", few_or_many(5, 50));
+    let Some(output) = look_for_states(&command) else { return };
+    assert!(output.stdout.contains("ordered: 0 of "), "{output:?}");
+}
+
+#[test]
+fn a_truncated_file_is_written_when_its_last_descriptor_is_closed() {
+    let Some(workspace) = workspace() else { return };
+    // The shell closes a copy of each descriptor at once, and the second shell closes its file by exiting.
+    let script = "cd $RUMORMILL_DATA; touch closed exited open; sync; echo $(grep -l new closed exited open); \
+                  truncate -s 0 closed exited open; sync; exec 3> open; echo new >&3; echo new > closed; \
+                  echo new | sh -c 'exec > exited; read word; echo $word'; sleep 0.02; sync .; (sleep 10 &)";
+    let log = run_script(&workspace, script, &[1, 2, 3, 4].map(|second| fault(second, "crash")), "--disk");
+    let lines: Vec<&str> = log.lines().skip(1).collect();
+    assert!(
+        lines.iter().all(|line| line.starts_with("closed exited")) && lines.contains(&"closed exited"),
+        "{log}"
+    );
+}
+
+#[test]
+fn calls_have_the_results_that_they_have_on_ext4() {
+    let Some(workspace) = workspace() else { return };
+    let log = run_script(&workspace, "cd $RUMORMILL_DATA; python3 -S $OLDPWD/calls.py", &[], "--disk");
+    assert_eq!(log, "done\n");
+}
+
 #[test]
 fn sqlite_survives_crashes_only_if_it_syncs() {
     let Some(workspace) = workspace() else { return };
     for (model, settings, code) in [
-        ("ordered", "sync=FULL journal=DELETE", 0),
+        ("ordered", "sync=EXTRA journal=DELETE", 0),
+        // The removal of the journal is not synced, so the last commit is rolled back.
+        ("ordered", "sync=FULL journal=DELETE", 1),
         ("strict", "sync=FULL journal=WAL", 0),
         ("ordered", "sync=OFF journal=WAL", 1),
     ] {
@@ -87,7 +136,7 @@ fn sqlite_survives_crashes_only_if_it_syncs() {
 #[test]
 fn each_way_to_sync_protects_what_it_promises() {
     let Some(workspace) = workspace() else { return };
-    let right = "fsync o-dsync rwf-dsync syncfs map-fsync map-msync map-mprotect rename"
+    let right = "fsync o-dsync sendfile-o-dsync rwf-dsync syncfs map-fsync map-msync map-mprotect rename"
         .split(' ')
         .map(|style| (style, 0));
     let wrong = "none sync-file-range map-msync-first-page rename-unsynced-file rename-unsynced-folder";
@@ -95,9 +144,6 @@ fn each_way_to_sync_protects_what_it_promises() {
         let output = test(&workspace, &format!("-w g-set --disk=strict {CRASHES} styles.py style={style}"));
         assert_eq!(output.code, code, "{style}: {output:?}");
     }
-    // ext4 writes a file before it lets it replace another.
-    let output = test(&workspace, &format!("-w g-set --disk {CRASHES} styles.py style=rename-unsynced-file"));
-    assert_eq!(output.code, 0, "{output:?}");
 }
 
 #[test]
@@ -122,7 +168,7 @@ fn a_kill_keeps_all_a_crash_what_is_synced_and_a_wipe_the_initial_content() {
 }
 
 #[test]
-fn a_node_may_exit_after_a_failed_sync_but_not_ignore_it() {
+fn a_node_may_exit_after_a_failed_sync_but_not_ignore_or_retry_it() {
     let Some(workspace) = workspace() else { return };
     let failing =
         json!([{ "at": "300ms", "for": "500ms", "fault": { "disk": { "nodes": ["n0"], "fails": true } } }]);
@@ -130,7 +176,7 @@ fn a_node_may_exit_after_a_failed_sync_but_not_ignore_it() {
         "name": "disks", "nodes": 1, "protocol": { "g-set": {} }, "workload": { "g-set": { "rate": 50, "time_limit": "1s" } }, "timeout": "50ms", "faults": failing,
     });
     workspace.write("eio.json", scenario.to_string());
-    for (style, code) in [("fsync", 0), ("ignores-errors", 1)] {
+    for (style, code) in [("fsync", 0), ("ignores-errors", 1), ("retries", 1)] {
         let run = |seed| {
             workspace.shell(&format!("\"$RUMORMILL\" run eio.json --seed {seed} --virtual --disk --bin python3 -- -S styles.py style={style}"))
         };

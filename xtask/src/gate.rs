@@ -10,6 +10,7 @@ use crate::root;
 
 mod bare;
 mod crates;
+mod disk;
 mod docs;
 mod lint;
 mod packages;
@@ -46,6 +47,8 @@ pub enum Step {
     VirtualTime,
     /// Test the examples of etcd and SQLite.
     Servers,
+    /// Compare the simulated disk with ext4 in a loop device. This needs root.
+    Disk,
 }
 
 impl Step {
@@ -80,6 +83,7 @@ impl Step {
                     .collect())
             }
             Step::RealTime => programs::test_in_real_time(),
+            Step::Disk => disk::compare_with_ext4(),
             Step::Servers => servers::test_examples(),
             Step::VirtualTime => programs::test_in_virtual_time(),
         }

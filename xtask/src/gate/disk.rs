@@ -1,0 +1,25 @@
+//! The step that compares the simulated disk with ext4: each state that a copy of a loop device has must be a state of the model.
+
+use super::{Outcome, built, command, output};
+
+const SCRIPT: &str = "tests/fixtures/disks/ext4.py";
+
+/// Number of random sequences of file operations.
+const SEQUENCES: u32 = 500;
+
+/// Number of simulated crashes after which a state counts as unreachable.
+const MAX_CRASHES: u32 = 3_000;
+
+pub(super) fn compare_with_ext4() -> Outcome {
+    if let Err(reason) = output(command("unshare").args(["--mount", "losetup", "--find"])) {
+        return Ok(format!(
+            "NOT COMPARED: this step needs root and a loop device; in Docker, use --privileged\n{reason}"
+        ));
+    }
+    let line = format!(
+        "unshare --mount python3 {SCRIPT} record {SEQUENCES} > \"$0\" && python3 {SCRIPT} check ordered {MAX_CRASHES} < \"$0\""
+    );
+    output(
+        command("sh").args(["-c", &line]).arg(built("../tmp/ext4.txt")).env("RUMORMILL", built("rumormill")),
+    )
+}
