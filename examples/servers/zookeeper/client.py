@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client of ZooKeeper for lin-kv. With the argument `sync`, each read first waits until its server has caught up with the leader."""
+"""A client of ZooKeeper for lin-kv. With the argument `sync`, each read first waits until its server has caught up with its leader, which may be deposed."""
 import json
 import os
 import sys
