@@ -315,7 +315,7 @@ impl<'a> Report<'a> {
         for unmet in self.all_unmet() {
             write_item(text, "  ! ", unmet);
         }
-        for warning in warnings::summarize(&self.summary.warnings) {
+        for warning in warnings::to_lines(warnings::group(self.summary)) {
             write_item(text, "  WARN ", &warning);
         }
         for note in &self.notes {

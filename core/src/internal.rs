@@ -12,13 +12,16 @@ pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
+pub use crate::run::fault_effects::{
+    FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
+};
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
 };
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
-pub use crate::run::warnings::WarningTopic;
+pub use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 use crate::scenario::regions::Regions;
@@ -26,6 +29,7 @@ pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::sim::client_hosts::into_running_nodes;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
+pub use crate::sim::untouched_faults::untouched_faults;
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
@@ -73,6 +77,14 @@ pub fn estimated_round_trips(regions: &Regions) -> Vec<Span> {
 /// Describes a fault by its kind and its targets, without its index.
 pub fn describe_fault(fault: &crate::sim::fault::Fault) -> String {
     crate::watch::descriptions::fault_without_index(fault)
+}
+
+/// Returns the indices of the faults that change links, but have applied to no message.
+pub fn unused_link_faults(
+    network: &crate::sim::network::Network,
+    faults: &[crate::sim::fault::Fault],
+) -> Vec<usize> {
+    crate::sim::network::unused_link_faults(network, faults)
 }
 
 /// Adds the counters of the disks to a summary, with their row.

@@ -1,5 +1,7 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
+use rumormill_core::internal::WarningKind;
+
 use super::sized_values::to_sized_text;
 use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
@@ -183,11 +185,17 @@ pub(crate) struct EngineEvidence {
     pub(super) operation_indices: Vec<usize>,
     /// The violations of the process protocol, and the problem that stopped the run.
     pub(super) problems: Vec<(Problem, Evidence)>,
+    /// The indices of the faults that touched nothing, ascending.
+    pub(super) untouched_faults: Vec<usize>,
+    /// The kind of each warning about a violation, by its text.
+    pub(super) warning_kinds: Vec<(String, WarningKind)>,
 }
 
 impl EngineEvidence {
     pub(crate) fn add_to(self, summary: &mut Summary) {
         summary.number_operations(|| self.operation_indices);
+        summary.untouched = self.untouched_faults;
+        summary.warning_kinds.extend(self.warning_kinds);
         for (problem, evidence) in self.problems {
             summary.set_evidence(problem, evidence);
         }

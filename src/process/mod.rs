@@ -423,6 +423,8 @@ impl Runner<'_> {
         let evidence = EngineEvidence {
             operation_indices: self.clients.operation_indices(),
             problems: self.violations.evidence(),
+            untouched_faults: rumormill_core::internal::unused_link_faults(&self.network, &self.faults),
+            warning_kinds: self.violations.warning_kinds(),
         };
         let observations = Observations::default();
         let Self { members, drops_by_fault: cut_by, faults, wipes, crashes, .. } = self;

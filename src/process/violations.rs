@@ -1,6 +1,10 @@
 //! Violations of the process protocol by nodes. Each kind is reported once, with the number of occurrences, the nodes, and what Maelstrom
 //! would do.
 
+use std::mem::discriminant;
+
+use rumormill_core::internal::WarningKind;
+
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
@@ -243,6 +247,12 @@ impl ViolationLog {
     /// Returns the violations that do not fail the run.
     pub(super) fn warnings(&self) -> Vec<String> {
         self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
+    }
+
+    /// Returns each of the [`warnings`](ViolationLog::warnings) with its kind.
+    pub(super) fn warning_kinds(&self) -> Vec<(String, WarningKind)> {
+        let groups = self.0.iter().filter(|group| group.is_warning());
+        groups.map(|group| (group.describe(), WarningKind::of(&discriminant(&group.kind)))).collect()
     }
 }
 

@@ -1,91 +1,59 @@
 //! Groups similar warnings for the text report, because a scenario with a thousand faults may get a thousand warnings of one kind.
 
-use rumormill_core::internal::WarningTopic;
+use rumormill_core::internal::{WarningKind, WarningTopic};
 
-use crate::base::hash::IndexSet;
+use crate::base::hash::IndexMap;
 use crate::run::Summary;
 
 /// Maximum number of kinds of warnings in the text report. The JSON report has all warnings.
 const MAX_KINDS: usize = 10;
 
-/// Returns the warnings of a run, the most important first.
-pub(super) fn by_importance(summary: &Summary) -> Vec<String> {
-    let mut warnings: Vec<_> = with_topics(summary).collect();
-    warnings.sort_by_key(|(topic, _)| *topic);
-    warnings.into_iter().map(|(_, text)| text.clone()).collect()
+/// The warnings of a run that are of one kind.
+#[derive(Clone, Debug)]
+pub(super) struct WarningGroup {
+    pub(super) kind: WarningKind,
+    pub(super) topic: WarningTopic,
+    /// The first warning, and how many more there are.
+    pub(super) text: String,
+}
+
+/// Returns the warnings of a run by kind, in the order of their first occurrence.
+pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {
+    let topics = summary.warning_topics.iter().copied().chain(std::iter::repeat(WarningTopic::Nodes));
+    let mut kinds = IndexMap::default();
+    for (topic, text) in topics.zip(&summary.warnings) {
+        let (.., count) = kinds.entry(kind_of(summary, text)).or_insert((topic, text, 0));
+        *count += 1;
+    }
+    let to_group = |(kind, (topic, text, count)): (_, (_, &String, usize))| {
+        let more = if count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
+        WarningGroup { kind, topic, text: format!("{text}{more}") }
+    };
+    kinds.into_iter().map(to_group).collect()
+}
+
+/// Returns the kind that the source of a warning has given it. Other warnings are of one kind if they differ only in their digits.
+fn kind_of(summary: &Summary, warning: &str) -> WarningKind {
+    let by_text = || WarningKind::of(&warning.replace(|c: char| c.is_ascii_digit(), ""));
+    summary.warning_kinds.get(warning).copied().unwrap_or_else(by_text)
+}
+
+/// Returns the warnings of a run by kind, the most important first.
+pub(super) fn by_importance(summary: &Summary) -> Vec<WarningGroup> {
+    let mut groups = group(summary);
+    groups.sort_by_key(|group| group.topic);
+    groups
 }
 
 /// Returns the warnings about what the nodes did.
-pub(super) fn about_nodes(summary: &Summary) -> Vec<String> {
-    with_topics(summary)
-        .filter(|(topic, _)| *topic == WarningTopic::Nodes)
-        .map(|(_, text)| text.clone())
-        .collect()
+pub(super) fn about_nodes(summary: &Summary) -> Vec<WarningGroup> {
+    group(summary).into_iter().filter(|group| group.topic == WarningTopic::Nodes).collect()
 }
 
-fn with_topics(summary: &Summary) -> impl Iterator<Item = (WarningTopic, &String)> {
-    let topics = summary.warning_topics.iter().copied().chain(std::iter::repeat(WarningTopic::Nodes));
-    topics.zip(&summary.warnings)
-}
-
-/// Returns the key that groups similar warnings of different runs: their first words, without numbers, nodes and plurals.
-pub(super) fn kind_across_runs(warning: &str) -> String {
-    const KEY_WORDS: usize = 6;
-    let words = warning.split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
-    words.take(KEY_WORDS).map(|word| word.trim_end_matches('s')).collect::<Vec<_>>().join(" ")
-}
-
-/// Returns a line for each kind of warning: the first such warning, and how many more there are.
-pub(super) fn summarize(warnings: &[String]) -> Vec<String> {
-    let (mut kinds, mut lines, mut counts) = (IndexSet::default(), Vec::new(), [0_usize; MAX_KINDS]);
-    for warning in warnings {
-        let (index, is_new) = kinds.insert_full(grouping_key(warning));
-        let Some(count) = counts.get_mut(index) else { continue };
-        *count += 1;
-        lines.extend(is_new.then(|| warning.clone()));
-    }
-    for (line, count) in lines.iter_mut().zip(counts).filter(|(_, count)| *count > 1) {
-        *line += &format!(" (and {} more like this)", count - 1);
-    }
-    if kinds.len() > MAX_KINDS {
-        lines.push(format!("and {} more kinds of warnings (--json lists them)", kinds.len() - MAX_KINDS));
-    }
+/// Returns a line for each of the first kinds of warnings, and one that counts the other kinds.
+pub(super) fn to_lines(groups: Vec<WarningGroup>) -> Vec<String> {
+    let hidden = groups.len().saturating_sub(MAX_KINDS);
+    let mut lines: Vec<String> = groups.into_iter().take(MAX_KINDS).map(|group| group.text).collect();
+    lines.extend((hidden > 0).then(|| format!("and {hidden} more kinds of warnings (--json lists them)")));
     lines
-}
-
-/// Returns the key that groups similar warnings: `faults[3] has no effect` becomes `faults has no effect`.
-/// Warnings about `deviations` also lose their trailing ` (...)`.
-fn grouping_key(warning: &str) -> String {
-    let Some((list_name, text)) = warning.split_once('[') else { return warning.to_owned() };
-    let text = text.split_once(']').map_or(text, |(_, text)| text);
-    let text =
-        text.rsplit_once(" (").filter(|_| list_name == "deviations").map_or(text, |(reason, _)| reason);
-    format!("{list_name}{text}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn warnings_of_one_kind_are_counted() {
-        let no_effect =
-            |kind: &'static str| (0..300).map(move |index| format!("faults[{index}] ({kind}) had no effect"));
-        let warnings: Vec<String> =
-            no_effect("partition").chain(["too few results".to_owned()]).chain(no_effect("cut")).collect();
-        assert_eq!(
-            summarize(&warnings),
-            [
-                "faults[0] (partition) had no effect (and 299 more like this)",
-                "too few results",
-                "faults[0] (cut) had no effect (and 299 more like this)"
-            ]
-        );
-        let missed = |index: usize| {
-            format!("deviations[{index}] had no effect: it did not occur (drop message {index})")
-        };
-        assert_eq!(summarize(&[missed(0), missed(1)]), [format!("{} (and 1 more like this)", missed(0))]);
-        let all: Vec<String> = (0..12).map(|number| format!("warning {number}")).collect();
-        assert_eq!(summarize(&all).last().unwrap(), "and 2 more kinds of warnings (--json lists them)");
-    }
 }

@@ -15,6 +15,7 @@ mod determinism;
 mod erased_protocol;
 pub(crate) mod explicit;
 pub mod explore;
+pub(crate) mod fault_effects;
 mod figures;
 mod panics;
 mod repeated_runs;

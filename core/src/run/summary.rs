@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::Stats;
 use super::figures::push_common_metrics;
-use super::warnings::WarningTopic;
+use super::warnings::{WarningKind, WarningTopic};
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -61,6 +61,9 @@ pub struct Summary {
     /// The topic of each warning. It is filled in by the last step of a run.
     #[doc(hidden)]
     pub warning_topics: Vec<WarningTopic>,
+    /// The kinds of the warnings whose text varies in more than its numbers, by their text.
+    #[doc(hidden)]
+    pub warning_kinds: IndexMap<String, WarningKind>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
@@ -88,6 +91,9 @@ pub struct Summary {
     pub faults: Vec<Fault>,
     /// For each fault, the number of messages that it dropped by cutting their links.
     pub cut_by: Vec<u64>,
+    /// Indices of the faults that met no message, input, sync or stall, ascending. `fault_effects` interprets them.
+    #[doc(hidden)]
+    pub untouched: Vec<usize>,
     /// Indices of the deviations that had no effect, because their message or input did not occur.
     pub missed: Vec<usize>,
     /// End of the storm.
@@ -306,6 +312,7 @@ impl WorkloadResult {
             programs: programs::ProgramIncidents::default(),
             warnings,
             warning_topics: Vec::new(),
+            warning_kinds: IndexMap::default(),
             metrics,
             times,
             reached: Vec::new(),
@@ -318,6 +325,7 @@ impl WorkloadResult {
             idle,
             faults: Vec::new(),
             cut_by: Vec::new(),
+            untouched: Vec::new(),
             missed: Vec::new(),
             storm_end: Time::ZERO,
             settled: Time::ZERO,

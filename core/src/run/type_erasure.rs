@@ -20,6 +20,7 @@ use crate::scenario::regions::Regions;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
+use crate::sim::untouched_faults::untouched_faults;
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
 use crate::workload::problem_kind::ProblemKind;
@@ -193,6 +194,7 @@ impl RunPlan {
             // Leave out the trailing entries, which belong to faults that deviations added. Such faults cut no links.
             cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
             faults,
+            untouched: untouched_faults(sim),
             missed: sim.missed_deviations(),
             storm_end,
             settled,

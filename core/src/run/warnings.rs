@@ -4,22 +4,26 @@
 //! of the first release: faults and deviations without effect, and too few results. The figure `all_warnings` counts every warning.
 
 use std::fmt;
+use std::hash::Hash;
+use std::mem::discriminant;
 
 use super::Summary;
+use super::fault_effects::{FaultEffect, NoEffectCause, fault_effects};
 use super::figures::{ALL_WARNINGS, WARNINGS};
 use super::panics::catch_node_panic;
 use super::stats::ResponseCounts;
 use crate::base::figure::Metric;
+use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
+use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::SettingsReview;
 use crate::scenario::Scenario;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{
-    Activity, AimedFault, Busy, DiskFault, Fault, FaultKind, Nemesis, NemesisKind, StallFault,
-};
+use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::Latency;
+use crate::workload::Verdict;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
 /// What a warning is about, the most important first.
@@ -33,11 +37,55 @@ pub enum WarningTopic {
     Faults,
 }
 
+/// What similar warnings have in common. Reports show one warning of a kind, and count the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct WarningKind(u64);
+
+impl WarningKind {
+    /// Returns the kind of all warnings with this cause, such as the variant of an enum.
+    pub fn of<T: Hash>(cause: &T) -> WarningKind {
+        WarningKind(hash_of(&(std::any::type_name::<T>(), cause)))
+    }
+}
+
+/// When a nemesis could inject faults, and when the run left no more time for them.
+#[derive(Clone, Copy)]
+struct NemesisTiming {
+    interval: Span,
+    delay: Span,
+    /// The time from the start of the load to the end of the storm, or of the run if that ended first.
+    available: Span,
+}
+
+impl NemesisTiming {
+    /// Returns what brings faults into the run, in words that follow "Choose".
+    fn advice(self) -> &'static str {
+        if self.delay.is_zero() {
+            "a shorter interval (--nemesis-interval) or a longer run"
+        } else if self.delay >= self.available {
+            "a shorter delay (--nemesis-delay) or a longer run"
+        } else {
+            "a shorter delay (--nemesis-delay) or interval (--nemesis-interval), or a longer run"
+        }
+    }
+}
+
+impl fmt::Display for NemesisTiming {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let NemesisTiming { interval, delay, available } = *self;
+        if !delay.is_zero() {
+            write!(f, "its delay is {delay} and ")?;
+        }
+        write!(f, "its interval is {interval} on average, but the load lasts only {available}")
+    }
+}
+
 /// A warning about the faults, the network or the results of a run. `Display` writes its message.
 enum Warning<'a> {
     IneffectiveFault { index: usize, name: &'static str, cause: NoEffectCause },
-    NoNemesisFaults { interval: Span, storm: Span },
-    NoFaultsOfKind { kind: NemesisKind, interval: Span, storm: Span },
+    NoNemesisFaults(NemesisTiming),
+    NoFaultsOfKind { kind: NemesisKind, timing: NemesisTiming },
+    EndedBeforeFaults { ended: Time, first_fault: Time, timing: NemesisTiming },
     IneffectiveKind { kind: NemesisKind, count: u64, cause: NoEffectCause },
     MissedDeviation { index: usize, deviation: &'a Deviation },
     FewResults { invoked: u64, answered: u64, dropped: u64 },
@@ -46,12 +94,29 @@ enum Warning<'a> {
 }
 
 impl Warning<'_> {
+    fn kind(&self) -> WarningKind {
+        let variant = discriminant(self);
+        match *self {
+            Warning::IneffectiveFault { name, cause, .. } => WarningKind::of(&(variant, name, cause)),
+            Warning::NoFaultsOfKind { kind, .. } | Warning::IneffectiveKind { kind, .. } => {
+                WarningKind::of(&(variant, kind))
+            }
+            Warning::NoNemesisFaults(_)
+            | Warning::EndedBeforeFaults { .. }
+            | Warning::MissedDeviation { .. }
+            | Warning::FewResults { .. }
+            | Warning::NoRegion(_)
+            | Warning::EndlessMessages(_) => WarningKind::of(&variant),
+        }
+    }
+
     fn topic(&self) -> WarningTopic {
         match self {
             Warning::FewResults { .. } => WarningTopic::LeftOut,
             Warning::EndlessMessages(_) => WarningTopic::Nodes,
             Warning::IneffectiveFault { .. }
-            | Warning::NoNemesisFaults { .. }
+            | Warning::NoNemesisFaults(_)
+            | Warning::EndedBeforeFaults { .. }
             | Warning::NoFaultsOfKind { .. }
             | Warning::IneffectiveKind { .. }
             | Warning::MissedDeviation { .. }
@@ -63,25 +128,20 @@ impl Warning<'_> {
 impl fmt::Display for Warning<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name_of = |kind: NemesisKind| format!("`{}`", kind.name());
-        let interval_note = |interval: Span, storm: Span| {
-            format!(
-                "its interval is {interval} on average, but faults are injected only in the first {storm}"
-            )
-        };
         match *self {
             Warning::IneffectiveFault { index, name, cause } => {
                 write!(f, "faults[{index}] ({name}) had no effect: {}", cause.reason())
             }
-            Warning::NoNemesisFaults { interval, storm } => {
-                let note = interval_note(interval, storm);
-                write!(f, "the nemesis injected no faults: {note}. Choose a shorter interval or a longer run")
+            Warning::NoNemesisFaults(timing) => {
+                write!(f, "the nemesis injected no faults: {timing}. Choose {}", timing.advice())
             }
-            Warning::NoFaultsOfKind { kind, interval, storm } => {
-                let (name, note) = (name_of(kind), interval_note(interval, storm));
-                write!(
-                    f,
-                    "the nemesis injected no {name} faults: {note}. Choose a shorter interval, a longer run or another seed"
-                )
+            Warning::NoFaultsOfKind { kind, timing } => {
+                let (name, advice) = (name_of(kind), timing.advice());
+                write!(f, "the nemesis injected no {name} faults: {timing}. Choose {advice}")
+            }
+            Warning::EndedBeforeFaults { ended, first_fault, timing } => {
+                let (ended, first, advice) = (format_time(ended), format_time(first_fault), timing.advice());
+                write!(f, "the run ended at {ended}, before the first fault at {first}. Choose {advice}")
             }
             Warning::IneffectiveKind { kind, count, cause } => {
                 let faults = format_count(count, &format!("{} fault", name_of(kind)));
@@ -89,7 +149,7 @@ impl fmt::Display for Warning<'_> {
                     f,
                     "the nemesis injected {faults} without effect: {}. {}",
                     cause.reason(),
-                    cause.advice()
+                    advice_for(cause)
                 )
             }
             Warning::MissedDeviation { index, deviation } => {
@@ -157,34 +217,8 @@ impl Summary {
         self.list_varied_settings(scenario);
         let members = scenario.members();
         self.measure_idle(members.present_count());
-        let peer_messages = self.counters.sent.saturating_sub(self.counters.services);
-        let (mut warnings, mut nemesis_faults) = (Vec::new(), Vec::new());
-        for (index, (fault, dropped)) in self.faults.iter().zip(&self.cut_by).enumerate() {
-            let cause = match fault.fault {
-                FaultKind::Disk(_) if self.disk.syncs == 0 => Some(NoEffectCause::NoSyncs),
-                FaultKind::Stall(_) if scenario.program.is_none() => Some(NoEffectCause::NoThreads),
-                FaultKind::PauseClients(_) if scenario.program.is_none() => {
-                    Some(NoEffectCause::NoClientPrograms)
-                }
-                FaultKind::Aimed(AimedFault { during, .. }) if self.counters.crashes == 0 => match during {
-                    Activity::Sync if self.disk.syncs == 0 => Some(NoEffectCause::NoSyncs),
-                    Activity::Sync | Activity::Stall => Some(NoEffectCause::NeverTriggered),
-                },
-                _ => why_no_effect(fault, *dropped, peer_messages, &members),
-            };
-            if index >= scenario.faults.len() {
-                nemesis_faults.push((fault, cause));
-            } else if let Some(cause) = cause {
-                warnings.push(Warning::IneffectiveFault { index, name: fault.fault.name(), cause });
-            }
-        }
-        if let Some(nemesis) = &scenario.nemesis {
-            let of_nemesis = nemesis_warnings(nemesis, &nemesis_faults, self.storm_end.since(Time::ZERO));
-            // The first release warned once, and only if no fault of the nemesis had an effect. Any further warnings are newer ones.
-            let legacy_count = u64::from(nemesis_faults.iter().all(|(_, cause)| cause.is_some()));
-            newer_warnings += (of_nemesis.len() as u64).saturating_sub(legacy_count);
-            warnings.extend(of_nemesis);
-        }
+        let (mut warnings, newer_fault_warnings) = self.fault_warnings(scenario);
+        newer_warnings += newer_fault_warnings;
         for &index in &self.missed {
             if let Some(deviation) = scenario.deviations.get(index) {
                 warnings.push(Warning::MissedDeviation { index, deviation });
@@ -201,10 +235,59 @@ impl Summary {
         }
         self.warnings.extend(warnings.iter().map(Warning::to_string));
         self.warning_topics.extend(warnings.iter().map(Warning::topic));
+        self.warning_kinds.extend(warnings.iter().map(|warning| (warning.to_string(), warning.kind())));
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
         self.metrics.push((ALL_WARNINGS, Metric::Count(total)));
         self
+    }
+
+    /// Returns the warnings about faults without effect, and how many of them the figure `warnings` does not count.
+    fn fault_warnings(&self, scenario: &Scenario) -> (Vec<Warning<'static>>, u64) {
+        let (mut warnings, mut newer_count, mut nemesis_faults) = (Vec::new(), 0, Vec::new());
+        for (index, (fault, effect)) in self.faults.iter().zip(fault_effects(self, scenario)).enumerate() {
+            let cause = match effect {
+                // A fault that a failure has cut short needs no advice.
+                FaultEffect::None(cause) if !self.stopped_at_failure() || self.is_counted(fault, cause) => {
+                    Some(cause)
+                }
+                FaultEffect::None(_) | FaultEffect::TookEffect => None,
+            };
+            if index >= scenario.faults.len() {
+                nemesis_faults.push((fault, cause));
+            } else if let Some(cause) = cause {
+                newer_count += u64::from(!self.is_counted(fault, cause));
+                warnings.push(Warning::IneffectiveFault { index, name: fault.fault.name(), cause });
+            }
+        }
+        if let Some(nemesis) = &scenario.nemesis {
+            let available = self.storm_end.min(self.ended).since(Time::ZERO + scenario.warmup);
+            let timing = NemesisTiming { interval: nemesis.interval, delay: nemesis.delay, available };
+            let of_nemesis = match nemesis_faults.iter().map(|(fault, _)| fault.at).min() {
+                None => vec![Warning::NoNemesisFaults(timing)],
+                Some(first_fault) if first_fault > self.ended && self.verdict != Verdict::Fail => {
+                    vec![Warning::EndedBeforeFaults { ended: self.ended, first_fault, timing }]
+                }
+                Some(_) => warn_by_kind(nemesis, &nemesis_faults, timing),
+            };
+            // The first release warned once, and only if no fault of the nemesis had an effect. Any further warnings are newer ones.
+            let is_counted =
+                |&(fault, cause): &(_, Option<_>)| cause.is_some_and(|cause| self.is_counted(fault, cause));
+            let counted = u64::from(nemesis_faults.iter().all(is_counted));
+            newer_count += (of_nemesis.len() as u64).saturating_sub(counted);
+            warnings.extend(of_nemesis);
+        }
+        (warnings, newer_count)
+    }
+
+    /// Returns whether the figure `warnings` counts this fault without effect. Stored scenarios bound that figure, so the answer is fixed.
+    fn is_counted(&self, fault: &Fault, cause: NoEffectCause) -> bool {
+        use NoEffectCause::{MissedSyncs, NoStalls, NodesAbsent, NodesIdle, NotBegun};
+        match fault.fault {
+            FaultKind::Link(_) | FaultKind::Hold { .. } | FaultKind::Skew(_) => false,
+            FaultKind::Aimed(_) => self.counters.crashes == 0 || cause == NodesAbsent,
+            _ => !matches!(cause, NotBegun | NodesIdle | MissedSyncs | NoStalls),
+        }
     }
 
     /// Adds a row with the settings that the seed has drawn, if there are any.
@@ -233,22 +316,18 @@ impl Summary {
 }
 
 /// Returns a warning for each fault kind of the nemesis that had no effect. In `faults`, each ineffective fault comes with the cause.
-fn nemesis_warnings(
+fn warn_by_kind(
     nemesis: &Nemesis,
     faults: &[(&Fault, Option<NoEffectCause>)],
-    storm: Span,
+    timing: NemesisTiming,
 ) -> Vec<Warning<'static>> {
-    let interval = nemesis.interval;
-    if faults.is_empty() {
-        return vec![Warning::NoNemesisFaults { interval, storm }];
-    }
     let mut warnings = Vec::new();
     for &kind in &nemesis.kinds {
         let causes =
             || faults.iter().filter(|(fault, _)| kind.can_draw(&fault.fault)).map(|(_, cause)| *cause);
         match causes().next() {
             None if !nemesis.kinds.contains(&NemesisKind::Swarm) => {
-                warnings.push(Warning::NoFaultsOfKind { kind, interval, storm })
+                warnings.push(Warning::NoFaultsOfKind { kind, timing })
             }
             Some(Some(cause)) if causes().all(|cause| cause.is_some()) => {
                 warnings.push(Warning::IneffectiveKind { kind, count: causes().count() as u64, cause })
@@ -266,86 +345,18 @@ fn no_region_warning(scenario: &Scenario, members: &Members) -> Option<Warning<'
     regions.first_unassigned(members).map(Warning::NoRegion)
 }
 
-/// Why a fault certainly had no effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NoEffectCause {
-    /// No message used the links that the fault cut.
-    DropsNothing,
-    /// The nodes sent each other no messages at all.
-    NothingBetweenNodes,
-    /// There is only one node.
-    SingleNode,
-    /// None of the fault's nodes is in the cluster.
-    NodesAbsent,
-    /// The fault affects disks, but no node has synced.
-    NoSyncs,
-    /// The fault affects threads, but the nodes are no programs.
-    NoThreads,
-    /// An aimed fault has waited in vain.
-    NeverTriggered,
-    /// The fault pauses clients, but they are no programs.
-    NoClientPrograms,
-}
-
-impl NoEffectCause {
-    fn reason(self) -> &'static str {
-        match self {
-            NoEffectCause::DropsNothing => "it dropped no message",
-            NoEffectCause::NothingBetweenNodes => "the nodes send each other no messages",
-            NoEffectCause::SingleNode => "there is only one node",
-            NoEffectCause::NodesAbsent => "its nodes are absent",
-            NoEffectCause::NoSyncs => "no node calls `ctx.sync`",
-            NoEffectCause::NoThreads => "only programs have threads",
-            NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
-            NoEffectCause::NoClientPrograms => "the clients are not programs",
-        }
-    }
-
-    /// Returns advice for the user on making a nemesis fault effective.
-    fn advice(self) -> &'static str {
-        match self {
-            NoEffectCause::DropsNothing => "Try another seed, more nodes or a longer run",
-            NoEffectCause::NothingBetweenNodes => {
-                "Choose faults that concern single nodes, such as kill or pause"
-            }
-            NoEffectCause::SingleNode => "Add nodes",
-            NoEffectCause::NodesAbsent => "Try another seed",
-            NoEffectCause::NoSyncs => "See docs/guides/disks.md",
-            NoEffectCause::NoThreads => "Use --bin PROGRAM --virtual",
-            NoEffectCause::NeverTriggered => "Try a higher rate of requests",
-            NoEffectCause::NoClientPrograms => "Use --client",
-        }
-    }
-}
-
-/// Returns why a fault certainly had no effect, or `None` if it may have had one. `dropped` counts the messages that the fault dropped, and
-/// `peer_messages` all messages between nodes.
-fn why_no_effect(
-    fault: &Fault,
-    dropped: u64,
-    peer_messages: u64,
-    members: &Members,
-) -> Option<NoEffectCause> {
-    match &fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } => match (dropped, peer_messages) {
-            (1.., _) => None,
-            (0, _) if members.present_count() == 1 => Some(NoEffectCause::SingleNode),
-            (0, 0) => Some(NoEffectCause::NothingBetweenNodes),
-            (0, 1..) => Some(NoEffectCause::DropsNothing),
-        },
-        FaultKind::Crash(nodes)
-        | FaultKind::Wipe(nodes)
-        | FaultKind::Pause(nodes)
-        | FaultKind::Kill(nodes)
-        | FaultKind::Join(nodes)
-        | FaultKind::Busy(Busy { nodes, .. })
-        | FaultKind::Disk(DiskFault { nodes, .. })
-        | FaultKind::Stall(StallFault { nodes, .. })
-        | FaultKind::Aimed(AimedFault { nodes, .. })
-        | FaultKind::PauseClients(nodes)
-        | FaultKind::Suspend(nodes) => {
-            (!nodes.iter().any(|node| members.contains(node))).then_some(NoEffectCause::NodesAbsent)
-        }
-        FaultKind::Link(_) | FaultKind::Skew(_) | FaultKind::Hold { .. } => None,
+/// Returns what the user can do to make the faults of a nemesis take effect.
+fn advice_for(cause: NoEffectCause) -> &'static str {
+    use NoEffectCause::*;
+    match cause {
+        NotBegun => "Try a longer run",
+        DropsNothing | LinksUnused => "Try another seed, more nodes or a longer run",
+        NothingBetweenNodes => "Choose faults that concern single nodes, such as kill or pause",
+        SingleNode => "Add nodes",
+        NodesAbsent => "Try another seed",
+        NoSyncs => "See docs/guides/disks.md",
+        NoThreads => "Use --bin PROGRAM --virtual",
+        NodesIdle | MissedSyncs | NoStalls | NeverTriggered => "Try a higher rate of requests",
+        NoClientPrograms => "Use --client",
     }
 }

@@ -2,6 +2,7 @@
 
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Activity, Fault, FaultKind, FaultTransition, insert_transition};
+use super::untouched_faults::Contact;
 use super::{Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -19,6 +20,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn begin_stall(&mut self, node: NodeId, stall: &ThreadStall) {
         let ThreadStall { thread, call, lasts, is_before_write } = *stall;
         self.record_rare(TraceEvent::Stall { node, thread, call, lasts }, &(call, lasts.as_nanos()));
+        self.faults.note_contact(node, Contact::Stall);
         if is_before_write {
             self.aim_at(node, Activity::Stall, self.now + lasts);
         }
@@ -58,6 +60,7 @@ impl super::faults::FaultSchedule {
         let (_, end) = outage.period(self.storm_end);
         let fault = self.push(outage);
         self.from_aimed.push(fault);
+        self.untouched.touch(|other| other == index);
         insert_transition(&mut self.transitions, FaultTransition { at, kind: Begin, fault });
         insert_transition(&mut self.transitions, FaultTransition { at: end, kind: End, fault });
         if let Some(position) = self.transitions.iter().rposition(|transition| transition.fault == index) {

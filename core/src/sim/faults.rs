@@ -9,6 +9,7 @@ use super::fault::{
 };
 use super::host::{NodeState, QueuedInput};
 use super::network::Override;
+use super::untouched_faults::{Contact, UntouchedFaults};
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
@@ -34,6 +35,7 @@ pub(super) struct FaultSchedule {
     pub(super) waiting: Vec<usize>,
     /// Indices of the faults that aimed faults added, ascending.
     pub(super) from_aimed: Vec<usize>,
+    pub(super) untouched: UntouchedFaults,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,
     /// The subset of `crashes` that were kills.
@@ -44,7 +46,10 @@ impl FaultSchedule {
     /// If the fault with this index is a `hold`, keeps back the message in `slot`. Returns whether it did.
     pub(super) fn try_hold(&mut self, fault: usize, slot: u32) -> bool {
         let is_hold = matches!(self.all[fault].fault, FaultKind::Hold { .. });
-        self.held.extend(is_hold.then_some((fault, slot)));
+        if is_hold {
+            self.held.push((fault, slot));
+            self.untouched.touch(|index| index == fault);
+        }
         is_hold
     }
 
@@ -105,6 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &stable_hash(&fault.fault));
         }
+        self.faults.untouched.begin(index, &fault.fault);
         if let FaultKind::Link(change) = &fault.fault {
             self.network.begin_override(index, Override::new(change, &self.env.members));
         } else if let FaultKind::Skew(skew) = &fault.fault {
@@ -147,6 +153,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             cancel_next_pulse(&mut self.faults.transitions, index);
         }
         self.faults.waiting.retain(|waiting| *waiting != index);
+        self.faults.untouched.end(index);
         self.network.end_fault(index);
         self.env.clocks.end(index);
         self.disks.end_fault(index);
@@ -238,7 +245,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn queue_input(&mut self, id: NodeId, input: QueuedInput<N>) {
         let host = &mut self.hosts[id.index()];
         host.cold_state_mut().inbox.push_back(input);
-        self.counters.held += u64::from(host.pause_faults > 0);
+        if host.pause_faults > 0 {
+            self.counters.held += 1;
+            self.faults.note_contact(id, Contact::Delay);
+        }
     }
 
     /// Lets a node with a `Busy` fault handle one queued input. Timers go first, as in many real programs.
@@ -297,6 +307,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn start_or_defer(&mut self, id: NodeId) {
         if self.hosts[id.index()].pause_faults > 0 {
             self.hosts[id.index()].cold_state_mut().inbox.push_back(QueuedInput::Start);
+            self.faults.note_contact(id, Contact::Delay);
         } else {
             self.start(id);
         }

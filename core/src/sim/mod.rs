@@ -61,6 +61,7 @@ mod setup;
 mod snapshot;
 mod timer_storm;
 mod timers;
+pub(crate) mod untouched_faults;
 mod when_busy;
 
 pub use counters::Counters;

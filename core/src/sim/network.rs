@@ -7,12 +7,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::base::bit_set::BitSet;
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId};
 use crate::base::ratio::{Chance, ChanceThreshold};
 use crate::base::rng::{DomainKeys, Key, MayRepeat, OccurrenceCounter, Reseed, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
+use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::regions::RegionLinks;
 
 mod changed_links;
@@ -76,6 +78,8 @@ pub struct Network {
     is_uniform: bool,
     /// Link settings from active faults. Sorted by the index of the fault, because the last one that matches a link applies.
     overrides: BTreeMap<FaultIndex, Override>,
+    /// The faults whose link settings have applied to a message.
+    used_overrides: BitSet,
     /// Links that active faults cut. Sorted by the index of the fault.
     cuts: BTreeMap<FaultIndex, Cut>,
     is_direct: bool,
@@ -151,6 +155,7 @@ impl Network {
                 && config.edges.is_none()
                 && config.pair_latency.is_zero(),
             overrides: BTreeMap::new(),
+            used_overrides: BitSet::default(),
             cuts: BTreeMap::new(),
             is_direct: profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
@@ -201,7 +206,7 @@ impl Network {
 
     /// Returns the model of a link: the base settings, overridden in turn by regions, edges, static overrides and active faults.
     #[cold]
-    fn effective_link(&self, src: NodeId, dst: NodeId) -> LinkModel {
+    fn effective_link(&mut self, src: NodeId, dst: NodeId) -> LinkModel {
         let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
         if let Some(link) = self.regions.as_ref().and_then(|regions| regions.link(src, dst)) {
             (latency, loss) = (link.latency, link.loss.map_or(loss, Chance::threshold));
@@ -209,8 +214,13 @@ impl Network {
         if let Some(span) = self.edges.as_ref().and_then(|edges| edges.get(src, dst)) {
             latency = Latency::Constant(span);
         }
-        let overrides = self.static_overrides.iter().chain(self.overrides.values());
-        for change in overrides.filter(|change| change.covers(src, dst)) {
+        let of_scenario = self.static_overrides.iter().filter(|change| change.covers(src, dst));
+        let of_faults = self.overrides.iter().filter(|(_, change)| change.covers(src, dst));
+        let of_faults = of_faults.map(|(fault, change)| {
+            self.used_overrides.insert(*fault);
+            change
+        });
+        for change in of_scenario.chain(of_faults) {
             latency = change.latency.unwrap_or(latency);
             loss = change.loss.map_or(loss, Chance::threshold);
             duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
@@ -342,6 +352,14 @@ impl Network {
         };
         self.fifo_arrival(src, dst, now + self.profile.quantize(latency))
     }
+}
+
+/// Returns the indices of the faults that change links, but have applied to no message.
+pub(crate) fn unused_link_faults(network: &Network, faults: &[Fault]) -> Vec<FaultIndex> {
+    let is_unused = |index: &FaultIndex| {
+        matches!(faults[*index].fault, FaultKind::Link(_)) && !network.used_overrides.contains(*index)
+    };
+    (0..faults.len()).filter(is_unused).collect()
 }
 
 /// The direction between a client and a node, or between a node and a service.

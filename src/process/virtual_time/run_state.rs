@@ -231,6 +231,10 @@ impl SharedRunState {
         self.lock().violations.evidence()
     }
 
+    pub(super) fn violation_warning_kinds(&self) -> Vec<(String, rumormill_core::internal::WarningKind)> {
+        self.lock().violations.warning_kinds()
+    }
+
     /// Returns the number of bytes that programs have sent so far, counted as for the limit on bytes in flight.
     pub(super) fn sent_bytes(&self) -> usize {
         self.lock().sent_bytes

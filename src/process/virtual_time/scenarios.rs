@@ -293,6 +293,8 @@ impl ExternalProtocol {
         let mut evidence = EngineEvidence {
             operation_indices: sim.operation_indices(),
             problems: state.violation_evidence(),
+            untouched_faults: rumormill_core::internal::untouched_faults(&sim),
+            warning_kinds: state.violation_warning_kinds(),
         };
         evidence
             .problems

@@ -102,7 +102,7 @@ impl Report<'_> {
             _ => " Everything in `expect` holds.",
         };
         let sentence = format!("{}.{bounds}", self.describe_outcome());
-        let warnings = warnings::summarize(&warnings::by_importance(self.summary));
+        let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
         let rows =
             notes.chain(network::short_rows(self.scenario)).chain(self.figure_rows()).chain([hint]).collect();

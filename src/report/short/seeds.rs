@@ -1,12 +1,16 @@
 //! The short report of many seeds, and what it needs to know about them in addition to [`SeedStats`].
 
+use std::hash::Hash;
 use std::time::Duration;
+
+use rumormill_core::internal::WarningKind;
 
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
 use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
 use crate::report::terminal::{Row, Terminal, format_percent, join_facts};
+use crate::report::warnings::WarningGroup;
 use crate::report::{network, warnings};
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -45,13 +49,13 @@ const FIGURE_LABELS: [(&str, &str, &str, &str); 8] = [
 /// The warnings and the kind of failure of one seed.
 #[derive(Clone, Debug)]
 pub(crate) struct SeedDetails {
-    warnings: Vec<String>,
+    warnings: Vec<WarningGroup>,
     problem_name: String,
 }
 
 impl SeedDetails {
     pub(crate) fn new(summary: &Summary) -> SeedDetails {
-        let mut warnings = warnings::summarize(&warnings::by_importance(summary));
+        let mut warnings = warnings::by_importance(summary);
         warnings.truncate(MAX_KINDS);
         SeedDetails { warnings, problem_name: super::failure::name_problem(summary) }
     }
@@ -73,7 +77,7 @@ pub(crate) struct SeedTally {
     pub(crate) failing_seeds: Vec<u64>,
     pub(crate) unknown_seeds: Vec<u64>,
     failures: IndexMap<String, Occurrences>,
-    warnings: IndexMap<String, Occurrences>,
+    warnings: IndexMap<WarningKind, Occurrences>,
 }
 
 impl SeedTally {
@@ -87,10 +91,8 @@ impl SeedTally {
             self.failing_seeds.push(seed);
             count_occurrence(&mut self.failures, details.problem_name.clone(), seed, &details.problem_name);
         }
-        let kinds: IndexMap<_, _> =
-            details.warnings.iter().rev().map(|text| (warnings::kind_across_runs(text), text)).collect();
-        for (kind, text) in kinds.into_iter().rev() {
-            count_occurrence(&mut self.warnings, kind, seed, text);
+        for WarningGroup { kind, text, .. } in &details.warnings {
+            count_occurrence(&mut self.warnings, *kind, seed, text);
         }
     }
 
@@ -106,7 +108,7 @@ impl SeedTally {
     }
 }
 
-fn count_occurrence(kinds: &mut IndexMap<String, Occurrences>, kind: String, seed: u64, text: &str) {
+fn count_occurrence<K: Hash + Eq>(kinds: &mut IndexMap<K, Occurrences>, kind: K, seed: u64, text: &str) {
     if kinds.len() < MAX_KINDS || kinds.contains_key(&kind) {
         let first = || Occurrences { count: 0, first_seed: seed, text: text.to_owned() };
         kinds.entry(kind).or_insert_with(first).count += 1;

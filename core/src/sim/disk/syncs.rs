@@ -12,6 +12,7 @@ use crate::node::torn_writes::{CrashStates, mix_files, pick_version};
 use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::fault::Activity;
 use crate::sim::pending::ScheduledEvent;
+use crate::sim::untouched_faults::Contact;
 use crate::sim::{Sim, TraceEvent};
 use crate::workload::EventCollector;
 
@@ -66,6 +67,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Queues a sync behind the node's pending syncs, and schedules its completion.
     pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
         self.disks.counters.syncs += 1;
+        self.faults.note_contact(id, Contact::SyncBegins);
         let blocks = sync.timer.is_none();
         self.record_rare(TraceEvent::Sync { node: id, blocks }, &());
         let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
@@ -87,6 +89,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_sync_fault(id);
         }
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
+        self.faults.note_contact(id, Contact::SyncEnds);
         let outcome =
             if self.disks.check_sync_failure(id) { SyncOutcome::Failed } else { SyncOutcome::Durable };
         match N::program_disks(&self.config) {
@@ -109,6 +112,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             {
                 self.handle_queued(id, input);
             }
+        } else {
+            self.faults.note_contact(id, Contact::Delay);
         }
     }
 

@@ -1,0 +1,183 @@
+//! Whether the faults of a run took effect: a pass says nothing about a fault that touched nothing.
+//!
+//! The engines record which faults met no message, input, sync or stall. Warnings, reports and `regress` all ask this module.
+
+use super::Summary;
+use crate::base::id::{Members, NodeSet};
+use crate::scenario::Scenario;
+use crate::sim::fault::{Activity, AimedFault, Fault, FaultKind};
+
+/// What a fault did in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultEffect {
+    /// It touched a message, an input, a sync, a thread or a node.
+    TookEffect,
+    /// It touched nothing.
+    None(NoEffectCause),
+}
+
+/// What the faults, the nemesis and the deviations of a run did together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultCoverage {
+    /// The scenario asks for no fault.
+    NoneRequested,
+    /// The scenario asks for faults, but the run was one without faults.
+    NoneTookEffect,
+    /// At least one fault took effect.
+    SomeTookEffect,
+}
+
+/// Why a fault had no effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum NoEffectCause {
+    /// The run ended first.
+    NotBegun,
+    /// No message used the links that the fault cut.
+    DropsNothing,
+    /// No message used the links that the fault changed or held.
+    LinksUnused,
+    /// The nodes sent each other no messages at all.
+    NothingBetweenNodes,
+    /// There is only one node.
+    SingleNode,
+    /// None of the fault's nodes is in the cluster.
+    NodesAbsent,
+    /// The fault pauses nodes that had nothing to do.
+    NodesIdle,
+    /// The fault affects disks, but no node has synced.
+    NoSyncs,
+    /// The fault affects disks, but its nodes synced only at other times.
+    MissedSyncs,
+    /// The fault affects threads, but the nodes are no programs.
+    NoThreads,
+    /// The fault affects threads, but none of them stalled.
+    NoStalls,
+    /// An aimed fault has waited in vain.
+    NeverTriggered,
+    /// The fault pauses clients, but they are no programs.
+    NoClientPrograms,
+}
+
+impl NoEffectCause {
+    /// Returns a clause that can follow "had no effect: ".
+    pub fn reason(self) -> &'static str {
+        match self {
+            NoEffectCause::NotBegun => "the run ended before it began",
+            NoEffectCause::DropsNothing => "it dropped no message",
+            NoEffectCause::LinksUnused => "no message used its links",
+            NoEffectCause::NothingBetweenNodes => "the nodes send each other no messages",
+            NoEffectCause::SingleNode => "there is only one node",
+            NoEffectCause::NodesAbsent => "its nodes are absent",
+            NoEffectCause::NodesIdle => "its nodes had nothing to do meanwhile",
+            NoEffectCause::NoSyncs => "no node calls `ctx.sync`",
+            NoEffectCause::MissedSyncs => "its nodes did not sync meanwhile",
+            NoEffectCause::NoThreads => "only programs have threads",
+            NoEffectCause::NoStalls => "no thread stalled",
+            NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
+            NoEffectCause::NoClientPrograms => "the clients are not programs",
+        }
+    }
+}
+
+/// Returns the effect of each of [`Summary::faults`].
+pub fn fault_effects(summary: &Summary, scenario: &Scenario) -> Vec<FaultEffect> {
+    let run = Run { summary, members: scenario.members(), has_programs: scenario.program.is_some() };
+    let effect = |(index, fault)| {
+        let cause = run.find_obstacle(index, fault).or_else(|| run.find_miss(index, fault));
+        cause.map_or(FaultEffect::TookEffect, FaultEffect::None)
+    };
+    summary.faults.iter().enumerate().map(effect).collect()
+}
+
+/// Returns whether the scenario asks for faults, and whether any of them took effect in this run.
+pub fn fault_coverage(summary: &Summary, scenario: &Scenario) -> FaultCoverage {
+    if summary.missed.len() < scenario.deviations.len()
+        || fault_effects(summary, scenario).contains(&FaultEffect::TookEffect)
+    {
+        FaultCoverage::SomeTookEffect
+    } else if scenario.faults.is_empty() && scenario.deviations.is_empty() && scenario.nemesis.is_none() {
+        FaultCoverage::NoneRequested
+    } else {
+        FaultCoverage::NoneTookEffect
+    }
+}
+
+struct Run<'a> {
+    summary: &'a Summary,
+    members: Members,
+    has_programs: bool,
+}
+
+impl Run<'_> {
+    /// Returns what has kept the fault from having an effect, whatever its timing. For a cut, that includes dropping no message.
+    fn find_obstacle(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
+        let has_syncs = self.summary.disk.syncs > 0;
+        let if_absent = |nodes: &NodeSet| {
+            (!nodes.iter().any(|node| self.members.contains(node))).then_some(NoEffectCause::NodesAbsent)
+        };
+        match &fault.fault {
+            FaultKind::Partition(_) | FaultKind::Cut { .. } => (self.summary.cut_by.get(index) == Some(&0))
+                .then(|| self.why_no_traffic().unwrap_or(NoEffectCause::DropsNothing)),
+            FaultKind::Link(_) | FaultKind::Hold { .. } => None,
+            FaultKind::Disk(_) | FaultKind::Aimed(AimedFault { during: Activity::Sync, .. })
+                if !has_syncs =>
+            {
+                Some(NoEffectCause::NoSyncs)
+            }
+            FaultKind::Stall(_) if !self.has_programs => Some(NoEffectCause::NoThreads),
+            FaultKind::PauseClients(_) if !self.has_programs => Some(NoEffectCause::NoClientPrograms),
+            FaultKind::Aimed(_) if self.summary.counters.crashes == 0 => Some(NoEffectCause::NeverTriggered),
+            FaultKind::Crash(nodes)
+            | FaultKind::Wipe(nodes)
+            | FaultKind::Pause(nodes)
+            | FaultKind::Kill(nodes)
+            | FaultKind::Join(nodes)
+            | FaultKind::PauseClients(nodes)
+            | FaultKind::Suspend(nodes) => if_absent(nodes),
+            FaultKind::Busy(busy) => if_absent(&busy.nodes),
+            FaultKind::Skew(skew) => if_absent(&skew.nodes),
+            FaultKind::Disk(disks) => if_absent(&disks.nodes),
+            FaultKind::Stall(stall) => if_absent(&stall.nodes),
+            FaultKind::Aimed(aimed) => if_absent(&aimed.nodes),
+        }
+    }
+
+    /// Returns why a fault that could have had an effect came at the wrong time.
+    fn find_miss(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
+        let (begin, end) = fault.period(self.summary.storm_end);
+        if begin >= end || begin > self.summary.ended {
+            return Some(NoEffectCause::NotBegun);
+        }
+        self.summary.untouched.binary_search(&index).ok()?;
+        match fault.fault {
+            FaultKind::Link(_) | FaultKind::Hold { .. } => {
+                self.why_no_traffic().or(Some(NoEffectCause::LinksUnused))
+            }
+            FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_) => {
+                Some(NoEffectCause::NodesIdle)
+            }
+            FaultKind::Disk(_) => Some(NoEffectCause::MissedSyncs),
+            FaultKind::Stall(_) => Some(NoEffectCause::NoStalls),
+            FaultKind::Aimed(_) => Some(NoEffectCause::NeverTriggered),
+            // Cuts count their drops. The others change their nodes as soon as they begin.
+            FaultKind::Partition(_)
+            | FaultKind::Cut { .. }
+            | FaultKind::Crash(_)
+            | FaultKind::Wipe(_)
+            | FaultKind::Kill(_)
+            | FaultKind::Join(_)
+            | FaultKind::Skew(_)
+            | FaultKind::PauseClients(_) => None,
+        }
+    }
+
+    /// Returns why no message was sent between nodes, if none was.
+    fn why_no_traffic(&self) -> Option<NoEffectCause> {
+        let counters = &self.summary.counters;
+        match (counters.sent > counters.services, self.members.present_count()) {
+            (_, 1) => Some(NoEffectCause::SingleNode),
+            (false, _) => Some(NoEffectCause::NothingBetweenNodes),
+            (true, _) => None,
+        }
+    }
+}

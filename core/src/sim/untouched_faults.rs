@@ -1,0 +1,69 @@
+//! Records which faults touch nothing: a pause of an idle node, or a slow disk that nobody syncs. It never changes a run.
+//!
+//! A fault is watched only until it touches something, so the check is usually that of an empty list.
+
+use super::Sim;
+use super::fault::FaultKind;
+use super::faults::FaultSchedule;
+use crate::base::id::NodeId;
+use crate::node::Node;
+
+/// Something that happens at a node, and that a fault can affect.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Contact {
+    /// An input, a start or the effects after a sync wait for a paused node.
+    Delay,
+    SyncBegins,
+    SyncEnds,
+    Stall,
+}
+
+/// The indices of the faults that have begun, and have touched nothing so far. The network watches the faults that change links.
+#[derive(Clone, Debug, Default)]
+pub(super) struct UntouchedFaults {
+    active: Vec<usize>,
+    ended: Vec<usize>,
+}
+
+impl UntouchedFaults {
+    /// Watches a fault that begins, if its beginning alone has no effect.
+    pub(super) fn begin(&mut self, index: usize, kind: &FaultKind) {
+        use FaultKind::{Aimed, Busy, Disk, Hold, Pause, Stall, Suspend};
+        if matches!(kind, Pause(_) | Suspend(_) | Busy(_) | Disk(_) | Hold { .. } | Stall(_) | Aimed(_)) {
+            self.active.push(index);
+        }
+    }
+
+    pub(super) fn end(&mut self, index: usize) {
+        self.ended.extend(self.active.extract_if(.., |other| *other == index));
+    }
+
+    /// Stops watching the active faults that have touched something.
+    pub(super) fn touch(&mut self, has_touched: impl Fn(usize) -> bool) {
+        self.active.retain(|index| !has_touched(*index));
+    }
+}
+
+impl FaultSchedule {
+    /// Notes that the active faults of this node have touched something, if they are of a kind that affects `contact`.
+    pub(super) fn note_contact(&mut self, node: NodeId, contact: Contact) {
+        self.untouched.touch(|index| match (contact, &self.all[index].fault) {
+            (Contact::Delay, _) => self.all[index].hosts().is_some_and(|nodes| nodes.contains(node)),
+            (Contact::SyncBegins, FaultKind::Disk(disks)) => {
+                disks.sync.is_some() && disks.nodes.contains(node)
+            }
+            (Contact::SyncEnds, FaultKind::Disk(disks)) => disks.fails && disks.nodes.contains(node),
+            (Contact::Stall, FaultKind::Stall(stall)) => stall.nodes.contains(node),
+            (Contact::SyncBegins | Contact::SyncEnds | Contact::Stall, _) => false,
+        });
+    }
+}
+
+/// Returns the indices of the faults that have touched nothing, ascending, for [`Summary::untouched`](crate::run::Summary::untouched).
+pub fn untouched_faults<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<usize> {
+    let UntouchedFaults { active, ended } = &sim.faults.untouched;
+    let mut indices = super::network::unused_link_faults(&sim.network, &sim.faults.all);
+    indices.extend(active.iter().chain(ended));
+    indices.sort_unstable();
+    indices
+}
