@@ -1,29 +1,40 @@
-//! `new --examples`: the files that a user without the repository needs for the manual.
+//! `new`: the files that a user without the repository needs for the manual, and for a crate of their own.
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use crate::program::Workspace;
+use crate::program::{Workspace, skip_without};
 use crate::support::root;
 
+/// Files of the manual that build or measure rumormill itself.
+const NEED_THE_REPOSITORY: [&str; 1] = ["contrib/architectures.sh"];
+
 #[test]
-fn the_examples_include_every_file_that_the_first_pages_run() {
+fn the_examples_include_every_file_that_the_manual_uses() {
     let workspace = Workspace::new();
     let output = workspace.run(["new", "--examples", "demo"]);
     assert!(output.code == 0 && output.contains("  cd demo\n"), "{output:?}");
     let mut count = 0;
-    for page in ["README.md", "docs/tutorial.md", "docs/guides/glomers.md", "docs/guides/any-language.md"] {
-        let text = std::fs::read_to_string(root().join(page)).unwrap();
+    let folders = ["docs/guides", "docs/reference"].map(|folder| root().join(folder).read_dir().unwrap());
+    let pages = folders.into_iter().flatten().map(|entry| entry.unwrap().path());
+    for page in pages.chain(["README.md", "docs/tutorial.md"].map(|page| root().join(page))) {
+        let text = std::fs::read_to_string(&page).unwrap();
         let is_example = |word: &&str| {
-            ["examples/", "scenarios/", "contrib/nodes/"].iter().any(|folder| word.starts_with(folder))
+            ["examples/", "scenarios/", "contrib/"].iter().any(|folder| word.starts_with(folder))
                 && root().join(word).is_file()
+                && !word.ends_with(".rs")
+                && !NEED_THE_REPOSITORY.contains(word)
         };
-        for file in text.split([' ', '\n', '`']).filter(is_example) {
+        for file in text
+            .split([' ', '\n', '`', '\'', '"', '='])
+            .map(|word| word.trim_start_matches("./"))
+            .filter(is_example)
+        {
             let [original, copy] = [root(), workspace.path("demo")].map(|folder| {
                 let path = folder.join(file);
                 let is_executable = path.metadata().is_ok_and(|it| it.permissions().mode() & 0o100 != 0);
                 (std::fs::read_to_string(path).ok(), is_executable)
             });
-            assert!(original == copy, "{page} uses {file}: add it to FILES in src/cli/new/examples.rs");
+            assert!(original == copy, "{page:?} uses {file}: add it to FILES in src/cli/new/examples.rs");
             count += 1;
         }
     }
@@ -38,4 +49,18 @@ fn the_examples_never_overwrite_a_folder() {
     let output = workspace.run(["new", "--examples", "demo"]);
     assert!(output.code == 74 && output.stderr.contains("exists already"), "{output:?}");
     assert_eq!(workspace.read("demo/examples/raft.py"), "edited");
+}
+
+#[test]
+fn a_new_crate_is_formatted_whatever_its_name() {
+    if skip_without(&["rustfmt"]) {
+        return;
+    }
+    for (name, example) in [("my-node", "gossip"), ("zz-a-store-with-a-rather-long-name-2", "consensus")] {
+        let workspace = Workspace::new();
+        assert_eq!(workspace.run(["new", "--crate", name, "--example", example]).code, 0);
+        let output =
+            workspace.shell(&format!("cd {name} && rustfmt --edition 2024 --check src/*.rs tests/*.rs"));
+        assert_eq!(output.code, 0, "{output:?}");
+    }
 }

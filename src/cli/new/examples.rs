@@ -28,6 +28,7 @@ const FILES: &[(&str, &str)] = files![
     "contrib/nodes/python/counter.py",
     "contrib/nodes/python/gossip_node.py",
     "contrib/nodes/python/unique_ids.py",
+    "contrib/sweep.sbatch",
     "examples/broadcast.py",
     "examples/forwards_again.py",
     "examples/forwards_once.py",
@@ -65,6 +66,7 @@ const FILES: &[(&str, &str)] = files![
     "examples/sockets/udp.py",
     "examples/sockets/web.js",
     "examples/sockets/web.py",
+    "examples/stale-read.jsonl",
     "examples/three-regions.json",
 ];
 

@@ -1,6 +1,7 @@
 //! Creates a Rust crate with a node to start from. The files come from `template/`, with the given name filled in.
 
 use std::path::Path;
+use std::process::{Command, Stdio};
 
 use super::folder::write_new_folder;
 use super::library_source::LibrarySource;
@@ -20,6 +21,7 @@ const SHARED_FILES: &[(&str, &str)] = template![
     "Cargo.toml" from "manifest.toml",
     "src/main.rs" from "src/main.rs",
     ".gitignore" from "gitignore",
+    "rustfmt.toml" from "../rustfmt.toml",
 ];
 
 /// The node that a new crate starts with.
@@ -94,7 +96,15 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         (path, text)
     });
     write_new_folder(folder, files)?;
+    format_sources(folder);
     Ok(source.advice(name))
+}
+
+/// Runs rustfmt if it is installed, as `cargo new` does: the crate's name changes the lengths of lines and the order of imports.
+fn format_sources(folder: &Path) {
+    let mut rustfmt = Command::new("rustfmt");
+    rustfmt.current_dir(folder).args(["src/lib.rs", "src/main.rs", "tests/node.rs"]);
+    _ = rustfmt.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
 }
 
 /// Lines for the crate's `Cargo.toml` that make it a workspace of its own.
