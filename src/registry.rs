@@ -47,6 +47,15 @@ pub struct ProtocolEntry {
     pub judge: &'static dyn ErasedWorkload,
 }
 
+impl ProtocolEntry {
+    /// Returns whether the settings of the workload have this key.
+    pub(crate) fn has_workload_setting(&self, key: &str) -> bool {
+        let settings = schemars::generate::SchemaSettings::default().with(|it| it.inline_subschemas = true);
+        let schema = (self.schemas)(&mut settings.into_generator()).workload;
+        schema.get("properties").is_some_and(|properties| properties.get(key).is_some())
+    }
+}
+
 /// Protocols by name, in the order of registration.
 #[derive(Clone, Default)]
 pub struct Protocols(Vec<ProtocolEntry>);

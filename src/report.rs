@@ -16,6 +16,7 @@ use crate::scenario::expect::{Bounds, Expect, valid_bounds};
 use crate::sim::{Counters, ENGINE};
 use crate::workload::{Metric, Verdict, time_to_all};
 
+pub(crate) mod ci_log;
 pub(crate) mod difference;
 mod edn;
 mod json;

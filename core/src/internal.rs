@@ -87,6 +87,11 @@ pub fn unused_link_faults(
     crate::sim::network::unused_link_faults(network, faults)
 }
 
+/// Quotes text as one word of a script that no person reads.
+pub fn script_word(text: &str) -> String {
+    crate::base::text::script_word(text)
+}
+
 /// Adds the counters of the disks to a summary, with their row.
 pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim::DiskCounters) {
     summary.set_disk_counters(counters);

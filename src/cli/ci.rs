@@ -193,7 +193,7 @@ impl CiArgs {
         let (path, started_at) = (self.junit.as_deref(), now());
         check_conflicts(reserved, &[("--junit", path)])?;
         path.map_or(Ok(()), prepare_path)?;
-        let is_wanted = path.is_some() || github::is_running_actions();
+        let is_wanted = path.is_some() || crate::report::ci_log::is_running_actions();
         let mut suite = Suite { name: command_name.to_owned(), is_wanted, ..Suite::default() };
         let result = command(&mut suite);
         let result = program::resource_failure().map_or(result, Err);

@@ -12,6 +12,7 @@ use super::program::StartDate;
 use super::{Exit, Failure, builtin, program, shell_word, shell_words, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
+use crate::base::text::truncate_chars;
 use crate::base::time::Span;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
@@ -321,7 +322,10 @@ fn load_with<'a>(
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
         return Err(Failure::bad_scenario(document.locate_error(error)));
     };
-    let scenario = registry_entry.protocol.in_full(&scenario, &document).map_err(Failure::bad_scenario)?;
+    let scenario = registry_entry.protocol.in_full(&scenario, &document).map_err(|error| {
+        let hint = explain_foreign_option(protocols, registry_entry.workload, &error);
+        Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
+    })?;
     for (key, default) in nulls_with_defaults(&document, &scenario) {
         super::print_note(&format!("{key} cannot be switched off, so null gives its default, {default}"));
     }
@@ -432,7 +436,21 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
         registry_entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
     };
     let path = paths.iter().find_map(|path| path.as_deref().filter(|path| is_valid(path)))?;
-    Some(format!("--set {assignment}: unknown key `{key}`; did you mean `{path}`?"))
+    Some(format!("--set {}: unknown key `{key}`; did you mean `{path}`?", truncate_chars(assignment, 60)))
+}
+
+/// Explains an error in an option such as `--key-count`, if that option is for a setting that only other workloads have.
+fn explain_foreign_option(protocols: &Protocols, workload: &str, error: &ScenarioError) -> Option<String> {
+    let key = error.path.strip_prefix(&format!("workload.{workload}."))?;
+    let option = Some(&error.place).filter(|place| **place == format!("--{}", key.replace('_', "-")))?;
+    let entries = protocols.one_for_each_workload().filter(|entry| entry.has_workload_setting(key));
+    let others: Vec<&str> = entries.map(|entry| entry.workload).collect();
+    (!others.is_empty() && !others.contains(&workload)).then(|| {
+        format!(
+            "{option} does not apply to the workload {workload}; remove it. It is for {}",
+            others.join(", ")
+        )
+    })
 }
 
 /// Returns the error for an unknown protocol. If no known name is similar, it explains how to run a node from the user's own crate.

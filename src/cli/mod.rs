@@ -13,6 +13,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::registry::Protocols;
 use crate::report::ColourMode;
+use crate::report::ci_log::escape_commands;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
 use crate::sweep::folder::FolderError;
 
@@ -332,7 +333,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
             let lines: Vec<String> = failure.text.lines().map(printable).collect();
             // An interrupt by the user is not an error.
             let prefix = if failure.exit == Exit::Interrupted { "" } else { "error: " };
-            _ = writeln!(io::stderr(), "{prefix}{}", ci::github::escape_commands(&lines.join("\n")));
+            _ = writeln!(io::stderr(), "{prefix}{}", escape_commands(&lines.join("\n")));
             failure.exit as u8
         }
     }
@@ -403,13 +404,13 @@ fn supports_ansi(stream: &impl IsTerminal) -> bool {
 
 /// Writes to stdout. Bidirectional control characters are escaped. A closed pipe does not change the exit code.
 fn print(out: &mut dyn Write, text: &str) -> Result<(), Failure> {
-    let result = out.write_all(ci::github::escape_commands(&escape_invisible(text)).as_bytes());
+    let result = out.write_all(escape_commands(&escape_invisible(text)).as_bytes());
     ignore_closed_pipe(result).map_err(|error| Failure::stdout(&error))
 }
 
 fn print_note(text: &str) {
     // A failed write to stderr cannot be reported anywhere.
-    _ = writeln!(io::stderr(), "{}", printable(text));
+    _ = writeln!(io::stderr(), "{}", escape_commands(&printable(text)));
 }
 
 /// Appends the keys of the object `more` to the pretty JSON of another object, whose text stays as it is.

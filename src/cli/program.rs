@@ -191,7 +191,11 @@ pub(super) fn replace_protocols(
         ProgramPool::start(program, arguments, launch, disk, probe_date).map_err(|error| match error {
             StartError::NotStarted(error) => spawn_failure(&path, &error),
             // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
-            StartError::Exited(reason) => failure(Exit::NodeFails, reason),
+            StartError::Exited(reason) => {
+                let advice =
+                    advise_on_bin(&path).map(|advice| format!("\n  help: it ran as a shell script{advice}"));
+                failure(Exit::NodeFails, reason + &advice.unwrap_or_default())
+            }
             StartError::Unready(reason) => failure(Exit::Usage, reason),
         })?;
     let pool = match commands {
@@ -326,10 +330,22 @@ fn read_first_bytes(path: &Path) -> Vec<u8> {
     bytes
 }
 
+/// Returns advice after a semicolon if the program of `--bin` is a script without `#!`.
+#[cfg(unix)]
+fn advise_on_bin(path: &Path) -> Option<String> {
+    crate::process::scripts::advise_on_script(path, |interpreter, script| {
+        format!("--bin {interpreter} -- {script}")
+    })
+}
+
 /// Returns the error for a program that cannot be started, with advice.
 #[cfg(unix)]
 pub(super) fn spawn_failure(path: &Path, error: &io::Error) -> Failure {
     let is_errno = |errno: Errno| error.raw_os_error() == Some(errno.raw_os_error());
+    let is_shortage = [Errno::AGAIN, Errno::NOMEM, Errno::MFILE, Errno::NFILE].into_iter().any(is_errno);
+    if let Some(advice) = advise_on_bin(path).filter(|_| !is_shortage) {
+        return Failure::io(&format!("--bin {}: cannot be started{advice}", path.display()), error);
+    }
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
             let name = path.display();

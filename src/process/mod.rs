@@ -53,6 +53,7 @@ mod process_handle;
 mod process_tree;
 mod rate_limit;
 mod routing;
+pub(crate) mod scripts;
 mod semaphore;
 mod services;
 mod shortage;

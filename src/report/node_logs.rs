@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use rumormill_core::internal::{LineKind, LogSink};
 
+use super::ci_log::escape_commands;
 use crate::base::id::{Members, NodeId};
 use crate::base::text::printable;
 use crate::base::time::Time;
@@ -101,7 +102,8 @@ impl LogSink for RunLog {
         };
         if self.settings.printed.contains(&kind) {
             // Errors are ignored: stderr may be closed.
-            _ = io::stderr().write_all(format!("{}{line}", self.settings.prefix).as_bytes());
+            _ = io::stderr()
+                .write_all(escape_commands(&format!("{}{line}", self.settings.prefix)).as_bytes());
         }
         self.write_to_files(|files| files.timeline.write_all(line.as_bytes()));
     }

@@ -58,6 +58,8 @@ mod pictures;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod private_files;
 #[cfg(unix)]
+mod printed_commands;
+#[cfg(unix)]
 mod process;
 mod program;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

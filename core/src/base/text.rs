@@ -115,27 +115,47 @@ pub fn format_thousands(number: u64) -> String {
 #[doc(hidden)]
 pub use format_thousands as grouped;
 
-/// Quotes text as one word of a shell command, if necessary.
+/// Quotes text as one word of a shell command, if necessary. The word has only [`printable`] characters, so it can be copied from a report.
 pub fn shell_word(text: &str) -> String {
+    // The logs of a CI system escape `##[`, which would change the word.
+    if printable(text) == text && !text.contains("##[") {
+        return script_word(text);
+    }
+    // A shell removes the line breaks at the end of a command's output. So these come from IFS, which is a space, a tab and a line break.
+    let start = text.trim_end_matches('\n');
+    printf_word(start) + &r#""${IFS#??}""#.repeat(text.len() - start.len())
+}
+
+/// Quotes text as one word of a script that no person reads. Control characters stay as they are, so the shell starts no process for them.
+pub(crate) fn script_word(text: &str) -> String {
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()
     } else if text.chars().any(|c| file_names::raw_byte(c).is_some()) {
-        // Bytes that are not UTF-8 need escapes. Use `printf`, because not every shell supports $'...' quoting.
-        let escape = |c: char| match (file_names::raw_byte(c), c) {
-            (Some(byte), _) => format!("\\{byte:03o}"),
-            (None, '%') => "%%".to_owned(),
-            (None, '\\') => r"\\".to_owned(),
-            (None, '\'') => r"\047".to_owned(),
-            (None, c) => c.to_string(),
-        };
-        let format: String = text.chars().map(escape).collect();
-        // `printf` would take a leading dash for an option.
-        let format = format.strip_prefix('-').map_or_else(|| format.clone(), |rest| format!("\\055{rest}"));
-        format!("\"$(printf '{format}')\"")
+        printf_word(text)
     } else {
         format!("'{}'", text.replace('\'', r"'\''"))
     }
+}
+
+/// Returns a word in which `printf` writes the text, because not every shell supports $'...' quoting.
+fn printf_word(text: &str) -> String {
+    let octal = |byte: u8| format!("\\{byte:03o}");
+    let escape = |(offset, c): (usize, char)| match (file_names::raw_byte(c), c) {
+        (Some(byte), _) => octal(byte),
+        (None, '%') => "%%".to_owned(),
+        (None, '\\') => r"\\".to_owned(),
+        (None, '\n') => r"\n".to_owned(),
+        (None, '\t') => r"\t".to_owned(),
+        // `printf` would take a leading dash for an option, and an interactive bash may expand `!` between double quotes.
+        (None, '-') if offset == 0 => octal(b'-'),
+        (None, '[') if text[..offset].ends_with("##") => octal(b'['),
+        (None, c) if matches!(c, '\'' | '!') || c.is_control() || is_deceptive(c) => {
+            c.to_string().bytes().map(octal).collect()
+        }
+        (None, c) => c.to_string(),
+    };
+    format!("\"$(printf '{}')\"", text.char_indices().map(escape).collect::<String>())
 }
 
 /// Formats a standard error, such as " +- 1.00e-3". An error of zero would suggest an exact result, so it becomes a note instead.

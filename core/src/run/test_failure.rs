@@ -81,11 +81,10 @@ pub(super) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String
 pub(super) struct Command {
     label: &'static str,
     name: &'static str,
-    options: &'static str,
 }
 
-pub(super) const REGRESS: Command = Command { label: "rerun", name: "regress", options: "" };
-pub(super) const VIEW: Command = Command { label: "see it", name: "view", options: " --open" };
+pub(super) const REGRESS: Command = Command { label: "rerun", name: "regress" };
+pub(super) const VIEW: Command = Command { label: "see it", name: "view" };
 
 /// The text of a scenario, with a name that is the same whenever the text is.
 pub(super) struct ScenarioFile {
@@ -136,8 +135,8 @@ impl ScenarioFile {
             Err(error) => return format!("  The scenario cannot be saved in failures/: {error}\n"),
         };
         let mut rows = format!("  saved   {path}\n");
-        for Command { label, name, options } in commands {
-            rows += &format!("  {label:<6}  cargo run -- {name} {path}{options}\n");
+        for Command { label, name } in commands {
+            rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
         }
         rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
     }

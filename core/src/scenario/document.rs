@@ -32,8 +32,8 @@ const MAX_NESTING: usize = 64;
 /// Maximum width of a line, in bytes, up to which [`Item::pretty`] writes a list or an object on one line.
 const MAX_LINE_WIDTH: usize = 116;
 
-/// Maximum length of the argument of `--set` in an origin, in characters. Each part of the new value has a copy of it.
-const MAX_ASSIGNMENT_CHARS: usize = 200;
+/// Maximum length of the argument of `--set` in an error, in characters. Of a longer one only the key is named, so the reason stays in view.
+const MAX_ASSIGNMENT_CHARS: usize = 60;
 
 /// A parsed JSON document with its text.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ enum ItemKind {
 pub enum ItemOrigin {
     /// Byte offset in the text.
     Text(usize),
-    /// The argument `key=value` of the option `--set`, truncated if it is long.
+    /// The argument `key=value` of the option `--set`, without the value if it is long.
     Set(String),
     /// An option of the command line other than `--set`.
     Option(&'static str),
@@ -133,7 +133,11 @@ impl Document {
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
     pub fn set(&mut self, assignment: &str) -> Result<(), ScenarioError> {
-        let truncated = truncate_chars(assignment, MAX_ASSIGNMENT_CHARS);
+        let shown = match assignment.split_once('=') {
+            Some((key, _)) if assignment.chars().count() > MAX_ASSIGNMENT_CHARS => &format!("{key}=.."),
+            Some(_) | None => assignment,
+        };
+        let truncated = truncate_chars(shown, MAX_ASSIGNMENT_CHARS);
         let position = format!("--set {truncated}");
         let origin = ItemOrigin::Set(truncated.into_owned());
         let error_at = |path: &str, text: &str| ScenarioError::at(path, text).with_position(&position);

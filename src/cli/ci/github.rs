@@ -1,12 +1,11 @@
 //! Annotations on GitHub Actions. The runner reads its commands from both stdout and stderr; they go to stderr, so that results stay intact.
 
-use std::borrow::Cow;
 use std::io::Write as _;
-use std::sync::LazyLock;
 
 use super::Suite;
 use crate::base::hash::IndexSet;
 use crate::base::text::{printable, truncate_chars};
+use crate::report::ci_log::is_running_actions;
 use crate::report::terminal::join_facts;
 
 /// Maximum number of annotations. GitHub shows no more for one step.
@@ -20,13 +19,6 @@ pub(super) enum Level {
     /// For failed runs of a command that succeeds, as with `--fail-exit 0`.
     Warning,
     Error,
-}
-
-#[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
-pub(super) fn is_running_actions() -> bool {
-    static IS_SET: LazyLock<bool> =
-        LazyLock::new(|| std::env::var("GITHUB_ACTIONS").is_ok_and(|value| value == "true"));
-    *IS_SET
 }
 
 /// Annotates each file that does not pass, and the first seed with each kind of problem.
@@ -58,16 +50,4 @@ fn escape_line(text: &str) -> String {
 
 fn escape_property(text: &str) -> String {
     escape_line(text).replace(':', "%3A").replace(',', "%2C")
-}
-
-/// Escapes what the runner would take for a command, such as a quoted log line that begins with `::`. JSON keeps its meaning.
-pub(in crate::cli) fn escape_commands(text: &str) -> Cow<'_, str> {
-    if !is_running_actions() {
-        return Cow::Borrowed(text);
-    }
-    let escape = |line: &str| match line.trim_start().starts_with("::") {
-        true => line.replacen(':', "\\u003a", 1),
-        false => line.to_owned(),
-    };
-    Cow::Owned(text.split_inclusive('\n').map(escape).collect::<String>().replace("##[", "##\\u005b"))
 }

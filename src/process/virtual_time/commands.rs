@@ -7,6 +7,7 @@ use std::path::Path;
 
 use crate::base::id::{Members, NodeId};
 use crate::base::text::shell_word;
+use crate::process::scripts::advise_on_script;
 
 /// The program that runs all commands.
 pub(crate) const SHELL: &str = "/bin/sh";
@@ -104,8 +105,11 @@ impl ServerCommands {
         node: NodeId,
         members: &Members,
     ) -> String {
-        let arguments: String =
-            self.client_arguments.iter().map(|word| format!(" {}", shell_word(word))).collect();
+        let arguments: String = self
+            .client_arguments
+            .iter()
+            .map(|word| format!(" {}", rumormill_core::internal::script_word(word)))
+            .collect();
         let command = format!("{}{arguments}", self.client.trim_end());
         let start = match kind {
             ClientKind::Lines => with_exec(&command),
@@ -137,7 +141,7 @@ fn export_variables(node: NodeId, members: &Members) -> String {
 
 /// Quotes a command, so that its syntax cannot affect the script around it.
 fn in_new_shell(command: &str) -> String {
-    format!("{SHELL} -c {}", shell_word(&with_exec(command)))
+    format!("{SHELL} -c {}", rumormill_core::internal::script_word(&with_exec(command)))
 }
 
 /// Lets a simple command replace its shell. A shell that waits costs stops, and prevents forking from a template.
@@ -152,6 +156,12 @@ fn with_exec(command: &str) -> String {
 /// Returns advice for a command that ended with a status of the shell's own, after a semicolon. Otherwise returns `None`.
 pub(super) fn advise_on_shell_status(command: &str, status: i32) -> Option<String> {
     let first = command.split_whitespace().next().unwrap_or_default();
+    if let Some(advice) =
+        advise_on_script(Path::new(first), |interpreter, script| format!("{interpreter} {script}"))
+        && matches!(status, 2 | 126 | 127)
+    {
+        return Some(advice);
+    }
     match status {
         126 => Some("; a program is not executable: use chmod +x".to_owned()),
         127 if !first.contains('/') && Path::new(first).is_file() => {

@@ -156,6 +156,8 @@ fn the_printed_command_fails_until_the_fix() {
         fixed_command(env!("CARGO_BIN_EXE_rumormill")).arg(command).arg(path).output().unwrap().status.code()
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
+    let view = between(&message, "see it  cargo run -- ", "\n");
+    assert_eq!(crate::program::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
     let folder = tempfile::tempdir().unwrap();
     let (fixed, scenario) = (folder.path().join("fixed.json"), printed_scenario(&message));
     std::fs::write(&fixed, scenario.replace(r#""anti_entropy": null"#, r#""anti_entropy": "200ms""#))
