@@ -2,7 +2,7 @@
 
 use super::RunView;
 use crate::report::ReportSummary;
-use crate::report::sentence::describe_run;
+use crate::report::sentence::describe_recorded_run;
 
 /// Returns the report's summary sentence. A trace may lack the report or its sentence; the sentence is then built from the recording.
 pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
@@ -11,5 +11,5 @@ pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary
     }
     let faults =
         view.run.faults.values().map(|fault| (&fault.fault, view.fault_end(fault).since(fault.from)));
-    describe_run(view.members.present_count().into(), &faults.collect::<Vec<_>>(), report)
+    describe_recorded_run(view.members.present_count().into(), &faults.collect::<Vec<_>>(), report)
 }

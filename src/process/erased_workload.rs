@@ -21,8 +21,8 @@ use crate::sim::fault::FaultHistory;
 use crate::watch::lost_values::LostValueTraces;
 use crate::watch::recording::Recording;
 use crate::workload::{
-    ClientSession, Entry, EntryOf, Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite, ResponseAction,
-    RunContext, Verdict, Workload,
+    ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase, Problem,
+    ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
 };
 
 /// A workload whose requests and responses are JSON bodies.
@@ -155,6 +155,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             messages: observed.counters.sent.saturating_sub(observed.counters.services),
         };
         let mut collector = W::witness(&observed.members);
+        collector.leave_out(&scenario.permanently_down());
         observed.observations.replay(&mut collector);
         let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
         complete_summary(summary, observed, violations)

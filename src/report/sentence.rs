@@ -1,34 +1,138 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
+use rumormill_core::internal::{FaultCoverage, FaultEffect, fault_coverage, fault_effects};
+
 use super::storm::count_names;
 use super::{Report, ReportSummary};
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
+use crate::run::Summary;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::workload::Verdict;
+use crate::workload::{Metric, Verdict};
 
+/// What the first line of a pass says if the scenario asks for faults, but none has touched anything.
+pub(crate) const NO_FAULT_TOOK_EFFECT: &str = "no fault took effect";
 /// Maximum number of faults that are described one by one.
 const MAX_DESCRIBED_FAULTS: usize = 2;
 /// Maximum length of a problem in the sentence, in characters.
 const MAX_PROBLEM_CHARS: usize = 200;
 
 impl Report<'_> {
-    /// Returns the faults that began before the run ended or its failure was certain, with their durations. A late start does not count.
+    /// Returns the faults that took effect and began before the failure was certain, with their durations. A late start does not count.
     pub(super) fn fault_durations(&self) -> Vec<(&Fault, Span)> {
         let summary = self.summary;
-        let latest_start =
-            summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at.min(summary.ended));
-        let faults = summary.faults.iter().filter(|fault| !matches!(fault.fault, FaultKind::Join(_)));
-        let durations = faults.filter_map(|fault| {
+        let latest_start = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
+        let mut durations = Vec::new();
+        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, self.scenario)) {
             let (from, until) = fault.period(summary.storm_end);
-            (from <= latest_start).then(|| (fault, until.clamp(from, summary.ended).since(from)))
-        });
-        durations.collect()
+            let is_join = matches!(fault.fault, FaultKind::Join(_));
+            if effect == FaultEffect::TookEffect && from <= latest_start && !is_join {
+                durations.push((fault, until.min(summary.ended).since(from)));
+            }
+        }
+        durations
+    }
+
+    /// Returns whether the scenario asks for faults, but none has touched anything.
+    pub(super) fn has_only_idle_faults(&self) -> bool {
+        fault_coverage(self.summary, self.scenario) == FaultCoverage::NoneTookEffect
+    }
+
+    /// Returns the sentences at the top of `--verbose` and of pictures. For a pass they contain that of the short report.
+    pub(super) fn describe_run(&self, report: &ReportSummary) -> String {
+        let faults = self.fault_durations();
+        if report.verdict != Verdict::Pass {
+            return describe_recorded_run(self.summary.nodes.into(), &faults, Some(report));
+        }
+        let sentences = [
+            self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT)),
+            Some(self.describe_outcome()),
+            (!faults.is_empty()).then(|| format!("The run had {}", describe_faults(&faults))),
+            report.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}")),
+        ];
+        sentences.into_iter().flatten().map(|sentence| sentence + ".").collect::<Vec<_>>().join(" ")
+    }
+
+    /// Says what a run that passes has shown, in a clause. Every report, page and drawing takes it from here.
+    pub(super) fn describe_outcome(&self) -> String {
+        let count = |name| self.figure(name).map(|count| count as u64);
+        if let Some(total) = self.figure("time_to_all_p50").and(count("acknowledged")) {
+            return self.describe_spread(total);
+        }
+        if self.runs_command() {
+            let subject = if count("ok") == Some(1) { "The command" } else { "All commands" };
+            return format!("{subject} exited with status 0");
+        }
+        if let Some(updates) = count("final_states").and(count("acknowledged")) {
+            return format!("After {} the replicas have the same state", format_count(updates, "update"));
+        }
+        match (count("ok"), count("fail").unwrap_or(0) + count("info").unwrap_or(0)) {
+            _ if count("false_alarms").is_some() => "In the end all members agree on who is alive".to_owned(),
+            (None | Some(0), _) => "The nodes did nothing wrong".to_owned(),
+            (Some(ok), 0) => describe_answers(ok, self.summary),
+            (Some(ok), others) => {
+                format!("{ok} of {} requests succeeded, and {}", ok + others, name_property(self.summary))
+            }
+        }
+    }
+
+    /// Says how far the `total` acknowledged values have spread.
+    fn describe_spread(&self, total: u64) -> String {
+        let values = match self.figure("forgiven").map(|count| count as u64) {
+            Some(forgiven @ 1..) => format!("{} of {total} values", total.saturating_sub(forgiven)),
+            _ if total == 1 => "The value".to_owned(),
+            _ => format!("All {total} values"),
+        };
+        if self.summary.metric("time_to_all_max") == Some(Metric::Never) {
+            format!(
+                "{values} survived, but not every node has shown {}",
+                if total == 1 { "it" } else { "them" }
+            )
+        } else if self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
+            format!("{values} reached all nodes that stayed up")
+        } else {
+            format!("{values} reached {}", format_all_nodes(self.summary.nodes.into()))
+        }
+    }
+
+    pub(super) fn runs_command(&self) -> bool {
+        self.scenario.workload.name == "command"
+    }
+
+    pub(super) fn figure(&self, name: &str) -> Option<f64> {
+        self.summary.metric(name).and_then(Metric::as_f64)
     }
 }
 
-/// Returns the summary sentence of a run. `faults` pairs each fault with its duration. Without a report, only nodes and faults are named.
-pub(crate) fn describe_run(
+fn has_figure(summary: &Summary, name: &str) -> bool {
+    summary.metric(name).and_then(Metric::as_f64).is_some()
+}
+
+/// Says in a clause what a pass with this many successful operations has shown.
+pub(super) fn describe_answers(ok: u64, summary: &Summary) -> String {
+    let property = if has_figure(summary, "impossible") { "linearizable" } else { "right" };
+    match ok {
+        _ if has_figure(summary, "anomalies") => {
+            format!("There is no forbidden anomaly in {}", format_count(ok, "transaction"))
+        }
+        1 => format!("The only answer is {property}"),
+        _ => format!("All {ok} answers are {property}"),
+    }
+}
+
+/// Like [`describe_answers`], without a count and for the middle of a sentence.
+fn name_property(summary: &Summary) -> &'static str {
+    if has_figure(summary, "anomalies") {
+        "there is no forbidden anomaly"
+    } else if has_figure(summary, "impossible") {
+        "all answers are linearizable"
+    } else {
+        "all answers are right"
+    }
+}
+
+/// Returns the sentence for a run of which only a recording and perhaps a report are left. `faults` pairs each fault with its duration.
+pub(crate) fn describe_recorded_run(
     node_count: u64,
     faults: &[(&Fault, Span)],
     report: Option<&ReportSummary>,
@@ -44,14 +148,7 @@ pub(crate) fn describe_run(
             format!("This run proves nothing: {}.", problem.as_deref().unwrap_or("there is nothing to judge"))
         }
         Verdict::Fail => describe_failure(report, problem.as_deref(), &nodes, faults),
-        Verdict::Pass => {
-            let outcome = describe_pass(report, node_count);
-            let despite = if faults.is_empty() { String::new() } else { format!(", in spite of {faults}") };
-            let detection = describe_detection(report);
-            let unmet =
-                report.unmet.first().map(|unmet| format!(" This differs from the scenario: {unmet}."));
-            format!("{outcome}{despite}.{detection}{}", unmet.unwrap_or_default())
-        }
+        Verdict::Pass => format!("A run of {nodes} that passes{}.", format_cause(&faults)),
     }
 }
 
@@ -90,53 +187,6 @@ pub(super) fn format_all_nodes(count: u64) -> String {
         2 => "both nodes".to_owned(),
         _ => format!("all {count} nodes"),
     }
-}
-
-/// Returns the main clause for a passing run. The workload is inferred from the figures in the report.
-fn describe_pass(report: &ReportSummary, node_count: u64) -> String {
-    let (nodes, all_nodes) = (format_count(node_count, "node"), format_all_nodes(node_count));
-    let duration = |key: &str| report.figure(key).map(format_duration);
-    let acknowledged = report.figure("acknowledged").filter(|total| *total > 0.0);
-    if let (Some(total), Some(median)) = (acknowledged, duration("time_to_all_p50_ns")) {
-        let slowest = duration("time_to_all_max_ns");
-        if total == 1.0 {
-            return format!("The value reached {all_nodes} within {}", slowest.unwrap_or(median));
-        }
-        let slowest = slowest.map_or_else(String::new, |slowest| format!(", the slowest after {slowest}"));
-        return format!("All {total} values reached {all_nodes}, half of them within {median}{slowest}");
-    }
-    if report.figure("false_alarms").is_some() {
-        return "In the end all members agree on who is alive".to_owned();
-    }
-    if let Some(updates) = report.figure("final_states").and(acknowledged) {
-        return describe_convergence(updates as u64);
-    }
-    match report.figure("ok") {
-        None | Some(0.0) => format!("The {nodes} did nothing wrong"),
-        Some(count) if report.figure("anomalies").is_some() => {
-            format!("{count} transactions on {nodes} show no forbidden anomaly")
-        }
-        Some(count) if report.figure("impossible").is_some() => {
-            format!("All {count} answers of the {nodes} are linearizable")
-        }
-        Some(count) => format!("All {count} answers of the {nodes} are right"),
-    }
-}
-
-/// Returns the main clause for a pass of the workload `convergence`.
-pub(super) fn describe_convergence(updates: u64) -> String {
-    format!("After {} the replicas have the same state", format_count(updates, "update"))
-}
-
-/// Returns sentences about false alarms and detection time, each with a leading space. Only the workload `membership` has these figures.
-fn describe_detection(report: &ReportSummary) -> String {
-    let slowest = report.figure("all_know_max_ns").map(format_duration);
-    let alarms = match report.figure("false_alarms") {
-        None | Some(0.0) => String::new(),
-        Some(1.0) => " On the way there was 1 false alarm.".to_owned(),
-        Some(count) => format!(" On the way there were {}.", format_count(count as u64, "false alarm")),
-    };
-    alarms + &slowest.map_or_else(String::new, |time| format!(" All knew of a failure within {time}."))
 }
 
 /// Prepares a problem's text for use inside a sentence: drops its final full stop, and cuts a long text, between clauses if possible.

@@ -9,7 +9,7 @@ use crate::base::time::Time;
 use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultKind, Group, Partition};
+use crate::sim::fault::{Activity, Fault, FaultKind, Group, Outage, Partition};
 use crate::watch::descriptions::{self, format_seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
@@ -26,7 +26,7 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
     for (count, label) in [
-        (counters.crashes, "node crashes"),
+        (counters.crashes, name_outages(faults, deviations)),
         (counters.wipes, "disks wiped"),
         (counters.pauses, "node pauses"),
         (counters.held, "inputs delayed by pauses"),
@@ -37,6 +37,49 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
         }
     }
     text
+}
+
+/// Returns the label for the times that nodes went down. A kill keeps unsynced writes, so it must not be taken for a crash.
+fn name_outages(faults: &[Fault], deviations: &[Deviation]) -> &'static str {
+    let outage = |fault: &Fault| match &fault.fault {
+        FaultKind::Kill(_) => Some(Outage::Kill),
+        FaultKind::Aimed(aimed) => Some(aimed.fault),
+        FaultKind::Crash(_) | FaultKind::Wipe(_) => Some(Outage::Crash),
+        FaultKind::Disk(disks) => disks.fails.then_some(Outage::Crash),
+        _ => None,
+    };
+    let has = |wanted| faults.iter().any(|fault| outage(fault) == Some(wanted));
+    match (has(Outage::Kill), has(Outage::Crash) || !deviations.is_empty()) {
+        (false, _) => "node crashes",
+        (true, false) => "node kills",
+        (true, true) => "node crashes and kills",
+    }
+}
+
+/// Returns what the faults of this kind are called together, such as "kills".
+pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
+    match kind {
+        FaultKind::Partition(_) => "partitions",
+        FaultKind::Cut { .. } => "one-way cuts",
+        FaultKind::Link(_) | FaultKind::Hold { .. } => kind.description(),
+        FaultKind::Crash(_) => "crashes",
+        FaultKind::Wipe(_) => "lost disks",
+        FaultKind::Kill(_) => "kills",
+        FaultKind::Pause(_) | FaultKind::Suspend(_) => "pauses",
+        FaultKind::Skew(_) => "wrong clocks",
+        FaultKind::Join(_) => "late starts",
+        FaultKind::Busy(_) => "slow nodes",
+        FaultKind::Disk(disks) if disks.fails => "failing disks",
+        FaultKind::Disk(_) => "slow disks",
+        FaultKind::Stall(_) => "stalls",
+        FaultKind::Aimed(aimed) => match (aimed.fault == Outage::Kill, aimed.during == Activity::Sync) {
+            (false, true) => "crashes in a sync",
+            (false, false) => "crashes in a stall",
+            (true, true) => "kills in a sync",
+            (true, false) => "kills in a stall",
+        },
+        FaultKind::PauseClients(_) => "pauses of clients",
+    }
 }
 
 /// Counts equal names, and formats the counts: "2 x crash, 1 x cut".
@@ -87,7 +130,8 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
             }
             _ => describe_fault(fault),
         },
-        FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => format!("{nodes} down"),
+        FaultKind::Crash(nodes) => format!("{nodes} crashed and down"),
+        FaultKind::Kill(nodes) => format!("{nodes} killed and down"),
         FaultKind::Wipe(nodes) => format!("{nodes} wiped and down"),
         FaultKind::Pause(nodes) | FaultKind::Suspend(nodes) => format!("{nodes} paused"),
         FaultKind::Link(_) => fault.fault.description().to_owned(),

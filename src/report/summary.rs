@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::Report;
-use super::sentence::describe_run;
 use crate::base::figure::key as figure_key;
 use crate::run::Summary;
 use crate::workload::{Evidence, Verdict};
@@ -152,8 +151,7 @@ impl Report<'_> {
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
         };
-        let node_count = self.scenario.members().present_count().into();
-        ReportSummary { sentence: describe_run(node_count, &self.fault_durations(), Some(&report)), ..report }
+        ReportSummary { sentence: self.describe_run(&report), ..report }
     }
 
     rumormill_core::former_name!(told => to_summary(self: &Self) -> ReportSummary);

@@ -72,6 +72,9 @@ impl Findings<'_> {
         let (verdicts, seeds) = (survey.verdicts(), manifest.shard_seeds());
         let failing_points = survey.points.iter().filter(|row| row.failures > 0).count();
         let result = match (manifest.vary.is_empty(), verdicts.verdict()) {
+            (true, Verdict::Pass) if verdicts.runs < self.total_runs() => {
+                format!("only {} of {} seeds were run", verdicts.runs, self.total_runs())
+            }
             (true, Verdict::Pass) => format!("{} of {} seeds", verdicts.runs, self.total_runs()),
             (true, Verdict::Fail | Verdict::Unknown) => verdicts.describe("seeds"),
             (false, Verdict::Fail) => {

@@ -33,7 +33,7 @@ pub const FAULT_EVENTS: [(&str, &str); 8] = [
     ("a message was lost", "dropped_by_loss"),
     ("a cut link dropped a message", "dropped_by_cut"),
     ("a message was dropped because its receiver was down", "dropped_by_down"),
-    ("a node crashed", "crashes"),
+    ("a node went down", "crashes"),
     ("a disk was wiped", "wipes"),
     ("a paused node delayed a message, request or timer", "held"),
     ("a message was duplicated", "duplicates"),

@@ -64,7 +64,7 @@ fn assert_shows(chrome: &mut Chrome, selector: &str, expected: &str) {
 pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
     let _server = open(workspace, chrome, "quickstart");
     slide(chrome, "protocol.gossip.anti_entropy", "250ms");
-    assert_shows(chrome, "h1", "the slowest after 4.52 s");
+    assert_shows(chrome, "h1", "values reached all 25 nodes");
     assert_shows(chrome, "#changed", "5.96 s4.52 s");
     assert_shows(chrome, "#before", "anti entropy 1s11 of 25 nodes have value 27");
     assert_eq!(

@@ -129,11 +129,11 @@ fn moment(workspace: &Workspace, chrome: &mut Chrome) {
     assert_eq!(now, "9.000 s: 11 of 25 nodes have value 27 · partition n0..n11 | the rest");
     let (has, lacks) = (brightness(chrome, 0), brightness(chrome, 24));
     assert!(has + 200 < lacks, "a full node is darker than a hollow one: {has}, {lacks}");
-    // The report names the same value and the same time.
+    // The page selects the slowest value of the report.
     let title = text(chrome, "h1");
     let details = text(chrome, "#details");
     assert!(
-        title.contains("the slowest after 5.96 s") && details.contains("Time to all nodes: 5.96 s"),
+        title.contains("All 96 values reached") && details.contains("Time to all nodes: 5.96 s"),
         "{title} {details}"
     );
     assert_eq!(
@@ -290,7 +290,7 @@ fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(gossip(workspace, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
     let now = gossip(workspace, chrome, "one", 64, one);
     assert!(now.ends_with(" of 64 nodes have value 1"), "{now}");
-    assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes within "));
+    assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes."));
     // The time in which most nodes get the value fills most of the time axis.
     let share = "(() => { const { at, count } = run.spreads[0], { x, right } = timeAxis(); \
         return (x(at[count.indexOf(57)]) - x(at[0])) / (right - GUTTER); })()";

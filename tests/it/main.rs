@@ -30,6 +30,8 @@ mod epidemic;
 mod evidence;
 mod examples;
 mod explore;
+#[cfg(unix)]
+mod fault_effects;
 mod fault_tolerance;
 mod flood;
 #[cfg(unix)]

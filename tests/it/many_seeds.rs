@@ -171,7 +171,7 @@ fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
     for node in ["", &program] {
         let output = Workspace::new().shell(&format!("{test} {node}"));
         assert!(output.code == 0 && output.contains("0 of 10 seeds failed"), "{output:?}");
-        assert!(output.contains("a node crashed: 10"), "{output:?}");
+        assert!(output.contains("a node went down: 10"), "{output:?}");
     }
 }
 

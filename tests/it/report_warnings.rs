@@ -66,7 +66,7 @@ fn a_storm_without_effect_is_a_warning() {
     assert_eq!(
         warnings(rare),
         [
-            "the nemesis injected no faults: its interval is 3600s on average, but faults are injected only in the first 5s. Choose a shorter interval or a longer run"
+            "the nemesis injected no faults: its interval is 3600s on average, but the load lasts only 5s. Shorten the interval (--nemesis-interval), or run longer"
         ]
     );
     // Both nodes are on the same side of the only partition.
@@ -81,7 +81,9 @@ fn a_storm_without_effect_is_a_warning() {
     let deaf = r#", "faults": [{ "at": "0s", "for": "5s", "fault": { "crash": ["n1..n4"] } }]"#;
     let told = warnings(deaf);
     assert!(
-        told.len() == 1 && told[0].starts_with("only ") && told[0].contains("operations had a result"),
+        told.len() == 1
+            && told[0].starts_with("only ")
+            && told[0].contains("writes during the load had a result"),
         "{told:?}"
     );
     let real = r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#;

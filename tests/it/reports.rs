@@ -319,10 +319,10 @@ fn a_report_explains_a_lost_value_consistently() {
     assert!(wiped.contains("had it and then lost it"), "{wiped:?}");
     assert!(wiped.contains("n1 had it, lost its disk at 1.500s, and has not shown it since"), "{wiped:?}");
     let crashed = with_fault(read, "crash");
-    assert!(crashed.contains("n1 had it, crashed at 1.500s, and has not shown it since"), "{crashed:?}");
+    assert!(crashed.contains("n1 had it, went down at 1.500s, and has not shown it since"), "{crashed:?}");
     let unread = with_fault("]", "crash");
     assert!(unread.contains("ever showed it"), "{unread:?}");
-    assert!(unread.contains("n1 received it, crashed at 1.500s"), "{unread:?}");
+    assert!(unread.contains("n1 received it, went down at 1.500s"), "{unread:?}");
 }
 
 /// A program that survives the error of a handler, and prints it to stderr.

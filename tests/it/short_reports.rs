@@ -78,7 +78,7 @@ fn a_pass_shows_only_what_is_unusual() {
         PASS  10 of 10 seeds · gossip · broadcast · 5 nodes
               A bug that shows in 27.8 % of the seeds or more would have been found (95 % sure).
 
-          faults       messages dropped at cut links in all 10 seeds
+          faults       partitions in all 10 seeds
           time to all  slowest value: 2.03 s in the median seed, 3.01 s in the worst
           messages     15.6 per value in the median seed, 17.8 in the worst
           more         add --verbose for all figures
@@ -126,7 +126,7 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
     let output = run(&workspace, "run s.json");
     expect![[r#"
         PASS  s · echo · 3 nodes · seed 0
-              All 3 answers are right.
+              3 of 19 requests succeeded, and all answers are right.
           warning   only 3 of 19 operations had a result; 16 requests arrived while the node was down. The
                     verdict covers only these
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
@@ -177,7 +177,7 @@ fn results_without_evidence_have_no_diagram() {
           in CI  rumormill regress failures/broadcast-gossip-seed-0.json
           next   add --verbose for all figures
 
-        UNKNOWN  3 of 3 seeds · gossip · broadcast · 5 nodes
+        UNKNOWN  no verdict in 3 of 3 seeds · gossip · broadcast · 5 nodes
                  The first is seed 0.
                  This run proves nothing: no value from a client was acknowledged, so there is nothing to
                  judge.

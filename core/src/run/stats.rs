@@ -58,6 +58,8 @@ pub struct Stats {
 pub(super) struct ResponseCounts {
     pub(super) invoked: u64,
     pub(super) answered: u64,
+    /// Whether the operations are reads, because there were no writes.
+    pub(super) are_reads: bool,
 }
 
 impl ResponseCounts {
@@ -93,7 +95,11 @@ impl Stats {
                 });
             }
         }
-        stats.load_responses = if load_writes.invoked > 0 { load_writes } else { load_reads };
+        stats.load_responses = if load_writes.invoked > 0 {
+            load_writes
+        } else {
+            ResponseCounts { are_reads: true, ..load_reads }
+        };
         stats.finish()
     }
 

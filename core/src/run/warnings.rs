@@ -58,14 +58,14 @@ struct NemesisTiming {
 }
 
 impl NemesisTiming {
-    /// Returns what brings faults into the run, in words that follow "Choose".
+    /// Returns what brings faults into the run.
     fn advice(self) -> &'static str {
         if self.delay.is_zero() {
-            "a shorter interval (--nemesis-interval) or a longer run"
+            "Shorten the interval (--nemesis-interval), or run longer"
         } else if self.delay >= self.available {
-            "a shorter delay (--nemesis-delay) or a longer run"
+            "Shorten the delay (--nemesis-delay), or run longer"
         } else {
-            "a shorter delay (--nemesis-delay) or interval (--nemesis-interval), or a longer run"
+            "Shorten --nemesis-delay or --nemesis-interval, or run longer"
         }
     }
 }
@@ -88,7 +88,7 @@ enum Warning<'a> {
     EndedBeforeFaults { ended: Time, first_fault: Time, timing: NemesisTiming },
     IneffectiveKind { kind: NemesisKind, count: u64, cause: NoEffectCause },
     MissedDeviation { index: usize, deviation: &'a Deviation },
-    FewResults { invoked: u64, answered: u64, dropped: u64 },
+    FewResults { invoked: u64, answered: u64, noun: &'static str, dropped: u64 },
     NoRegion(NodeId),
     EndlessMessages(Idle),
 }
@@ -133,15 +133,15 @@ impl fmt::Display for Warning<'_> {
                 write!(f, "faults[{index}] ({name}) had no effect: {}", cause.reason())
             }
             Warning::NoNemesisFaults(timing) => {
-                write!(f, "the nemesis injected no faults: {timing}. Choose {}", timing.advice())
+                write!(f, "the nemesis injected no faults: {timing}. {}", timing.advice())
             }
             Warning::NoFaultsOfKind { kind, timing } => {
                 let (name, advice) = (name_of(kind), timing.advice());
-                write!(f, "the nemesis injected no {name} faults: {timing}. Choose {advice}")
+                write!(f, "the nemesis injected no {name} faults: {timing}. {advice}")
             }
             Warning::EndedBeforeFaults { ended, first_fault, timing } => {
                 let (ended, first, advice) = (format_time(ended), format_time(first_fault), timing.advice());
-                write!(f, "the run ended at {ended}, before the first fault at {first}. Choose {advice}")
+                write!(f, "the run ended at {ended}, before the first fault at {first}. {advice}")
             }
             Warning::IneffectiveKind { kind, count, cause } => {
                 let faults = format_count(count, &format!("{} fault", name_of(kind)));
@@ -158,8 +158,8 @@ impl fmt::Display for Warning<'_> {
                     "deviations[{index}] had no effect: its message or input did not occur ({deviation})"
                 )
             }
-            Warning::FewResults { invoked, answered, dropped } => {
-                write!(f, "only {answered} of {invoked} operations had a result")?;
+            Warning::FewResults { invoked, answered, noun, dropped } => {
+                write!(f, "only {answered} of {invoked} {noun} had a result")?;
                 if dropped > 0 {
                     write!(f, "; {} arrived while the node was down", format_count(dropped, "request"))?;
                 }
@@ -224,9 +224,20 @@ impl Summary {
                 warnings.push(Warning::MissedDeviation { index, deviation });
             }
         }
-        let ResponseCounts { invoked, answered } = self.stats.load_responses;
+        let ResponseCounts { invoked, answered, are_reads } = self.stats.load_responses;
         if 2 * answered < invoked {
-            warnings.push(Warning::FewResults { invoked, answered, dropped: self.counters.requests_dropped });
+            // Other rows of a report count all operations, so a part of them has another name.
+            let noun = match are_reads {
+                _ if invoked == self.stats.outcomes().iter().sum::<u64>() => "operations",
+                true => "reads during the load",
+                false => "writes during the load",
+            };
+            warnings.push(Warning::FewResults {
+                invoked,
+                answered,
+                noun,
+                dropped: self.counters.requests_dropped,
+            });
         }
         let endless_messages = self.idle.filter(|idle| idle.is_endless).map(Warning::EndlessMessages);
         for warning in [no_region_warning(scenario, &members), endless_messages].into_iter().flatten() {

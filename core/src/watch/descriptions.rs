@@ -146,7 +146,7 @@ pub(super) fn describe_drop(cause: Cause) -> String {
         Cause::Loss => "lost".to_owned(),
         Cause::Cut(fault) => format!("cut by fault {fault}"),
         Cause::Down => "receiver down".to_owned(),
-        Cause::CrashedWhilePaused => "receiver crashed before handling it".to_owned(),
+        Cause::CrashedWhilePaused => "receiver went down before handling it".to_owned(),
         Cause::Absent => "receiver absent".to_owned(),
         Cause::Unread => "receiver did not read it".to_owned(),
         Cause::UnderWay => "still in flight at the end of the run".to_owned(),

@@ -209,7 +209,7 @@ impl ValueAtNode {
             }
             (Some((time, DiskAfterCrash::Kept)), ..) => {
                 let time = format_seconds(time);
-                format!("{verb}, crashed at {time}, and has not shown it since: was it written to disk?")
+                format!("{verb}, went down at {time}, and has not shown it since: was it written to disk?")
             }
             (Some((time, DiskAfterCrash::UnsyncedLost)), ..) => {
                 let time = format_seconds(time);
@@ -312,7 +312,7 @@ impl DroppedMessage {
                 format!("the link was cut by faults[{fault}], a {}", faults[fault].fault.name())
             }
             Cause::Down => "the receiver was down".to_owned(),
-            Cause::CrashedWhilePaused => "the receiver crashed before it could handle it".to_owned(),
+            Cause::CrashedWhilePaused => "the receiver went down before it could handle it".to_owned(),
             Cause::Absent => "the receiver is absent".to_owned(),
             Cause::Unread => "the receiver did not read it".to_owned(),
             Cause::UnderWay => "the run ended before it arrived".to_owned(),
@@ -341,6 +341,6 @@ mod tests {
         let text = history.explain(&[]);
         assert!(text.ends_with("n0 had it, but its final read lacks it"), "{text}");
         history.record_crash(NodeId(0), at_secs(5), DiskAfterCrash::Kept);
-        assert!(history.explain(&[]).contains("n0 had it, crashed at 5.000s"), "{}", history.explain(&[]));
+        assert!(history.explain(&[]).contains("n0 had it, went down at 5.000s"), "{}", history.explain(&[]));
     }
 }

@@ -46,6 +46,8 @@ crate::identifiers! {
         TimerStorm = "timer storm",
         Interrupted = "interrupted",
         TooBusy = "too busy",
+        // The process of a node has ended by itself.
+        ProcessEnded = "ended",
         // The judge names no problem.
         Unspecified = "fail",
         NothingWasAsked = "nothing was asked",

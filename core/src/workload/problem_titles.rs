@@ -16,8 +16,7 @@ pub fn problem_title(kind: &str) -> &str {
 }
 
 /// Names for those faults of external programs whose identifiers do not speak for themselves (src/process/violations.rs).
-const PROGRAM_TITLES: [(&str, &str); 14] = [
-    ("ended", "node exited"),
+const PROGRAM_TITLES: [(&str, &str); 13] = [
     ("not a message", "stray output"),
     ("blank line", "blank line on stdout"),
     ("not UTF-8", "output not UTF-8"),
@@ -64,6 +63,7 @@ fn title(kind: ProblemKind) -> &'static str {
         ProblemKind::TimerStorm => "too many timers",
         ProblemKind::Interrupted => "interrupted",
         ProblemKind::TooBusy => "machine too busy",
+        ProblemKind::ProcessEnded => "node exited",
         ProblemKind::Unspecified => "failed",
         ProblemKind::NothingWasAsked => "nothing was asked",
         ProblemKind::NothingWasAnswered => "nothing was answered",

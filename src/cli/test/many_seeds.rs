@@ -19,6 +19,7 @@ use crate::cli::progress::now;
 use crate::cli::save::FailingRun;
 use crate::cli::tracing::RecordOptions;
 use crate::cli::{CliResult, Failure, append_json_keys, format_row, print};
+use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::report::{Overridden, Report};
@@ -181,7 +182,7 @@ pub(super) fn run_seeds<T: Send>(
         let outcome = SeedOutcome::new(seed, summary, report.unmet_expectations(), columns);
         let case = wants_cases
             .then(|| Case::of_seed(&report, outcome.verdict(), now() - started_at, replay_command));
-        let details = SeedDetails::new(summary);
+        let details = SeedDetails::new(scenario, summary);
         Ok(Some(CountedRun { run: outcome.reason.is_some().then(|| Box::new(run)), outcome, details, case }))
     };
     let is_failure =
@@ -253,12 +254,16 @@ pub(super) fn check_complete(
 }
 
 /// Returns the result of all seeds in a sentence.
-fn format_conclusion(stats: &SeedStats, requested_runs: u64) -> String {
+fn format_conclusion(SeedsReport { tally, requested_runs, .. }: SeedsReport<'_>) -> String {
+    let stats = &tally.stats;
     let SeedStats { runs, failures, .. } = stats;
     match &stats.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
         None if *runs < requested_runs => {
             format!("The test is not complete: {runs} of {requested_runs} runs were made.")
+        }
+        None if tally.has_only_idle_faults() && stats.unknown == 0 => {
+            format!("No run failed, but {NO_FAULT_TOOK_EFFECT}.")
         }
         None => stats.verdicts().describe_no_failure(),
     }
@@ -276,7 +281,7 @@ fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String 
         workload.name,
         stats.verdicts().describe("seeds")
     );
-    let heading = [format!("{verdict}  {}", format_conclusion(stats, requested_runs)), totals_line];
+    let heading = [format!("{verdict}  {}", format_conclusion(report)), totals_line];
     let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
     for (count, warning) in report.tally.warnings() {
         let line = format!("WARN in {count} of {} seeds, first: {}", stats.runs, printable(warning));
@@ -288,6 +293,12 @@ fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String 
     row("failure rate", stats.failure_rate().to_string());
     if scenario.shares_random_graph() {
         row("", SHARED_GRAPH.to_owned());
+    }
+    if !scenario.faults.is_empty() || scenario.nemesis.is_some() {
+        row(
+            "faults",
+            Some(report.tally.describe_faults()).filter(|text| !text.is_empty()).unwrap_or("none".to_owned()),
+        );
     }
     // Repairs cannot be counted for an external program, because its messages are opaque.
     let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";

@@ -1,10 +1,10 @@
 // Texts of the page, and the elements that contain them.
 
-const DELIVERIES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then crashed",
+const DELIVERIES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then went down",
   "had an absent receiver", "was not read by the receiver", "was still in flight at the end", "waited too long for bandwidth",
   "exceeded network.longest"];
 const OUTCOMES = ["has no answer", "succeeded", "failed", "has an unknown outcome"];
-const LIFECYCLE = ["starts", "crashes", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service",
+const LIFECYCLE = ["starts", "goes down", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service",
   "begins a sync", "has synced", "loses unsynced writes"];
 
 const byId = (id) => document.getElementById(id);

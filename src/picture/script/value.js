@@ -49,7 +49,7 @@ function whyLacking(value, first) {
   const reason = (node) => {
     const lack = lacks.get(node), message = attempts.get(node);
     if (updates.message[lack] === NONE) return ` had it, but a read at ${seconds(updates.at[lack])} lacks it`;
-    if (first.has(node)) return " had it, but lost it in a crash";
+    if (first.has(node)) return " had it, but lost it when it went down";
     if (lacks.has(node)) return [" received it with ", messageLink(updates.message[lack]), ", but no read returned it"];
     return [": ", messageLink(message), ` ${deliveryText(message)} at ${seconds(messages.at[message])}`];
   };

@@ -1,17 +1,16 @@
 //! The figures in the short report of a pass. They are chosen by the figures that the run has, and only if their value says something.
 
-use rumormill_core::internal::Remark;
+use rumormill_core::internal::{FaultEffect, Remark, fault_effects};
 
 use super::format_figure;
 use crate::base::figure::Unit;
+use crate::base::hash::IndexSet;
 use crate::base::text::{format_bytes, format_count};
 use crate::report::load::AchievedLoad;
 use crate::report::terminal::{Row, format_number, format_percent, join_facts};
 use crate::report::{Report, sentence, storm};
-use crate::run::Summary;
 use crate::sim::fault::Fault;
 use crate::sim::network::Profile;
-use crate::workload::Metric;
 
 /// Distributions of durations that get a row, as (label, prefix of the figures' names).
 const DURATIONS: [(&str, &str); 4] = [
@@ -23,19 +22,6 @@ const DURATIONS: [(&str, &str); 4] = [
 
 /// Maximum number of faults that are described one by one.
 const MAX_DESCRIBED_FAULTS: usize = 2;
-
-/// Says in a clause what a pass with this many successful operations has shown.
-pub(super) fn describe_answers(ok: u64, summary: &Summary) -> String {
-    let has_figure = |name| summary.metric(name).and_then(Metric::as_f64).is_some();
-    let property = if has_figure("impossible") { "linearizable" } else { "right" };
-    match ok {
-        _ if has_figure("anomalies") => {
-            format!("There is no forbidden anomaly in {}", format_count(ok, "transaction"))
-        }
-        1 => format!("The only answer is {property}"),
-        _ => format!("All {ok} answers are {property}"),
-    }
-}
 
 impl Report<'_> {
     /// Returns the rows with figures, the most important first.
@@ -71,42 +57,6 @@ impl Report<'_> {
             rows.push(("stable latency", self.describe_durations("stable_latency")));
         }
         rows.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
-    }
-
-    /// Says what a run that passes has shown, in a clause.
-    pub(super) fn describe_outcome(&self) -> String {
-        let count = |name| self.figure(name).map(|count| count as u64);
-        if let Some(total) = self.figure("time_to_all_p50").and(count("acknowledged")) {
-            let values = match count("forgiven") {
-                Some(forgiven @ 1..) => format!("{} of {total} values", total.saturating_sub(forgiven)),
-                _ if total == 1 => "The value".to_owned(),
-                _ => format!("All {total} values"),
-            };
-            if self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
-                return format!("{values} reached all nodes that stayed up");
-            }
-            return format!("{values} reached {}", sentence::format_all_nodes(self.summary.nodes.into()));
-        }
-        if self.runs_command() {
-            let subject = if count("ok") == Some(1) { "The command" } else { "All commands" };
-            return format!("{subject} exited with status 0");
-        }
-        if let Some(updates) = count("final_states").and(count("acknowledged")) {
-            return sentence::describe_convergence(updates);
-        }
-        match count("ok") {
-            _ if count("false_alarms").is_some() => "In the end all members agree on who is alive".to_owned(),
-            None | Some(0) => "The nodes did nothing wrong".to_owned(),
-            Some(ok) => describe_answers(ok, self.summary),
-        }
-    }
-
-    fn runs_command(&self) -> bool {
-        self.scenario.workload.name == "command"
-    }
-
-    fn figure(&self, name: &str) -> Option<f64> {
-        self.summary.metric(name).and_then(Metric::as_f64)
     }
 
     /// Returns a count with the words after it, or "" if it is zero or unknown.
@@ -179,7 +129,7 @@ impl Report<'_> {
         join_facts(per_value.into_iter().chain(load).chain(unusual))
     }
 
-    /// Describes a few faults one by one, and counts many by their kind.
+    /// Describes a few faults one by one, and counts many by their kind. Those without effect are only named.
     pub(super) fn describe_faults(&self) -> String {
         let faults = self.fault_durations();
         let mut facts = Vec::new();
@@ -190,8 +140,15 @@ impl Report<'_> {
                 |(fault, _): &(&Fault, _)| storm::describe_fault_in_words(fault, self.summary.storm_end);
             facts.extend(faults.iter().map(describe));
         }
-        if let count @ 1.. = self.scenario.deviations.len() {
+        if let count @ 1.. = self.scenario.deviations.len().saturating_sub(self.summary.missed.len()) {
             facts.push(format!("{} at a single message or input", format_count(count as u64, "fault")));
+        }
+        let effects = self.summary.faults.iter().zip(fault_effects(self.summary, self.scenario));
+        let idle: Vec<_> = effects.filter(|(_, effect)| *effect != FaultEffect::TookEffect).collect();
+        let kinds: IndexSet<&str> =
+            idle.iter().map(|(fault, _)| storm::name_in_plural(&fault.fault)).collect();
+        if !idle.is_empty() {
+            facts.push(format!("{} without effect ({})", idle.len(), Vec::from_iter(kinds).join(", ")));
         }
         let text = join_facts(facts);
         self.scenario.regions.as_ref().map_or(text.clone(), |regions| regions.name_nodes(&text))

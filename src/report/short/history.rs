@@ -7,13 +7,13 @@ use super::failure::{
     LARGE_RUN_LINES, MAX_ITEMS, MAX_STEPS, MIN_DIAGRAM_LINES, describe_problem, name_problem,
     other_problems_row, steps_of_first_problem,
 };
-use super::figures::describe_answers;
 use super::pass::warning_rows;
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, truncate_chars};
 use crate::history::{Clock, Counts, History, Judgement, Place, WorkloadKind};
 use crate::report::json::{ProblemEvidence, problem_evidence};
+use crate::report::sentence::describe_answers;
 use crate::report::summary::reported_problems;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::report::{FORMAT, ReportSummary};

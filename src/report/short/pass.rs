@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{describe_cost, describe_subject};
 use crate::base::text::{format_count, truncate_chars};
+use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
 use crate::report::{Report, network, warnings};
 use crate::scenario::expect::valid_bounds;
@@ -95,7 +96,13 @@ impl Report<'_> {
         hint: Row,
     ) -> String {
         let seed = format!("seed {}", self.scenario.seed);
-        let heading = join_facts([describe_subject(self.scenario), seed, describe_cost(terminal, elapsed)]);
+        let caveat = if self.has_only_idle_faults() { NO_FAULT_TOOK_EFFECT } else { "" };
+        let heading = join_facts([
+            caveat.to_owned(),
+            describe_subject(self.scenario),
+            seed,
+            describe_cost(terminal, elapsed),
+        ]);
         let expect = &self.scenario.expect;
         let bounds = match valid_bounds(&expect.bounds).count() + valid_bounds(&expect.storm).count() {
             0 => "",

@@ -2,7 +2,9 @@
 //!
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
-use rumormill_core::internal::{LogQuote, ProcessEnd, ProgramError, ProgramFailure, looks_like_error};
+use rumormill_core::internal::{
+    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, looks_like_error,
+};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -11,8 +13,6 @@ use crate::report::Report;
 use crate::report::sentence::format_all_nodes;
 use crate::report::terminal::{Row, Screen, Style, Terminal};
 
-/// The identifier of the problem that a process has ended.
-const ENDED: &str = "ended";
 /// Maximum number of quoted lines of stderr, for a process that has ended.
 const MAX_FATAL_LINES: usize = 12;
 /// Maximum number of quoted lines of stderr, for an error that the process survived. The report also has a diagram then.
@@ -83,7 +83,10 @@ impl Report<'_> {
     pub(super) fn describe_crashes(&self) -> Option<String> {
         let failures = &self.summary.programs.failures;
         let first = failures.first().filter(|first| first.end != ProcessEnd::Stopped)?;
-        self.summary.problems.first().filter(|problem| problem.kind == ENDED)?;
+        self.summary
+            .problems
+            .first()
+            .filter(|problem| ProblemKind::of(problem) == Some(ProblemKind::ProcessEnded))?;
         let mut nodes: Vec<NodeId> =
             failures.iter().filter(|other| is_alike(first, other)).map(|other| other.node).collect();
         nodes.sort_unstable();

@@ -1,17 +1,19 @@
 //! The short report of many seeds, and what it needs to know about them in addition to [`SeedStats`].
 
+use std::cmp::Reverse;
 use std::hash::Hash;
 use std::time::Duration;
 
-use rumormill_core::internal::WarningKind;
+use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
 
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
 use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
+use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::terminal::{Row, Terminal, format_percent, join_facts};
 use crate::report::warnings::WarningGroup;
-use crate::report::{network, warnings};
+use crate::report::{network, storm, warnings};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
@@ -24,15 +26,9 @@ const MAX_NAMED_SEEDS: usize = 5;
 /// Maximum number of kinds of warnings, and of failures, that are counted.
 const MAX_KINDS: usize = 16;
 
-/// What the effects of faults are called, by the name of their figure. The other effects follow from these.
-const FAULT_EFFECTS: [(&str, &str); 6] = [
-    ("dropped_by_loss", "lost messages"),
-    ("dropped_by_cut", "messages dropped at cut links"),
-    ("crashes", "crashes"),
-    ("wipes", "lost disks"),
-    ("held", "pauses"),
-    ("duplicates", "duplicates"),
-];
+/// What the network does also without faults, by the name of its figure.
+const NETWORK_EFFECTS: [(&str, &str); 2] =
+    [("dropped_by_loss", "lost messages"), ("duplicates", "duplicates")];
 
 /// The labels of figures whose names need the glossary, as (name, label, words before the value, words after it).
 const FIGURE_LABELS: [(&str, &str, &str, &str); 8] = [
@@ -46,18 +42,28 @@ const FIGURE_LABELS: [(&str, &str, &str, &str); 8] = [
     ("acknowledged", "requests", "", " acknowledged"),
 ];
 
-/// The warnings and the kind of failure of one seed.
+/// The warnings, the faults and the kind of failure of one seed.
 #[derive(Clone, Debug)]
 pub(crate) struct SeedDetails {
     warnings: Vec<WarningGroup>,
     problem_name: String,
+    /// The names of the kinds of faults, each with whether a fault of that kind took effect.
+    fault_kinds: IndexMap<&'static str, bool>,
+    coverage: FaultCoverage,
 }
 
 impl SeedDetails {
-    pub(crate) fn new(summary: &Summary) -> SeedDetails {
+    pub(crate) fn new(scenario: &Scenario, summary: &Summary) -> SeedDetails {
         let mut warnings = warnings::by_importance(summary);
         warnings.truncate(MAX_KINDS);
-        SeedDetails { warnings, problem_name: super::failure::name_problem(summary) }
+        let mut fault_kinds = IndexMap::default();
+        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
+            *fault_kinds.entry(storm::name_in_plural(&fault.fault)).or_default() |=
+                effect == FaultEffect::TookEffect;
+        }
+        let (problem_name, coverage) =
+            (super::failure::name_problem(summary), fault_coverage(summary, scenario));
+        SeedDetails { warnings, problem_name, fault_kinds, coverage }
     }
 }
 
@@ -78,6 +84,10 @@ pub(crate) struct SeedTally {
     pub(crate) unknown_seeds: Vec<u64>,
     failures: IndexMap<String, Occurrences>,
     warnings: IndexMap<WarningKind, Occurrences>,
+    /// For each kind of fault, the number of seeds in which it took effect.
+    fault_kinds: IndexMap<&'static str, u64>,
+    /// Number of seeds that ask for faults, but in which none took effect.
+    idle_seeds: u64,
 }
 
 impl SeedTally {
@@ -91,6 +101,10 @@ impl SeedTally {
             self.failing_seeds.push(seed);
             count_occurrence(&mut self.failures, details.problem_name.clone(), seed, &details.problem_name);
         }
+        for (name, took_effect) in &details.fault_kinds {
+            *self.fault_kinds.entry(name).or_default() += u64::from(*took_effect);
+        }
+        self.idle_seeds += u64::from(details.coverage == FaultCoverage::NoneTookEffect);
         for WarningGroup { kind, text, .. } in &details.warnings {
             count_occurrence(&mut self.warnings, *kind, seed, text);
         }
@@ -99,6 +113,35 @@ impl SeedTally {
     /// Returns the first warning of each kind, with the number of seeds that have one.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = (u64, &str)> {
         self.warnings.values().map(|warning| (warning.count, warning.text.as_str()))
+    }
+
+    /// Returns whether the seeds ask for faults, but none took effect in any of them.
+    pub(crate) fn has_only_idle_faults(&self) -> bool {
+        self.idle_seeds > 0 && self.idle_seeds == self.stats.runs
+    }
+
+    /// Says in how many seeds each kind of fault took effect, the most frequent first. Returns "" if there were no faults.
+    pub(crate) fn describe_faults(&self) -> String {
+        let mut counts: Vec<(&str, u64)> =
+            self.fault_kinds.iter().map(|(name, count)| (*name, *count)).collect();
+        for ((_, figure), count) in FAULT_EVENTS.iter().zip(self.stats.acted) {
+            let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
+            counts.extend(effect.map(|(_, name)| (*name, count)));
+        }
+        counts.sort_by_key(|(_, count)| Reverse(*count));
+        let mut facts = Vec::new();
+        for kinds in counts.chunk_by(|a, b| a.1 == b.1) {
+            let names = kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+            facts.push(match kinds[0].1 {
+                0 => format!("{names} without effect"),
+                count if facts.is_empty() => format!("{names} {}", self.in_seeds(count)),
+                count => format!("{names} in {count}"),
+            });
+        }
+        if self.idle_seeds > 0 && !self.has_only_idle_faults() {
+            facts.push(format!("none took effect {}", self.in_seeds(self.idle_seeds)));
+        }
+        join_facts(facts)
     }
 
     /// Returns a phrase such as "in 3 seeds" or "in all 10 seeds".
@@ -132,9 +175,18 @@ impl SeedsReport<'_> {
     pub(crate) fn pass_text(&self, terminal: Terminal, elapsed: Duration) -> String {
         let (stats, requested_runs) = (&self.tally.stats, self.requested_runs);
         let count = format!("{} of {}", stats.runs, format_count(requested_runs, "seed"));
-        let heading = join_facts([count, describe_subject(self.scenario), describe_cost(terminal, elapsed)]);
+        let count = if stats.runs < requested_runs { format!("only {count} were run") } else { count };
+        let caveat = if self.tally.has_only_idle_faults() { NO_FAULT_TOOK_EFFECT } else { "" };
+        let heading = join_facts([
+            caveat.to_owned(),
+            count,
+            describe_subject(self.scenario),
+            describe_cost(terminal, elapsed),
+        ]);
         let (verdict, sentence) = if stats.runs < requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
+        } else if self.tally.has_only_idle_faults() {
+            (Verdict::Pass, "No seed failed, but that says nothing about faults.".to_owned())
         } else {
             let rate = format_percent(stats.failure_rate().high);
             (
@@ -167,8 +219,10 @@ impl SeedsReport<'_> {
     /// Says how many seeds did not pass, such as "2 of 10 seeds (4, 9)".
     pub(super) fn describe_count(&self) -> String {
         let SeedStats { runs, failures, unknown, .. } = self.tally.stats;
-        let count = if failures > 0 { failures } else { unknown };
-        let mut text = format!("{count} of {}", format_count(runs, "seed"));
+        let mut text = match failures {
+            0 => format!("no verdict in {unknown} of {}", format_count(runs, "seed")),
+            _ => format!("{failures} of {}", format_count(runs, "seed")),
+        };
         if failures > 0 && failures < runs {
             let mut seeds: Vec<String> =
                 self.tally.failing_seeds.iter().take(MAX_NAMED_SEEDS).map(u64::to_string).collect();
@@ -200,19 +254,10 @@ impl SeedsReport<'_> {
         (!facts.is_empty()).then(|| Row::text("also", &join_facts(facts)))
     }
 
-    /// Returns a row that says in how many seeds faults had an effect. Faults of clocks, disks and latencies are not counted.
+    /// Returns a row that says in how many seeds faults took effect.
     fn faults_row(&self) -> Option<Row> {
-        let mut effects_by_count = IndexMap::<u64, Vec<&str>>::default();
-        for ((_, figure), count) in FAULT_EVENTS.iter().zip(self.tally.stats.acted) {
-            if let Some((_, effect)) = FAULT_EFFECTS.iter().find(|(name, _)| name == figure && count > 0) {
-                effects_by_count.entry(count).or_default().push(effect);
-            }
-        }
-        let describe = |(count, effects): (u64, Vec<&str>)| {
-            format!("{} {}", effects.join(", "), self.tally.in_seeds(count))
-        };
         let Scenario { faults, nemesis, .. } = self.scenario;
-        match join_facts(effects_by_count.into_iter().map(describe)).as_str() {
+        match self.tally.describe_faults().as_str() {
             "" if faults.is_empty() && nemesis.is_none() => {
                 Some(Row::text("faults", "none; --nemesis partition adds some"))
             }

@@ -85,7 +85,7 @@ impl Diagram {
             // The first start of each node, at the beginning of the run, needs no note.
             TraceEvent::Start(_, 0) if now == Time::ZERO => {}
             TraceEvent::Start(node, _) => self.add_note(now, *node, "starts"),
-            TraceEvent::Crash(node) => self.add_note(now, *node, "crashes"),
+            TraceEvent::Crash(node) => self.add_note(now, *node, "goes down"),
             TraceEvent::Wipe(node) => self.add_note(now, *node, "loses its disk"),
             TraceEvent::Sync { node, .. } => self.add_note(now, *node, "begins a sync"),
             TraceEvent::Synced { node, .. } => self.add_note(now, *node, "has synced"),

@@ -150,15 +150,6 @@ impl ProgramRunState {
                 format_count(exit_count, "request")
             ));
         }
-        let first_fault = servers.faults.iter().map(|fault| fault.at).min();
-        if let Some(at) = first_fault.filter(|at| *at >= ended && servers.client_kind == ClientKind::Command)
-        {
-            warnings.push(format!(
-                "the command ended at {}, before the first fault at {}; let it run longer, or shorten --nemesis-interval",
-                format_time(ended),
-                format_time(at)
-            ));
-        }
         if let Some((heading, lines)) = logs_of_failure.into_iter().next() {
             self.incidents.add_quote(heading, lines);
         }
