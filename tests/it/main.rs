@@ -57,10 +57,10 @@ mod own_node;
 mod package;
 mod panic_hook;
 mod pictures;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod private_files;
 #[cfg(unix)]
 mod printed_commands;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod private_files;
 #[cfg(unix)]
 mod process;
 mod program;
