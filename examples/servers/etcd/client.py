@@ -20,5 +20,8 @@ for request in map(json.loads, sys.stdin):
         elif not etcd.replace(key, str(request["from"]), str(request["to"])):
             response = {"type": "error", "code": 22}
     except etcd3.Etcd3Exception as error:
+        # gRPC waits for seconds before it connects again, but a new channel connects at once.
+        etcd.close()
+        etcd = etcd3.client(os.environ["RUMORMILL_ADDRESS"], timeout=1)
         response = {"type": "error", "code": 13, "text": repr(error)}
     print(json.dumps(response), flush=True)

@@ -49,5 +49,8 @@ for line in sys.stdin:
     try:
         response = execute(json.loads(line))
     except (etcd3.Etcd3Exception, grpc.RpcError) as error:
+        # gRPC waits for seconds before it connects again, but a new channel connects at once.
+        etcd.close()
+        etcd = etcd3.client(os.environ["RUMORMILL_ADDRESS"], timeout=2)
         response = {"type": "error", "code": 13, "text": repr(error)}
     print(json.dumps(response), flush=True)

@@ -28,6 +28,7 @@ for line in sys.stdin:
         with connection, connection.cursor() as cursor:
             response: dict[str, Any] = {"txn": [execute(cursor, *step) for step in json.loads(line)["txn"]]}
     except psycopg2.Error as error:
-        # The class 40 says that the transaction was rolled back. After other errors it may have committed.
-        response = {"type": "error", "code": 30 if (error.pgcode or "").startswith("40") else 13, "text": str(error)}
+        # The class 40 says that the transaction was rolled back, except 40003. After other errors it may have committed.
+        is_aborted = (error.pgcode or "").startswith("40") and error.pgcode != "40003"
+        response = {"type": "error", "code": 30 if is_aborted else 13, "text": str(error)}
     print(json.dumps(response), flush=True)
