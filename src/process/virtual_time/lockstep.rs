@@ -111,6 +111,7 @@ impl Lockstep {
 
     /// Sends a line, and collects the output up to the message `done`.
     pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
+        self.process.log_burst = Default::default();
         self.process.read_output()?;
         // The program must not print between two inputs.
         let has_stray_output = !self.process.output.is_empty() && self.process.spawn_error().is_none();

@@ -449,7 +449,9 @@ impl ProgramRunState {
         let kind = match failure {
             ProcessFailure::Ended => ViolationKind::Ended,
             ProcessFailure::Hangs | ProcessFailure::Polls => ViolationKind::Hangs,
-            ProcessFailure::Floods | ProcessFailure::FloodsSockets => ViolationKind::Floods,
+            ProcessFailure::Floods | ProcessFailure::FloodsSockets | ProcessFailure::FloodsStderr => {
+                ViolationKind::Floods
+            }
             ProcessFailure::OutOfMemory => ViolationKind::TakesMemory,
         };
         let process = process.process();

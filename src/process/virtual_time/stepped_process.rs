@@ -41,6 +41,15 @@ pub(super) const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
 /// Maximum number of lines that a program may print for one input.
 pub(super) const MAX_STEP_LINES: usize = 100_000;
+/// Maximum number of lines and of bytes that a process may write to stderr for one input. So an endless log is found within seconds.
+const MAX_LOG_BURST: LogVolume = LogVolume { lines: 2_000_000, bytes: 512 << 20 };
+
+/// An amount of text on stderr.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct LogVolume {
+    lines: usize,
+    bytes: usize,
+}
 
 /// Maximum resident memory of a node, in KiB. The limit protects other programs on the machine from the OOM killer.
 const MAX_RESIDENT_KIB: u64 = 2 << 20;
@@ -116,6 +125,8 @@ pub(super) enum ProcessFailure {
         expect(dead_code, reason = "only traced programs have simulated sockets")
     )]
     FloodsSockets,
+    /// The process has written more to stderr for one input than allowed.
+    FloodsStderr,
     /// The process exceeds the memory limit, or its run has a [`shortage`].
     OutOfMemory,
 }
@@ -197,6 +208,8 @@ pub(super) struct Process {
     pub(super) output: Vec<u8>,
     /// Number of bytes that have been read from stdout and stderr.
     pub(super) bytes_read: u64,
+    /// What the process has written to stderr since its last input.
+    pub(super) log_burst: LogVolume,
     /// The processor that the process is pinned to.
     processor: Option<usize>,
     /// Number of calls of `check_memory` so far.
@@ -227,6 +240,7 @@ impl Process {
             processor,
             memory_checks: 0,
             bytes_read: 0,
+            log_burst: LogVolume::default(),
             last_input: LastInput::default(),
         };
         ioctl_fionbio(&process.stdin, true)?;
@@ -296,6 +310,11 @@ impl Process {
         while let Some(count @ 1..) = try_read(&mut self.stderr, &mut chunk) {
             self.bytes_read += count as u64;
             self.stderr_log.add(&chunk[..count]);
+            self.log_burst.lines += memchr::memchr_iter(b'\n', &chunk[..count]).count();
+            self.log_burst.bytes += count;
+            if self.log_burst.lines > MAX_LOG_BURST.lines || self.log_burst.bytes > MAX_LOG_BURST.bytes {
+                return Err(ProcessFailure::FloodsStderr);
+            }
         }
         result
     }
@@ -352,6 +371,11 @@ impl Process {
                 "sent more than {} MiB through its sockets at one instant, which is the limit on bytes in flight, and was killed; sending \
                  takes no virtual time, so wait for replies or sleep between bursts",
                 MAX_BYTES_IN_FLIGHT >> 20
+            ),
+            ProcessFailure::FloodsStderr => format!(
+                "wrote more than {} MiB or {} lines to stderr without waiting for anything, and was killed",
+                MAX_LOG_BURST.bytes >> 20,
+                MAX_LOG_BURST.lines
             ),
             ProcessFailure::Floods => format!(
                 "printed more than {} MiB or {MAX_STEP_LINES} lines for one input line and was killed",

@@ -182,6 +182,7 @@ impl TracedProcess {
     ) -> Result<StepOutput, ProcessFailure> {
         self.process.check_memory_of(|_| self.tracer.pids())?;
         self.input_count += u64::from(input != StepInput::Time);
+        self.process.log_burst = Default::default();
         // The offset is never 0, because some event loops keep waiting if their deadline is exactly the current time.
         let clock_offset = (self.input_count % CLOCK_OFFSET_COUNT + 1) * CLOCK_OFFSET_STEP_NANOS;
         let program_time = clocks.monotonic.as_nanos() + clock_offset;
