@@ -21,8 +21,11 @@ use super::{Failure, shell_word, shell_words};
 #[cfg(unix)]
 use crate::base::text::file_names::{from_os, to_os, to_path};
 #[cfg(unix)]
+use crate::base::time::Time;
+#[cfg(unix)]
 use crate::process::{Guard, Launch, Logs, Program, ProgramPool, SHELL, StartError, Wire};
 use crate::registry::Protocols;
+use crate::run::Summary;
 use crate::scenario::Date;
 
 #[cfg(unix)]
@@ -298,6 +301,23 @@ pub(super) fn resource_failure() -> Option<Failure> {
     });
     #[cfg(not(unix))]
     return None;
+}
+
+/// Returns an error with the logs if the servers of a run did not start. Nothing was tested, so there is nothing to save or to shrink.
+pub(super) fn require_start(summary: &Summary) -> Result<(), Failure> {
+    #[cfg(unix)]
+    if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)
+        && crate::process::is_start_failure(problem)
+    {
+        let mut text = problem.text.clone();
+        for quote in &summary.programs.quotes {
+            text += &format!("\n{}:\n  {}", quote.heading, quote.lines.join("\n  "));
+        }
+        return Err(Failure { exit: Exit::NodeFails, text });
+    }
+    #[cfg(not(unix))]
+    let _ = summary;
+    Ok(())
 }
 
 /// Returns an error if the path names a folder, or a script whose shebang line ends with CRLF.

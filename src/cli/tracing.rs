@@ -105,6 +105,7 @@ pub(super) fn run_with_requests(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
+    super::program::require_start(&summary)?;
     Ok((TracedRun { summary, trace_result, recording, timeline }, explicit))
 }
 

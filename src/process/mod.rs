@@ -73,7 +73,7 @@ pub(crate) use guard::Launch;
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
 pub(crate) use variables::{ChosenVariables, inherited_variable_names};
-pub(crate) use violations::is_caused_by_slowness;
+pub(crate) use violations::{is_caused_by_slowness, is_start_failure};
 pub(crate) use virtual_time::DiskOptions;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
 pub(crate) use virtual_time::{SHELL, ServerCommands};

@@ -160,6 +160,14 @@ pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
     )
 }
 
+/// Returns whether a problem means that the servers did not start, or were not set up.
+pub(crate) fn is_start_failure(problem: &Problem) -> bool {
+    matches!(
+        ViolationKind::from_id(&problem.kind),
+        Some(ViolationKind::NotReady | ViolationKind::SetupFailed)
+    )
+}
+
 /// Returns whether an overloaded machine can explain a problem.
 pub(crate) fn is_caused_by_slowness(problem: &Problem) -> bool {
     matches!(ViolationKind::from_id(&problem.kind), Some(ViolationKind::DoesNotRead | ViolationKind::Late))

@@ -115,6 +115,7 @@ impl FailingRun {
         let (protocol, scenario) = (self.protocol, self.scenario.clone());
         let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count, jobs))?;
         for run in runs.into_iter().flatten() {
+            crate::cli::program::require_start(&run.summary)?;
             match &self.observed {
                 None => self.observed = Some(run),
                 Some(first) => self.is_repeatable = Some(first.summary.digest == run.summary.digest),

@@ -44,6 +44,7 @@ pub(super) fn test(
     let with_seed = |seed| Scenario { seed, ..base.clone() };
     let run_seed = |seed| {
         let summary = protocol.run_for(&with_seed(seed), figures);
+        crate::cli::program::require_start(&summary)?;
         Ok(Some((with_seed(seed), summary, ())))
     };
     let batch = Batch::of_seeds(seeds.clone(), args.jobs, args.stop, interrupt.flag());
