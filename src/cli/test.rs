@@ -230,6 +230,14 @@ impl Args {
         return false;
     }
 
+    /// Whether client programs run on the nodes, because there is no `--server`.
+    fn has_clients_on_nodes(&self) -> bool {
+        #[cfg(unix)]
+        return self.bin.has_client() && !self.bin.has_server();
+        #[cfg(not(unix))]
+        return false;
+    }
+
     fn cluster_size(&self) -> u32 {
         #[cfg(unix)]
         return self.bin.nodes(self.node_count).len() as u32;

@@ -65,6 +65,11 @@ impl Bin {
         self.sockets.servers.has_client()
     }
 
+    /// Whether `--server` is given.
+    pub(super) fn has_server(&self) -> bool {
+        self.sockets.servers.has_server()
+    }
+
     /// Whether `--bin` is given without `--virtual`.
     pub(super) fn is_real_time(&self) -> bool {
         self.bin.is_some() && !self.in_virtual_time

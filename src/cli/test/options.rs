@@ -209,9 +209,11 @@ fn format_load_ranges(args: &Args, clients: u32) -> String {
     if !args.vary_load && (!is_swarm_with_disks(args) || args.workload == command::NAME) {
         return String::new();
     }
+    // Without a server, the clients of a node share its files, which a store need not tolerate.
+    let may_add_clients = args.concurrency.is_none() && (args.vary_load || !args.has_clients_on_nodes());
     let has_transactions = args.workload.starts_with("txn-");
     let ranges = [
-        ("concurrency", args.concurrency.is_none(), [clients, clients.saturating_mul(4).min(1_000_000)]),
+        ("concurrency", may_add_clients, [clients, clients.saturating_mul(4).min(1_000_000)]),
         ("rate", args.rate.is_none(), [5, 100]),
         ("key_count", has_transactions && args.key_count.is_none(), [1, 10]),
         ("max_txn_length", has_transactions && args.max_txn_length.is_none(), [2, 10]),
