@@ -15,11 +15,15 @@ pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
 pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
+pub use crate::run::recovery::{
+    EndedCluster, HeldEvents, Ordeal, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
+};
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
 };
+pub use crate::run::summary::{describes_state, excuse_refusals};
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::document::Document;
@@ -27,6 +31,7 @@ use crate::scenario::links::{Link, Links};
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::sim::client_hosts::into_running_nodes;
+pub use crate::sim::continuation::with_next_observer;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
 pub use crate::sim::untouched_faults::untouched_faults;
@@ -37,6 +42,7 @@ pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
 pub use crate::watch::trace_reader::comparison::is_log;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
+pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 
 /// Returns the names of the kinds of operations of which none was ok.

@@ -138,7 +138,8 @@ impl Runner<'_> {
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
         // The node is not to blame if the request was delayed on its way, or if the node was paused or had to wait for a CPU.
         let (elapsed, was_paused) = (now.since(sent_at), self.host(node).resumed_at > sent_at);
-        if elapsed <= self.timeout || was_paused || self.report_if_starved(node, sent_at) {
+        if elapsed <= self.timeout || was_paused || self.is_checking || self.report_if_starved(node, sent_at)
+        {
             return;
         }
         let is_disconnected = self.open_requests.is_disconnected(client);

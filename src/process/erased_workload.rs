@@ -1,6 +1,6 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
-use rumormill_core::internal::WarningKind;
+use rumormill_core::internal::{EndedCluster, Ordeal, Recovery, WarningKind, check_recovery};
 
 use super::sized_values::to_sized_text;
 use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
@@ -10,7 +10,7 @@ use crate::base::byte_size::ByteSize;
 use crate::base::id::{ClientId, Members};
 use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
-use crate::base::value::Value;
+use crate::base::value::{Value, ValueSizes};
 use crate::node::Data;
 use crate::node::wire::{DecodeError, Payload as _, decode};
 use crate::run::{MAX_TRACED_VALUES, Summary, summarize};
@@ -24,6 +24,12 @@ use crate::workload::{
     ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase, Problem,
     ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
 };
+
+mod power_losses;
+mod typed_cluster;
+
+pub(super) use power_losses::Grace;
+use typed_cluster::TypedCluster;
 
 /// A workload whose requests and responses are JSON bodies.
 pub trait ErasedWorkload: Sync {
@@ -74,6 +80,16 @@ pub trait ErasedWorkload: Sync {
         violations: Vec<Problem>,
         grace: Span,
     ) -> Summary;
+
+    /// Like [`judged`](ErasedWorkload::judged), for a run without violations, in which power losses may take recent writes, too.
+    fn judge_with_grace(&self, scenario: &Scenario, observed: Observed, grace: &Grace) -> Summary {
+        self.judged(scenario, observed, Vec::new(), grace.period)
+    }
+
+    /// Checks that a cluster whose run has ended has kept its data, and serves again.
+    fn check_recovery(&self, _: &Scenario, _: &Ordeal, _: &mut dyn EndedCluster<Body, Body>) -> Recovery {
+        Recovery::default()
+    }
 }
 
 /// Returns the workload `W` as a trait object that can set up and judge runs of external programs.
@@ -86,19 +102,14 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let ClientSchedule { operations: typed_operations, when_busy, storm_end } =
             scenario.client_schedule::<W>();
         let (sizes, mut operations) = (scenario.value_sizes(), Vec::with_capacity(typed_operations.len()));
-        for Operation { at, client, node, mut request, effect, phase } in typed_operations {
-            if let Some(sizes) = &sizes
-                && let Some(value) = W::added_value_mut(&mut request)
-            {
-                *value = to_sized_text(value, sizes);
-            }
-            let request = Body::new(request.body());
+        for Operation { at, client, node, request, effect, phase } in typed_operations {
+            let request = to_sized_body::<W>(request, sizes.as_ref());
             operations.push(Operation { at, client, node, request, effect, phase });
         }
         let schedule = ClientSchedule { operations, when_busy, storm_end };
         let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
         setup.memory = json_sessions::<W>;
-        // If the clients send no final requests, the run can end with the storm: the cluster needs no time to settle.
+        // If the clients send no final requests, the run can end with the storm. The check of recovery waits as long as it needs to.
         if W::final_request().is_none() {
             setup.end = setup.storm_end;
         }
@@ -136,20 +147,28 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     fn judged(
         &self,
         scenario: &Scenario,
-        mut observed: Observed,
+        observed: Observed,
         violations: Vec<Problem>,
         grace: Span,
     ) -> Summary {
+        let mut summary =
+            self.judge_with_grace(scenario, observed, &Grace { period: grace, power_losses: Vec::new() });
+        add_violations(&mut summary, violations);
+        summary
+    }
+
+    fn judge_with_grace(&self, scenario: &Scenario, mut observed: Observed, grace: &Grace) -> Summary {
         let history: Vec<_> =
             std::mem::take(&mut observed.history).into_iter().map(parse_entry::<W>).collect();
         let config = scenario.workload_config::<W>();
         let storm_end = Time::ZERO + scenario.warmup + W::time_limit(&config);
+        let faults = FaultHistory { faults: &observed.faults, members: &observed.members, storm_end };
         let run_context = RunContext {
             members: &observed.members,
             wipes: &observed.wipes,
             crashes: &observed.crashes,
-            grace: Some(grace),
-            fault_log: &FaultHistory { faults: &observed.faults, members: &observed.members, storm_end },
+            grace: Some(grace.period),
+            fault_log: &grace.apply_to(faults, &history),
             storm_end,
             ended: observed.ended,
             messages: observed.counters.sent.saturating_sub(observed.counters.services),
@@ -158,12 +177,31 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         collector.leave_out(&scenario.permanently_down());
         observed.observations.replay(&mut collector);
         let summary = summarize::<W>(&config, &history, &collector, &run_context, observed.counters, None);
-        complete_summary(summary, observed, violations)
+        let Observed { faults, cut_by, ended, observations, .. } = observed;
+        Summary { faults, cut_by, ended, idle: observations.idle(), ..summary }
+    }
+
+    fn check_recovery(
+        &self,
+        scenario: &Scenario,
+        ordeal: &Ordeal,
+        cluster: &mut dyn EndedCluster<Body, Body>,
+    ) -> Recovery {
+        let mut cluster = TypedCluster { cluster, value_sizes: scenario.value_sizes(), _workload: self };
+        check_recovery::<W>(scenario, &scenario.workload_config::<W>(), ordeal, &mut cluster)
     }
 }
 
-/// Adds the faults and the protocol violations of a run to the judge's summary, and adjusts the verdicts to the violations.
-fn complete_summary(mut summary: Summary, observed: Observed, mut violations: Vec<Problem>) -> Summary {
+/// Serializes a request. If values have sizes, a text of its size replaces the value that it adds.
+fn to_sized_body<W: Workload>(mut request: W::Request, sizes: Option<&ValueSizes>) -> Body {
+    if let Some((sizes, value)) = sizes.zip(W::added_value_mut(&mut request)) {
+        *value = to_sized_text(value, sizes);
+    }
+    Body::new(request.body())
+}
+
+/// Adds the protocol violations of a run to the judge's summary, and adjusts the verdicts to them.
+pub(super) fn add_violations(summary: &mut Summary, violations: Vec<Problem>) {
     let has_violation = |has_kind: fn(&Problem) -> bool| violations.iter().any(has_kind);
     // In Maelstrom, a node that exits or does not start aborts the whole test.
     summary.aborts = has_violation(maelstrom_aborts);
@@ -175,9 +213,7 @@ fn complete_summary(mut summary: Summary, observed: Observed, mut violations: Ve
     if !violations.is_empty() {
         summary.verdict = if has_violation(is_caused_by_node) { Verdict::Fail } else { Verdict::Unknown };
     }
-    violations.append(&mut summary.problems);
-    let Observed { faults, cut_by, ended, observations, .. } = observed;
-    Summary { problems: violations, faults, cut_by, ended, idle: observations.idle(), ..summary }
+    summary.problems.splice(..0, violations);
 }
 
 /// What the evidence of a run needs from its engine, because the judge does not know it.

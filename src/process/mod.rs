@@ -16,7 +16,9 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{LogSink, ProgramError, ProgramFailure, ProgramIncidents};
+use rumormill_core::internal::{
+    HeldEvents, LogSink, ProgramError, ProgramFailure, ProgramIncidents, Recovery,
+};
 use rustix::process::Signal;
 
 use crate::base::hash::IndexMap;
@@ -25,6 +27,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::service::Services;
 use crate::report::node_logs::LogSettings;
+use crate::scenario::Scenario;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
 use crate::sim::deliverer::Deliverers;
@@ -52,6 +55,7 @@ mod open_requests;
 mod process_handle;
 mod process_tree;
 mod rate_limit;
+mod recovery;
 mod routing;
 pub(crate) mod scripts;
 mod semaphore;
@@ -169,19 +173,31 @@ pub fn run<'a>(
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<RealTimeResult> {
-    run_with_incidents(setup, judge, program, &program.log_settings(), interrupt, observer)
-        .map(|(result, ..)| result)
+    run_in_full(setup, None, judge, program, &program.log_settings(), interrupt, observer)
+        .map(|run| run.result)
 }
 
-/// Like [`run`], but logs what `logs` asks for, and also returns the failures and errors of the processes, and what the evidence needs.
-pub(crate) fn run_with_incidents<'a>(
+/// All that is known about a run in real time.
+pub(crate) struct FullRun {
+    pub(crate) result: RealTimeResult,
+    /// The failures and errors of the processes.
+    pub(crate) incidents: ProgramIncidents,
+    pub(crate) evidence: EngineEvidence,
+    pub(crate) recovery: Recovery,
+    /// The events of the check of recovery.
+    pub(crate) held: HeldEvents,
+}
+
+/// Like [`run`], but logs what `logs` asks for. With the scenario of the setup, it also checks that the nodes have recovered.
+pub(crate) fn run_in_full<'a>(
     setup: Setup<ExternalNode>,
+    scenario: Option<&Scenario>,
     judge: &'a dyn ErasedWorkload,
     program: &'a Program,
     logs: &LogSettings,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<(RealTimeResult, ProgramIncidents, EngineEvidence)> {
+) -> io::Result<FullRun> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client, not to a new one.
@@ -204,6 +220,7 @@ pub(crate) fn run_with_incidents<'a>(
         faults: setup.faults,
         end: setup.end,
         timeout: setup.timeout,
+        is_checking: false,
         hosts: (0..node_count).map(|_| NodeHost::default()).collect(),
         log_sink: logs.open(&setup.members),
         members: setup.members,
@@ -234,7 +251,30 @@ pub(crate) fn run_with_incidents<'a>(
     if runner.hosts.iter().any(|host| host.stage == StartupStage::Ready) {
         runner.run_event_loop(interrupt)?;
     }
-    Ok(runner.finish(interrupt.load(Ordering::Relaxed)))
+    let (seen, too_busy) = runner.end_run();
+    let operation_indices = runner.clients.operation_indices();
+    let untouched_faults = rumormill_core::internal::unused_link_faults(&runner.network, &runner.faults);
+    let (recovery, held) = match scenario.filter(|_| runner.violations.problems().is_empty()) {
+        Some(scenario) => runner.check_recovery(scenario, setup.storm_end, interrupt)?,
+        None => Default::default(),
+    };
+    runner.kill_nodes(seen.ended);
+    let Runner { violations, incidents, .. } = runner;
+    let result = RealTimeResult {
+        seen,
+        problems: violations.problems(),
+        warnings: violations.warnings(),
+        last_words: incidents.failures.iter().filter_map(ProgramFailure::excerpt).collect(),
+        too_busy,
+        interrupted: interrupt.load(Ordering::Relaxed),
+    };
+    let evidence = EngineEvidence {
+        operation_indices,
+        problems: violations.evidence(),
+        untouched_faults,
+        warning_kinds: violations.warning_kinds(),
+    };
+    Ok(FullRun { result, incidents, evidence, recovery, held })
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -296,6 +336,8 @@ struct Runner<'a> {
     fault_transitions: Vec<FaultTransition>,
     end: Time,
     timeout: Span,
+    /// Whether the check of recovery has begun. A late response is no violation then.
+    is_checking: bool,
     /// Min-heap of `(time, sequence number, event)`. Times count from `startup_started_at`, because the run's clock stays at 0 during startup.
     queue: BinaryHeap<Reverse<(Time, u64, RunnerEvent)>>,
     last_sequence_number: u64,
@@ -400,8 +442,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Kills all nodes. Returns the result of the run, the failures and errors of the processes, and what the evidence needs.
-    fn finish(mut self, was_interrupted: bool) -> (RealTimeResult, ProgramIncidents, EngineEvidence) {
+    /// Returns what the judge gets to know about the run, and why the machine was too busy for it, if it was.
+    fn end_run(&mut self) -> (Observed, Option<String>) {
         let now = self.now();
         self.report_undelivered_messages(now);
         while self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
@@ -409,7 +451,24 @@ impl Runner<'_> {
             std::thread::sleep(Duration::from_millis(1));
         }
         self.wait_for_newlines();
-        let too_busy = self.overload_warning(now);
+        self.observer.report_logs(now);
+        let Clients { late, stand_ins, .. } = self.clients;
+        let observed = Observed {
+            history: self.clients.history().to_vec(),
+            counters: Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters },
+            ended: now,
+            members: self.members.clone(),
+            cut_by: self.drops_by_fault.clone(),
+            faults: self.faults.clone(),
+            wipes: self.wipes.clone(),
+            observations: Observations::default(),
+            crashes: self.crashes.clone(),
+        };
+        (observed, self.overload_warning(now))
+    }
+
+    /// Kills all nodes, and keeps the errors that they have written.
+    fn kill_nodes(&mut self, ended: Time) {
         // Signal all processes before the hosts are dropped: dropping a host waits for the exit of its process.
         self.members.iter().for_each(|node| self.signal(node, Signal::KILL));
         for (node, host) in (0..).map(NodeId).zip(std::mem::take(&mut self.hosts)) {
@@ -417,28 +476,6 @@ impl Runner<'_> {
                 self.incidents.add_error(ProgramError { node, at: None, stderr });
             }
         }
-        self.observer.report_logs(now);
-        let Clients { late, stand_ins, .. } = self.clients;
-        let counters = Counters { late, stand_ins, pace: self.clients.pace(), ..self.counters };
-        let history = self.clients.history().to_vec();
-        let evidence = EngineEvidence {
-            operation_indices: self.clients.operation_indices(),
-            problems: self.violations.evidence(),
-            untouched_faults: rumormill_core::internal::unused_link_faults(&self.network, &self.faults),
-            warning_kinds: self.violations.warning_kinds(),
-        };
-        let observations = Observations::default();
-        let Self { members, drops_by_fault: cut_by, faults, wipes, crashes, .. } = self;
-        let observed =
-            Observed { history, counters, ended: now, members, cut_by, faults, wipes, observations, crashes };
-        let result = RealTimeResult {
-            seen: observed,
-            problems: self.violations.problems(),
-            warnings: self.violations.warnings(),
-            last_words: self.incidents.failures.iter().filter_map(ProgramFailure::excerpt).collect(),
-            too_busy,
-            interrupted: was_interrupted,
-        };
-        (result, self.incidents, evidence)
+        self.observer.report_logs(ended);
     }
 }

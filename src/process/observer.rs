@@ -1,6 +1,6 @@
 //! The observer of a run in real time. Log lines are read by other threads, and merged into the events here.
 
-use rumormill_core::internal::LogQueue;
+use rumormill_core::internal::{HeldEvents, LogQueue};
 
 use crate::base::time::Time;
 use crate::sim::{Observer, TraceEvent};
@@ -10,11 +10,13 @@ pub(super) struct RealTimeObserver<'a> {
     observer: Option<&'a mut dyn Observer>,
     pub(super) log: LogQueue,
     last_time: Time,
+    /// Takes the events in place of the observer, once the run has ended.
+    pub(super) held: Option<HeldEvents>,
 }
 
 impl<'a> RealTimeObserver<'a> {
     pub(super) fn new(observer: Option<&'a mut dyn Observer>) -> RealTimeObserver<'a> {
-        RealTimeObserver { observer, log: LogQueue::default(), last_time: Time::ZERO }
+        RealTimeObserver { observer, log: LogQueue::default(), last_time: Time::ZERO, held: None }
     }
 
     /// Reports the lines that have been read. A line that an event has overtaken gets the time of that event, so that time never goes back.
@@ -31,7 +33,10 @@ impl<'a> RealTimeObserver<'a> {
 impl Observer for RealTimeObserver<'_> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         self.last_time = self.last_time.max(now);
-        self.observer.see(now, event);
+        match &mut self.held {
+            Some(held) => held.as_observer().see(now, event),
+            None => self.observer.see(now, event),
+        }
     }
 
     fn wants_logs(&self) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! This module does not know how the program runs. To the judge, a run of it is one request.
 
+use rumormill_core::internal::RecoveryPlan;
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::{ClientId, Members, NodeId};
@@ -63,6 +64,11 @@ impl Workload for Command {
             phase: Phase::Storm,
         };
         (0..clients).map(to_operation).collect()
+    }
+
+    /// A command need not tolerate a second run, so only the readiness of the servers is checked.
+    fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        Some(RecoveryPlan::default())
     }
 
     fn describe_response(Response::RunOk { status }: &Response) -> Option<String> {

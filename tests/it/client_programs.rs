@@ -83,8 +83,22 @@ fn after_faults_the_final_read_has_a_new_client_process() {
         "        if time.monotonic() - started > 1.9:\n            time.sleep(100)\n        print(json.dumps(ask(connection, request",
     ).replace("PORT = 7000", "PORT, started = 7000, time.monotonic()"));
     let test = |faults: &str| run(&workspace, &format!("{SHORT_TEST} {SERVER} {CLIENT} {faults}"));
-    assert_says(&test(""), 1, &["did not answer its final read"]);
-    assert_says(&test(&fault("crash", "1.99s", "5ms")), 0, &["PASS"]);
+    let count_starts = |output: CommandOutput| {
+        assert_says(&output, 0, &["PASS"]);
+        output
+            .stderr
+            .lines()
+            .filter(|line| line.contains(": starting"))
+            .map(str::to_owned)
+            .collect::<Vec<_>>()
+    };
+    // Without faults, the new process comes only after the timeout.
+    assert!(count_starts(test("--log-stderr"))[1].trim_start().starts_with("7."));
+    assert!(
+        count_starts(test(&format!("--log-stderr {}", fault("crash", "1.99s", "5ms"))))[1]
+            .trim_start()
+            .starts_with("3.")
+    );
 }
 
 #[test]
@@ -145,6 +159,69 @@ fn a_server_that_does_not_start_is_quoted() {
         ("--server 'sleep 1 & echo daemon' --ready 'sleep 0.5'", ["daemon", "exited with status 0"]),
     ] {
         assert_says(&run(&workspace, &format!("{SHORT_TEST} {options} --client 'sleep 99'")), 1, &parts);
+    }
+}
+
+#[test]
+fn a_server_that_does_not_start_is_an_error_and_no_failure_to_save() {
+    let Some(workspace) = workspace() else { return };
+    for options in ["--shrink", "--seeds 0..3 --shrink", "--json"] {
+        let output = workspace.shell(&format!(
+            "\"$RUMORMILL\" {SHORT_TEST} --server 'echo bad option; exit 3' --client 'sleep 99' {options}; code=$?; ls; exit $code"
+        ));
+        assert_says(&output, 1, &["error: the server of n0 exited", "bad option"]);
+        assert_eq!(output.stdout, "set.py\n");
+    }
+}
+
+#[test]
+fn a_client_that_logs_without_end_is_stopped_by_a_limit_on_its_log() {
+    let Some(workspace) = workspace() else { return };
+    let output = run(&workspace, &format!("{SHORT_TEST} --client 'yes $(seq 30) >&2' --json"));
+    assert_says(&output, 1, &["to stderr without waiting"]);
+}
+
+/// A set in a file, for `--client` without a server. It syncs at the interval in its argument.
+const LAZY_SET: &str = r#"
+import json, os, sys, time
+log, synced_at = open(os.environ["RUMORMILL_DATA"] + "/set", "a+"), time.monotonic()
+for request in map(json.loads, sys.stdin):
+    if request["type"] == "add":
+        print(request["element"], file=log, flush=True)
+    if time.monotonic() - synced_at > float(sys.argv[1]):
+        os.sync()
+        synced_at = time.monotonic()
+    log.seek(0)
+    print(json.dumps({"value": [int(line) for line in log if line[-1] == "\n"]} if request["type"] == "read" else {}))
+"#;
+
+#[test]
+fn grace_forgives_only_the_writes_just_before_a_power_loss() {
+    let Some(workspace) = workspace() else { return };
+    workspace.write("lazy.py", LAZY_SET);
+    let test = |options: &str| {
+        let crash = fault("crash", "1.9s", "10ms");
+        run(&workspace, &format!("{SHORT_TEST} --rate 30 {crash} --client 'python3 -S lazy.py' {options}"))
+    };
+    assert_says(&test("--grace 1s -- 0.6"), 0, &["forgiven"]);
+    let output = test("--grace 1s -- 100");
+    assert_says(&output, 1, &["value", "--grace=1s"]);
+    assert!(workspace.read(output.row("saved")).contains(r#""grace": "1s""#));
+    assert_says(
+        &run(&workspace, "test -w lin-kv --client true --grace 1"),
+        65,
+        &["--grace", "cannot forgive"],
+    );
+}
+
+#[test]
+fn without_a_server_swarm_draws_no_further_clients() {
+    let Some(workspace) = workspace() else { return };
+    for seed in 0..4 {
+        let command =
+            format!("test -w g-set --nemesis swarm --time-limit 0.1 --settle 0 --seed {seed} --verbose");
+        let output = run(&workspace, &format!("{command} --client 'while read -r line; do echo {{}}; done'"));
+        assert!(output.contains("rate ") && !output.contains("concurrency "), "{output:?}");
     }
 }
 

@@ -69,6 +69,8 @@ mod program_disks;
 mod protocols;
 mod races;
 mod readme;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod recovery;
 mod regions;
 mod relay;
 mod released_files;

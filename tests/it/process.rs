@@ -297,7 +297,7 @@ fn programs_that_cannot_run_are_reported() {
         (vec!["--bin", "true", "--nemesis", "skew"], 64, "clocks of real processes cannot be skewed"),
         (vec!["--bin", "true", "--shrink"], 64, "a run in real time cannot be repeated; add --virtual"),
         (vec!["--logs", "text/logs"], 74, "--logs text/logs: the folder cannot be created"),
-        (vec!["-p", "echo", "--grace", "5"], 64, "--grace: this works only with real processes"),
+        (vec!["-p", "echo", "--grace", "5"], 64, "--grace: the nodes have no disks"),
         (vec!["-p", "echo", "x"], 64, "x: this works only with a program of your own"),
     ] {
         let output = workspace

@@ -15,6 +15,15 @@ pub trait ClientHosts<N: Node> {
     /// Returns the time before which no further request may begin.
     fn requests_wait_until(&self) -> Time;
 
+    /// Returns the time until which the hosts repeat a final request that has failed. Its timeout counts from then.
+    fn repeats_final_requests_until(&self) -> Time;
+
+    /// Begins the check of recovery: from now on requests wait for servers that are not ready, and the hosts repeat none.
+    fn begin_check(&self, now: Time);
+
+    /// Returns the nodes whose servers should be ready, but are not.
+    fn unready_servers(&self) -> Vec<NodeId>;
+
     /// Handles an event, also if the node of the context is down. Returns a message that arrives at this node now.
     fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<N::Message>;
 }

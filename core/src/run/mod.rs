@@ -18,6 +18,7 @@ pub mod explore;
 pub(crate) mod fault_effects;
 mod figures;
 mod panics;
+pub(crate) mod recovery;
 mod repeated_runs;
 #[doc(hidden)]
 pub mod shrink;

@@ -28,8 +28,10 @@ mod evidence;
 mod final_answers;
 pub(crate) mod programs;
 
+pub(super) use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
+pub use final_answers::{describes_state, excuse_refusals};
 
 /// The judged result of a run.
 #[derive(Clone, Debug)]

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::panics::{RunEnd, catch_node_panic};
+use super::recovery::{HeldEvents, Ordeal, Recovery, check_recovery, check_simulation};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::passes;
 use super::{
@@ -18,6 +19,7 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::draw::explicit_operations;
 use crate::scenario::regions::Regions;
 use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultHistory};
 use crate::sim::untouched_faults::untouched_faults;
@@ -101,20 +103,25 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     scenario: &Scenario,
     setup: Setup<N>,
     detail: Detail<'_>,
-    observer: Option<&mut dyn Observer>,
+    mut observer: Option<&mut dyn Observer>,
 ) -> Summary {
     let plan = RunPlan::from_setup(&setup);
-    if !scenario.measures_bytes() {
+    let mut held = if observer.is_some() { HeldEvents::new(&setup.members) } else { HeldEvents::default() };
+    let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
+    let (mut summary, recovery) = if scenario.measures_bytes() {
+        let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
         let sim = build_sim(scenario, setup, detail.has_digest());
-        return summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, observer), detail);
-    }
-    let (regions, value_sizes) = (setup.network.regions.clone(), setup.value_sizes);
-    let sim = build_sim(scenario, setup, detail.has_digest());
-    let mut traffic = Traffic::new(scenario.nodes, regions, observer).with_value_sizes(value_sizes);
-    let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
-    let summary = summarize_run::<N>(scenario, plan, run, detail);
-    let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
-    summary.with_bytes(traffic.finish(), &names)
+        let mut traffic = Traffic::new(scenario.nodes, regions, of_run).with_value_sizes(value_sizes);
+        let run = run_to_end(sim, scenario.max_events, Some(&mut traffic));
+        let (summary, recovery) = summarize_run::<N>(scenario, plan, run, detail, &mut held);
+        let names = scenario.regions.as_ref().map_or_else(Vec::new, Regions::names);
+        (summary.with_bytes(traffic.finish(), &names), recovery)
+    } else {
+        let sim = build_sim(scenario, setup, detail.has_digest());
+        summarize_run::<N>(scenario, plan, run_to_end(sim, scenario.max_events, of_run), detail, &mut held)
+    };
+    recovery.extend_run(&mut summary, held, observer);
+    summary
 }
 
 fn build_sim<'a, N: Node<Workload: Workload>>(
@@ -152,12 +159,20 @@ struct RunPlan {
     faults: Vec<Fault>,
     storm_end: Time,
     settled: Time,
+    has_deviations: bool,
 }
 
 impl RunPlan {
     fn from_setup<N: Node>(setup: &Setup<N>) -> RunPlan {
         let Setup { members, faults, storm_end, end, .. } = setup;
-        RunPlan { members: members.clone(), faults: faults.clone(), storm_end: *storm_end, settled: *end }
+        let has_deviations = !setup.deviations.is_empty();
+        RunPlan {
+            members: members.clone(),
+            faults: faults.clone(),
+            storm_end: *storm_end,
+            settled: *end,
+            has_deviations,
+        }
     }
 
     /// Returns the summary of a run, whether or not it ended normally.
@@ -168,7 +183,7 @@ impl RunPlan {
         problem: Option<Problem>,
         detail: Detail<'_>,
     ) -> Summary {
-        let RunPlan { members, faults, storm_end, settled } = self;
+        let RunPlan { members, faults, storm_end, settled, .. } = self;
         let log = sim.fault_history();
         let run_context = context(sim, &members, &log);
         let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
@@ -210,13 +225,41 @@ fn summarize_run<N: Node<Workload: Workload>>(
     plan: RunPlan,
     run: FinishedRun<'_, N, CollectorOf<N>>,
     detail: Detail<'_>,
-) -> Summary {
-    let FinishedRun { mut sim, problem, reached } = run;
-    let summary = plan.summary::<N>(&scenario.workload_config::<N::Workload>(), &sim, problem, detail);
-    with_reached(summary, reached)
-        .check_endless_messages(|| sim.sends_forever(MAX_EVENTS_AFTER_END))
+    held: &mut HeldEvents,
+) -> (Summary, Recovery) {
+    let FinishedRun { sim, problem, reached } = run;
+    let (load, has_deviations) = (scenario.workload_config::<N::Workload>(), plan.has_deviations);
+    let mut summary = plan.summary::<N>(&load, &sim, problem, detail);
+    let (mut sim, mut recovery) = (with_next_observer(sim, held.as_observer()), Recovery::default());
+    if summary.verdict != Verdict::Fail {
+        recovery = recover(scenario, &load, &mut sim, has_deviations);
+        recovery.judge(&mut summary);
+        summary.warnings.extend(recovery.warning.take());
+    }
+    let summary = with_reached(summary, reached)
+        .check_endless_messages(|| !recovery.has_failed() && sim.sends_forever(MAX_EVENTS_AFTER_END))
         .with_setting_warnings(scenario, &scenario.review_settings::<N>())
-        .with_run_warnings(scenario)
+        .with_run_warnings(scenario);
+    (summary, recovery)
+}
+
+/// Checks whether a cluster has recovered from the faults of its run. This changes the run's results, so read them first.
+fn recover<N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    load: &<N::Workload as Workload>::Config,
+    sim: &mut JudgedSim<'_, N>,
+    has_deviations: bool,
+) -> Recovery {
+    let FaultHistory { faults, members, storm_end } = sim.fault_history();
+    let ordeal = Ordeal {
+        members: members.clone(),
+        faults: faults.to_vec(),
+        wipes: sim.wipes().to_vec(),
+        storm_end,
+        has_deviations,
+        has_client_programs: false,
+    };
+    check_simulation(sim, None, &|cluster| check_recovery::<N::Workload>(scenario, load, &ordeal, cluster))
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
@@ -265,17 +308,20 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
         let collector = new_collector::<N>(self.scenario, &setup.members);
         Sim::new(setup, collector).with_serialization_check(self.serialization_check.clone()).without_digest()
     }
+
+    fn judge_in_full(&self, deviations: &[Deviation]) -> Judgement {
+        let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
+        Judgement::from_summary(&run_and_judge(self.scenario, setup, Detail::NoDigest, None), self.scenario)
+    }
 }
 
 impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn judge(&mut self, deviations: &[Deviation]) -> Judgement {
         // Bounds on bytes need an observer of the traffic.
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
-            let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-            let summary = run_and_judge(self.scenario, setup, Detail::NoDigest, None);
-            return Judgement::from_summary(&summary, self.scenario);
+            return self.judge_in_full(deviations);
         }
-        let FinishedRun { sim, problem, .. } =
+        let FinishedRun { mut sim, problem, .. } =
             run_to_end(self.sim(deviations), self.scenario.max_events, None);
         self.serialization_check = sim.serialization_check();
         let Setup { members, .. } = &self.setup;
@@ -285,10 +331,16 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
+            if recover(self.scenario, &self.load, &mut sim, !deviations.is_empty()).has_failed() {
+                return self.judge_in_full(deviations);
+            }
             return Judgement { missed, ..Judgement::PASSES };
         }
         let plan = RunPlan::from_setup(&self.setup);
-        let summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
+        let mut summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
+        if summary.verdict != Verdict::Fail {
+            recover(self.scenario, &self.load, &mut sim, !deviations.is_empty()).judge(&mut summary);
+        }
         let summary = summary
             .with_setting_warnings(self.scenario, &self.scenario.review_settings::<N>())
             .with_run_warnings(self.scenario);
@@ -313,7 +365,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let TypedRuns { scenario, setup, load, snapshots, .. } = self;
         let mut sim = snapshots.snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), false))?;
         sim.reseed(reseed);
-        let run = run_to_end(sim, scenario.max_events, None);
+        let mut run = run_to_end(sim, scenario.max_events, None);
         let log = run.sim.fault_history();
         let run_context = context(&run.sim, &setup.members, &log);
         // Most runs pass. Then no further details are needed.
@@ -321,9 +373,15 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             && scenario.expect.bounds.is_empty()
             && passes::<N::Workload>(load, run.sim.history(), run.sim.collector(), &run_context)
         {
-            return Ok(None);
+            if !recover(scenario, load, &mut run.sim, !setup.deviations.is_empty()).has_failed() {
+                return Ok(None);
+            }
+            let setup = Setup { reseed: Some(reseed), ..setup.clone() };
+            return Ok(run_and_judge(scenario, setup, Detail::NoDigest, None).fingerprint(scenario));
         }
-        let summary = summarize_run::<N>(scenario, RunPlan::from_setup(setup), run, Detail::NoDigest);
+        let plan = RunPlan::from_setup(setup);
+        let (summary, _) =
+            summarize_run::<N>(scenario, plan, run, Detail::NoDigest, &mut HeldEvents::default());
         Ok(summary.fingerprint(scenario))
     }
 }
@@ -377,7 +435,7 @@ pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
 }
 
 /// Like [`AbortCheck`], but with access to the whole cluster.
-type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Option<Problem>;
+pub(super) type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Option<Problem>;
 
 /// Like [`run_or_abort`], but `abort` sees the whole cluster.
 pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(

@@ -4,6 +4,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::base::time::Span;
+
 /// An external program in virtual time, with its options.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -76,6 +78,9 @@ pub struct SavedDisk {
     /// The value of `--disk-from`: the folder with the initial content.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// The value of `--grace`: a power loss may take the writes that were acknowledged at most this long before it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grace: Option<Span>,
 }
 
 /// Which states a power loss may leave on the disk of a program.
@@ -91,7 +96,7 @@ pub enum DiskModel {
 impl SavedDisk {
     /// Returns an empty disk of the default size.
     pub fn new(model: DiskModel) -> SavedDisk {
-        SavedDisk { model, size: None, from: None }
+        SavedDisk { model, size: None, from: None, grace: None }
     }
 
     /// Returns the options for this disk as words of a command line.
@@ -102,6 +107,7 @@ impl SavedDisk {
         }];
         words.extend(self.size.iter().map(|size| format!("--disk-size={size}")));
         words.extend(self.from.iter().map(|folder| format!("--disk-from={folder}")));
+        words.extend(self.grace.iter().map(|grace| format!("--grace={grace}")));
         words
     }
 }

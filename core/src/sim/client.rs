@@ -213,6 +213,30 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.schedule.len() - 1
     }
 
+    /// Adds a final operation for each of these times and nodes, each for a new client without state. Returns their indices.
+    pub fn add_for_new_clients(
+        &mut self,
+        request: &Q,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+    ) -> Range<usize> {
+        self.sessions = None;
+        let used = self
+            .workers
+            .iter()
+            .map(|worker| worker.client)
+            .chain(self.entries.last().map(|entry| entry.client));
+        // A multiple of the number of workers, so that each node gets its usual worker.
+        let first_id =
+            (used.max().map_or(0, |client| client.0) + 1).next_multiple_of(self.workers.len() as u32);
+        let first_index = self.schedule.len();
+        for &(at, node) in targets {
+            let client = ClientId(first_id + node.0);
+            self.add(Operation { at, client, node, request: request.clone(), effect, phase: Phase::Final });
+        }
+        first_index..self.schedule.len()
+    }
+
     /// Begins an operation. Returns the client that sends the request, which may be a replacement.
     pub fn invoke(&mut self, operation: usize, members: &Members, now: Time) -> ClientId {
         if !self.pacing.is_closed()

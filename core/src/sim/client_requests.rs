@@ -13,7 +13,7 @@ use super::{Sim, TraceEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::node::wire::Payload;
 use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
-use crate::workload::{EventCollector, Operation};
+use crate::workload::{EventCollector, Operation, Phase};
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn endpoints_of(&self, operation: usize) -> (ClientId, NodeId) {
@@ -41,7 +41,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Sends the current request of an operation, and schedules its timeout.
     fn send_request(&mut self, operation: usize) {
         let (client, _) = self.endpoints_of(operation);
-        let Operation { node, request, effect, .. } = &self.clients.schedule()[operation];
+        let Operation { node, request, effect, phase, .. } = &self.clients.schedule()[operation];
+        let hosts = self.client_hosts().filter(|_| *phase == Phase::Final);
+        let last_attempt = hosts.map_or(self.now, |hosts| hosts.repeats_final_requests_until().max(self.now));
         let (node, request, effect) = (*node, request.clone(), *effect);
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
@@ -52,7 +54,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             None => self.queue.push(due, ScheduledEvent::Request(operation as u32).into()),
             Some(_) => self.enqueue_delivery(node, due, DeliveryItem::Request(operation as u32)),
         }
-        self.queue.push(self.now + self.timeout, ScheduledEvent::Expire(operation as u32).into());
+        self.queue.push(last_attempt + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
 
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.

@@ -29,6 +29,7 @@ pub(crate) mod client_hosts;
 mod client_requests;
 pub mod client_sessions;
 mod clock;
+pub(crate) mod continuation;
 mod counters;
 pub mod deliverer;
 pub mod deviations;

@@ -160,6 +160,10 @@ impl FaultLog for WithCitations<'_> {
         self.faults.gone()
     }
 
+    fn forgives_loss(&self, at: Time) -> bool {
+        self.faults.forgives_loss(at)
+    }
+
     fn citations(&self) -> Option<&CitationLog> {
         Some(self.citations)
     }

@@ -11,6 +11,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::node::Interface;
 use crate::workload::load::Load;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 #[doc(hidden)]
@@ -165,6 +166,14 @@ impl<D: Deltas> Workload for Counter<D> {
                     return (Request::Add { delta }, ReadOrWrite::Changes);
                 }
             }
+        })
+    }
+
+    fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        let has_adds = history.iter().any(|entry| matches!(entry.request, Request::Add { .. }));
+        has_adds.then(|| RecoveryPlan {
+            write: Some(Box::new(|_| Request::Add { delta: 1 })),
+            ..RecoveryPlan::default()
         })
     }
 

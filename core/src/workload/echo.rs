@@ -16,6 +16,7 @@ use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{
     Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
@@ -102,6 +103,10 @@ impl Workload for Echo {
             // An echo counts as a write, so that its outcome after a timeout is `info`, as in Maelstrom.
             (Request::Echo { echo }, ReadOrWrite::Changes)
         })
+    }
+
+    fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        Some(RecoveryPlan::asking(history.last()?.request.clone()))
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

@@ -41,6 +41,14 @@ impl Evidence {
     pub fn offending_operation(&self) -> Option<&CitedOperation> {
         self.operations.get(self.offending?)
     }
+
+    /// Replaces the position of each operation in the history by its number in traces. `numbers` has one for each position.
+    pub(crate) fn renumber(&mut self, numbers: &[usize]) {
+        let of_proof = self.proof.iter_mut().flat_map(|proof| proof.operations_mut());
+        for operation in self.operations.iter_mut().chain(of_proof) {
+            operation.index = numbers[operation.index];
+        }
+    }
 }
 
 /// An operation of a client, as evidence shows it.

@@ -51,6 +51,12 @@ pub trait FaultLog: fmt::Debug + Send + Sync {
         Vec::new()
     }
 
+    /// Returns whether the user accepts that a power loss takes what was acknowledged or read at this time.
+    #[doc(hidden)]
+    fn forgives_loss(&self, _at: Time) -> bool {
+        false
+    }
+
     /// Returns where a judge's citations go, or `None` if the caller needs no evidence.
     #[doc(hidden)]
     fn citations(&self) -> Option<&CitationLog> {

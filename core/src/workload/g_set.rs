@@ -10,6 +10,7 @@ use crate::base::value::{Value, ValueList};
 use crate::node::Interface;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::load::Load;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::set::{self, SetWorkload};
 use crate::workload::set_figures;
 use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
@@ -74,6 +75,11 @@ impl Workload for GSet {
             }
             _ => (Request::Read, ReadOrWrite::Reads),
         })
+    }
+
+    fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        let added = history.iter().filter_map(|entry| Self::added_value(&entry.request));
+        Some(RecoveryPlan::writing(added, |element| Request::Add { element }))
     }
 
     fn final_request() -> Option<Request> {

@@ -12,6 +12,7 @@ use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, Workload};
 
 mod citations;
@@ -133,6 +134,20 @@ impl Workload for Kafka {
 
     fn draw(config: &KafkaConfig, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         draw::draw(config, members, clients, key)
+    }
+
+    fn recovery_plan(_: &KafkaConfig, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        let sends = history.iter().filter_map(|entry| match &entry.request {
+            Request::Send { key, msg } => Some((key, msg)),
+            Request::Poll { .. } | Request::CommitOffsets { .. } | Request::ListCommittedOffsets { .. } => {
+                None
+            }
+        });
+        let key = sends.clone().next_back()?.0.clone();
+        Some(RecoveryPlan::writing(sends.map(|(_, msg)| msg), move |msg| Request::Send {
+            key: key.clone(),
+            msg,
+        }))
     }
 
     fn final_request() -> Option<Request> {

@@ -2,15 +2,17 @@
 //! shared register (Maelstrom's lin-kv workload).
 //!
 //! The workload knows no protocol. Each key is judged separately, because linearizability is compositional (Herlihy and Wing,
-//! 1990): see core/src/workload/lin_kv/figures.rs. There is no final read.
+//! 1990): see core/src/workload/lin_kv/figures.rs.
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::hash::IndexSet;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 mod counterexample;
@@ -116,6 +118,21 @@ impl Workload for LinKv {
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         groups::draw(load, members, clients, key)
+    }
+
+    fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        let read = |key: &Value| Request::Read { key: key.clone() };
+        let keys: IndexSet<&Value> = history.iter().map(|entry| entry.request.key()).collect();
+        let written = history.iter().filter_map(|entry| match &entry.request {
+            Request::Write { value, .. } | Request::Cas { to: value, .. } => Some(value),
+            Request::Read { .. } => None,
+        });
+        let key = history.last()?.request.key().clone();
+        Some(RecoveryPlan {
+            reads: keys.into_iter().map(read).collect(),
+            read_back: Some(read(&key)),
+            ..RecoveryPlan::writing(written, move |value| Request::Write { key: key.clone(), value })
+        })
     }
 
     fn is_read(request: &Request) -> bool {

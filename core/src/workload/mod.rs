@@ -20,6 +20,7 @@ use crate::node::Interface;
 use crate::node::wire::type_of;
 
 use load::Load;
+use recovery::RecoveryPlan;
 
 #[doc(hidden)]
 pub use crate::base::figure::{Figure, Metric, Times};
@@ -45,6 +46,7 @@ pub mod load;
 pub mod membership;
 pub(crate) mod problem_kind;
 mod problem_titles;
+pub(crate) mod recovery;
 pub(crate) mod remarks;
 pub(crate) mod request_texts;
 mod run_context;
@@ -144,6 +146,15 @@ pub trait Workload: Interface {
     ///
     /// A run fails if a live node that can reach a majority does not answer it. The judge need not check this.
     fn final_request() -> Option<Self::Request> {
+        None
+    }
+
+    /// Returns the requests that check, after the run with this history, whether the cluster has recovered. `None` if there is no such check.
+    #[doc(hidden)]
+    fn recovery_plan(
+        _config: &Self::Config,
+        _history: &[EntryOf<Self>],
+    ) -> Option<RecoveryPlan<Self::Request, Self::Response>> {
         None
     }
 

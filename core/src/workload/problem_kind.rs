@@ -14,6 +14,7 @@ crate::identifiers! {
         Silent = "silent",
         WrongAnswer = "wrong answer",
         NoFinalAnswer = "no final answer",
+        NoFinalWrite = "no final write",
         Invented = "invented",
         // Sets and counters.
         NeverShown = "never shown",

@@ -35,6 +35,7 @@ const PROGRAM_TITLES: [(&str, &str); 13] = [
 fn title(kind: ProblemKind) -> &'static str {
     match kind {
         ProblemKind::Silent | ProblemKind::NoFinalAnswer | ProblemKind::NoMemberList => "no final answer",
+        ProblemKind::NoFinalWrite => "no write accepted",
         ProblemKind::WrongAnswer => "wrong type of response",
         ProblemKind::Invented => "value invented",
         ProblemKind::NeverShown | ProblemKind::NeverArrived => "value lost",

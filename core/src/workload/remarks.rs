@@ -4,12 +4,14 @@
 use super::Judged;
 
 crate::identifiers! {
-    /// A reserved label. It is never printed.
+    /// A reserved label.
     pub enum Remark {
         /// The row says what a judge did not check. The summary of a run turns it into a warning.
         NotChecked = "not checked",
         /// The row says why Maelstrom's checker gives no pass. Its text continues "Maelstrom says fail, since".
         MaelstromReason = "Maelstrom",
+        /// The row says that the check of recovery has succeeded. The full report prints it with this label.
+        Recovered = "recovery",
     }
 }
 

@@ -89,11 +89,12 @@ impl<'a> RunContext<'a> {
         self.is_in_grace(&DowntimeIndex::new(self.wipes), node, acknowledged_at)
     }
 
-    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`.
+    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`, or the user forgives a power loss then.
     #[doc(hidden)]
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
         let wiped_at = wipes.next_outage(node, acknowledged_at);
         self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged_at) <= grace)
+            || self.fault_log.forgives_loss(acknowledged_at)
     }
 
     /// Returns the reason that reports give for forgiving lost operations.
@@ -102,7 +103,7 @@ impl<'a> RunContext<'a> {
     pub fn forgiveness_reason(&self, clause: &str) -> String {
         match self.grace {
             None => format!("a disk was wiped before any other node {clause}"),
-            Some(grace) => format!("acknowledged at most {grace} before their node was killed"),
+            Some(grace) => format!("acknowledged at most {grace} before a crash"),
         }
     }
 }

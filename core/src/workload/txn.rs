@@ -12,6 +12,7 @@ use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
 
 pub mod append;
@@ -31,6 +32,7 @@ mod judge;
 pub mod kind;
 pub mod model;
 mod ordered_graph;
+mod recovery;
 mod refutation;
 pub mod register;
 #[doc(hidden)]
@@ -115,6 +117,13 @@ impl<S: Store> Workload for Txn<S> {
         let draw_request =
             |stream: &mut _| (Request::Txn { txn: keys.draw_txn(stream) }, ReadOrWrite::Changes);
         config.load.draw(members, clients, key, draw_request)
+    }
+
+    fn recovery_plan(
+        config: &Config,
+        history: &[EntryOf<Self>],
+    ) -> Option<RecoveryPlan<Request<S>, Response<S>>> {
+        Some(recovery::plan(config, history))
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

@@ -16,6 +16,7 @@ use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
+use crate::workload::recovery::RecoveryPlan;
 use crate::workload::validity::Validity;
 use crate::workload::{
     Citation, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite,
@@ -83,6 +84,10 @@ impl Workload for UniqueIds {
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         load.draw(members, clients, key, |_| (Request::Generate, ReadOrWrite::Changes))
+    }
+
+    fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
+        Some(RecoveryPlan::asking(Request::Generate))
     }
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {

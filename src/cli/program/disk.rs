@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use rumormill_core::internal::{DiskModel, SavedDisk};
 
 use crate::base::text::file_names::from_os;
+use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM};
 use crate::process::DiskOptions;
 
@@ -37,6 +38,10 @@ pub(in crate::cli) struct DiskArgs {
     /// If a run fails, copy the files of its nodes to DIR/seed-N/NODE, in place of what is there.
     #[arg(long, value_name = "DIR", help_heading = PROGRAM)]
     keep_disks: Option<PathBuf>,
+    /// With --disk or --client: accept the loss of writes that were acknowledged at most this long before a power loss (default: none).
+    /// In real time: before a crash or wipe of their node, which may not have sent them to another node yet (default: 1s).
+    #[arg(long, value_name = "TIME", value_parser = parse_grace, allow_hyphen_values = true, help_heading = PROGRAM)]
+    pub(in crate::cli) grace: Option<Span>,
 }
 
 /// A size, and how the user has written it.
@@ -56,6 +61,10 @@ fn parse_model(text: &str) -> Result<DiskModel, &'static str> {
     }
 }
 
+fn parse_grace(text: &str) -> Result<Span, String> {
+    crate::cli::load::parse_seconds(text).map(|seconds| Span::from_nanos((seconds * 1e9).round() as u64))
+}
+
 fn parse_size(text: &str) -> Result<Size, &'static str> {
     let in_unit = |(unit, bytes): &(&str, u64)| {
         Some(text.strip_suffix(unit)?.trim_end().parse::<f64>().ok()? * *bytes as f64)
@@ -72,11 +81,17 @@ impl DiskArgs {
         DiskArgs { disk: self.disk.or(Some(DiskModel::Ordered)), ..self.clone() }
     }
 
+    /// Returns the options without `--grace`, which needs no disk in real time.
+    pub(in crate::cli) fn without_grace(&self) -> DiskArgs {
+        DiskArgs { grace: None, ..self.clone() }
+    }
+
     /// Returns the options as a saved failure has them, or `None` without a disk.
     pub(in crate::cli) fn to_saved(&self) -> Option<SavedDisk> {
         let mut saved = SavedDisk::new(self.disk?);
         saved.size = self.disk_size.as_ref().map(|size| size.text.clone());
         saved.from = self.disk_from.as_ref().map(|folder| from_os(folder.as_os_str()));
+        saved.grace = self.grace;
         Some(saved)
     }
 
@@ -86,6 +101,7 @@ impl DiskArgs {
             ("--disk-size", self.disk_size.is_some()),
             ("--disk-from", self.disk_from.is_some()),
             ("--keep-disks", self.keep_disks.is_some()),
+            ("--grace", self.grace.is_some()),
         ];
         match options.iter().find(|(_, is_given)| *is_given && self.disk.is_none()) {
             Some((name, _)) => Err(Failure::usage(format!("{name}: the nodes have no disks; add --disk"))),
@@ -115,6 +131,7 @@ impl DiskArgs {
             model,
             size_bytes: self.disk_size.as_ref().map_or(DEFAULT_BYTES, |size| size.bytes),
             initial_content: self.disk_from.clone(),
+            grace: self.grace,
             keep_in: self.keep_disks.clone(),
         }))
     }

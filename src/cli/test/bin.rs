@@ -25,16 +25,12 @@ pub(super) struct Bin {
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_node_name, conflicts_with = "node_count", alias = "node", help_heading = crate::cli::PROGRAM)]
     nodes: Vec<NodeId>,
-    /// Accept the loss of values that a node acknowledged less than this time before a crash or wipe, since it may not have sent
-    /// them to another node yet (default: 1s).
-    #[arg(long, value_name = "TIME", value_parser = crate::cli::load::parse_seconds, allow_hyphen_values = true, help_heading = crate::cli::PROGRAM)]
-    grace: Option<f64>,
     /// Arguments for --bin PROGRAM, or for --client.
     #[arg(value_name = "ARGUMENTS", help_heading = crate::cli::PROGRAM)]
     args: Vec<String>,
 }
 
-const DEFAULT_GRACE_SECONDS: f64 = 1.0;
+const DEFAULT_GRACE: Span = Span::from_secs(1);
 
 const DEFAULT_NODES: u32 = 5;
 
@@ -77,7 +73,8 @@ impl Bin {
 
     /// Returns the registry of protocols. With `--virtual`, the program replaces each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
-        self.sockets.with_implied().disk.reject_without_disk()?;
+        let disk = self.sockets.with_implied().disk;
+        if self.is_real_time() { disk.without_grace() } else { disk }.reject_without_disk()?;
         if (self.bin.is_none() || !self.in_virtual_time) && !self.has_client() {
             return Ok(Cow::Borrowed(protocols));
         }
@@ -97,10 +94,8 @@ impl Bin {
 
     /// Rejects options that have no effect in virtual time, and arguments without `--bin`.
     pub(super) fn reject_unused_options(&self) -> Result<(), Failure> {
-        let real_time_options = [("--nodes", !self.nodes.is_empty()), ("--grace", self.grace.is_some())];
-        if let Some((name, _)) = real_time_options.iter().find(|(_, is_given)| *is_given) {
-            let text =
-                format!("{name}: this works only with real processes; use --bin PROGRAM without --virtual");
+        if !self.nodes.is_empty() {
+            let text = "--nodes: this works only with real processes; use --bin PROGRAM without --virtual";
             return Err(Failure::usage(text));
         }
         if self.bin.is_none()
@@ -114,7 +109,7 @@ impl Bin {
     }
 
     pub(super) fn grace(&self) -> Span {
-        Span::from_nanos((self.grace.unwrap_or(DEFAULT_GRACE_SECONDS) * 1e9) as u64)
+        self.sockets.disk.grace.unwrap_or(DEFAULT_GRACE)
     }
 
     /// Returns an error if `--nodes` contains a name twice.

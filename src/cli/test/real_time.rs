@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_core::internal::{ProblemKind, Timeline};
+use rumormill_core::internal::{ProblemKind, Recovery, Timeline};
 
 use super::failure::FollowUp;
 use super::many_seeds::{self, SeedResults};
@@ -22,15 +22,17 @@ use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
 use crate::process::is_caused_by_slowness;
 use crate::process::sized_values::{CopyCounter, size_error};
-use crate::process::{RealTimeResult, max_parallel_runs, run_with_incidents, size_and_absent, with_stories};
+use crate::process::{
+    FullRun, RealTimeResult, max_parallel_runs, run_in_full, size_and_absent, with_stories,
+};
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
-use crate::sim::Observer;
 use crate::sim::fault::{FaultKind, NemesisKind};
 use crate::sim::network::{NetworkConfig, Profile};
+use crate::sim::{MultiObserver, Observer};
 use crate::watch::recording::chain::has_endless_chain;
 use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
@@ -146,10 +148,18 @@ impl RealTimeTest<'_> {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        let result =
-            run_with_incidents(setup, judge, program, &logs, self.interrupt.flag(), observers.as_observer());
-        let (result, incidents, evidence) = result.map_err(|error| spawn_failure(&program.path, &error))?;
-        let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
+        let result = run_in_full(
+            setup,
+            Some(&scenario),
+            judge,
+            program,
+            &logs,
+            self.interrupt.flag(),
+            observers.as_observer(),
+        );
+        let FullRun { result, incidents, evidence, mut recovery, held } =
+            result.map_err(|error| spawn_failure(&program.path, &error))?;
+        let RealTimeResult { mut seen, problems, mut warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
         }
@@ -159,6 +169,12 @@ impl RealTimeTest<'_> {
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
         let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
         evidence.add_to(&mut judgement);
+        if judgement.verdict == Verdict::Fail {
+            recovery = Recovery::default();
+        }
+        recovery.judge(&mut judgement);
+        let newer_warnings = u64::from(recovery.warning.is_some());
+        warnings.extend(recovery.warning.take());
         if let Some(text) = overload_reason.filter(|_| judgement.verdict == Verdict::Fail) {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
@@ -171,7 +187,11 @@ impl RealTimeTest<'_> {
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
         let summary = summary
             .check_endless_messages(|| has_endless_chain(&recording, idle_since, members.present_count()));
-        Ok(Some(RecordedRun { summary: summary.with_warnings(0, &self.scenario(seed)), recording, timeline }))
+        let mut summary = summary.with_warnings(newer_warnings, &self.scenario(seed));
+        let mut observers = MultiObserver(vec![&mut timeline]);
+        observers.0.extend(tracer.as_mut().map(|tracer| tracer as &mut dyn Observer));
+        recovery.extend_run(&mut summary, held, observers.as_observer());
+        Ok(Some(RecordedRun { summary, recording, timeline }))
     }
 
     /// Runs one seed, and prints its report.

@@ -5,13 +5,12 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::internal::{LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, log_queue};
+use rumormill_core::internal::{LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, Recovery, log_queue};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
 use super::caveat::Caveat;
 use super::child_exit::ChildExits;
-use super::commands::ClientKind;
 use super::gap::{Gap, describe_gaps};
 use super::node_clock::{ClockReading, NodeClock};
 use super::processor::PinnedCpu;
@@ -175,9 +174,7 @@ impl SharedRunState {
                 .collect(),
             host: SharedHost::default(),
             disks: disks.clone(),
-            servers: pool.commands.as_ref().map(|commands| {
-                Servers::new(commands, ClientKind::for_workload(&scenario.workload.name), setup)
-            }),
+            servers: pool.commands.as_ref().map(|commands| Servers::new(commands, scenario, setup)),
             caveats: Vec::new(),
             gaps: Vec::new(),
             orphans: IndexMap::default(),
@@ -235,6 +232,24 @@ impl SharedRunState {
         self.lock().violations.warning_kinds()
     }
 
+    /// Returns the first violation that fails the run.
+    pub(super) fn first_violation(&self) -> Option<Problem> {
+        self.lock().first_violation()
+    }
+
+    /// Runs the check of recovery, unless a program has failed before. Violations during the check are not the run's: Maelstrom makes no
+    /// such check. The first of them must stop it, and a late response is none.
+    pub(super) fn check_recovery(&self, check: impl FnOnce() -> Recovery) -> Recovery {
+        if self.first_violation().is_some() {
+            return Recovery::default();
+        }
+        self.lock().client_timeout = None;
+        let of_run = std::mem::take(&mut self.lock().violations);
+        let recovery = check();
+        self.lock().violations = of_run;
+        recovery
+    }
+
     /// Returns the number of bytes that programs have sent so far, counted as for the limit on bytes in flight.
     pub(super) fn sent_bytes(&self) -> usize {
         self.lock().sent_bytes
@@ -253,10 +268,11 @@ impl SharedRunState {
         self.lock().host.describe_change_outside_disk()
     }
 
-    /// Unpins the CPU, ends the log, and returns the problems, warnings and stderr excerpts collected during the run.
+    /// Unpins the CPU, ends the log and the clients, and returns the problems, warnings and stderr excerpts collected during the run.
     pub(super) fn finish(&self) -> ProgramDiagnostics {
         let shared = &mut *self.lock();
         (shared.processor, shared.log_sink) = (None, None);
+        shared.servers.iter_mut().for_each(Servers::end_processes);
         shared.report_unanswered_startup();
         ProgramDiagnostics {
             problems: shared.violations.problems(),

@@ -5,7 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use rumormill_core::internal::{LogSink, WithoutLogs, run_with_guard, set_disk_counters, stop_evidence};
+use rumormill_core::internal::{
+    HeldEvents, LogSink, Ordeal, Recovery, WithoutLogs, check_simulation, excuse_refusals, run_with_guard,
+    set_disk_counters, stop_evidence, with_next_observer,
+};
 
 use super::commands::ClientKind;
 use super::run_state::{ProgramDiagnostics, SharedRunState};
@@ -16,20 +19,23 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation::{self, Cancellation};
-use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, with_stories};
+use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, Grace, add_violations, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
-use crate::process::{Observed, lock, open_file_limit, shortage};
+use crate::process::{ExternalNode, Observed, lock, open_file_limit, shortage};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
 use crate::scenario::{Date, ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{FaultKind, NemesisKind};
+use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
-use crate::watch::recording::{Observations, Recorder};
+use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
-use crate::workload::Verdict;
+use crate::workload::broadcast::Broadcast;
+use crate::workload::counter::{GCounter, PnCounter};
+use crate::workload::g_set::GSet;
+use crate::workload::{Verdict, Workload as _};
 
 /// Time that a node has to replicate a value after acknowledging it. If the node crashes sooner, losing the value is forgiven.
 const REPLICATION_GRACE: Span = Span::from_secs(1);
@@ -70,8 +76,10 @@ impl Protocol for ExternalProtocol {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
         check_clients(&scenario, self.pool, document)?;
-        if self.pool.disk.is_none() {
-            scenario.reject_disks(document)?;
+        match &self.pool.disk {
+            None => scenario.reject_disks(document)?,
+            Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,
+            Some(_) => {}
         }
         if let Some(text) = size_error(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
             let path = format!("workload.{}.size", scenario.workload.name);
@@ -161,6 +169,20 @@ fn check_clients(scenario: &Scenario, pool: &ProgramPool, document: &Document) -
     Err(document.locate_error(error))
 }
 
+/// Rejects `--grace` for a workload in which the loss of a write also changes the results of other requests.
+fn check_grace(scenario: &Scenario) -> Result<(), ScenarioError> {
+    let (workloads, name) =
+        ([GSet::NAME, Broadcast::NAME, GCounter::NAME, PnCounter::NAME], &scenario.workload.name);
+    if workloads.contains(&name.as_str()) {
+        return Ok(());
+    }
+    let text = format!(
+        "the judge of {name} cannot forgive a lost write; remove the option, or use one of {}",
+        workloads.join(", ")
+    );
+    Err(ScenarioError::at("", text).with_position("--grace"))
+}
+
 /// Rejects bounds on figures that need events from built-in nodes. External programs do not report these events.
 fn check_bounds(
     scenario: &Scenario,
@@ -232,7 +254,7 @@ impl ExternalProtocol {
         &self,
         scenario: &Scenario,
         reseed: Option<Reseed>,
-        observer: Option<&mut dyn Observer>,
+        mut observer: Option<&mut dyn Observer>,
         Extras { injection_window, log }: Extras<'_>,
         spawn_mode: SpawnMode,
     ) -> ((Summary, Vec<InjectionPoint>), Option<io::Error>) {
@@ -240,7 +262,8 @@ impl ExternalProtocol {
         let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup, scenario, log.cloned());
         let (setup, boot_problem) = state.boot(Setup { config: state.clone(), ..setup });
         let (members, faults) = (setup.members.clone(), setup.faults.clone());
-        let regions = setup.network.regions.clone();
+        let (regions, has_deviations) = (setup.network.regions.clone(), !setup.deviations.is_empty());
+        let mut held = if observer.is_some() { HeldEvents::new(&members) } else { HeldEvents::default() };
         let (storm_end, settled) = (setup.storm_end, setup.end);
         let sim = Sim::new(setup, ()).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         let sim =
@@ -252,7 +275,7 @@ impl ExternalProtocol {
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
-        observers.0.extend(observer.map(|observer| observer as &mut dyn Observer));
+        observers.0.extend(observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer));
         let mut storm_limit = MessageStormLimit::new(members.present_count());
         let cancellation = Cancellation::new();
         let mut check_abort = |sim: &Sim<'_, _>| {
@@ -261,27 +284,48 @@ impl ExternalProtocol {
                 .or_else(|| storm_limit.check(sim, state.sent_bytes()))
                 .or_else(|| state.find_reason_to_stop(sim.now()))
         };
-        let FinishedRun { mut sim, problem: abort_reason, .. } =
+        let FinishedRun { sim, problem: abort_reason, .. } =
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
+        let mut sim = with_next_observer(sim, held.as_observer());
+        let recording = recorder.0.finish();
         let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
-        // Without simulated disks a crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk then.
-        let with_disk = if state.disks.is_some() { sim.crashes() } else { sim.kills() };
-        let mut wipes = sim.wipes().to_vec();
-        wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));
-        wipes.sort_by_key(|(node, time)| (*time, *node));
-        let mut observed = Observed {
-            history: sim.history().to_vec(),
-            counters: sim.counters(),
-            ended: sim.now(),
-            members: members.clone(),
-            cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
-            faults,
-            wipes,
-            observations: Observations::default(),
-            crashes: with_disk.to_vec(),
-        };
         let (digest, disk_counters) = (sim.final_digest(), sim.disk_counters());
-        let client_warnings = state.finish_clients(sim.history(), sim.now());
+        let observed = observe(&sim, &state, faults, &recording);
+        let ordeal = Ordeal {
+            members: members.clone(),
+            faults: sim.faults().to_vec(),
+            wipes: observed.wipes.clone(),
+            storm_end,
+            has_deviations,
+            has_client_programs: state.has_clients,
+        };
+        let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim));
+        let mut evidence = EngineEvidence {
+            operation_indices: sim.operation_indices(),
+            problems: Vec::new(),
+            untouched_faults: rumormill_core::internal::untouched_faults(&sim),
+            warning_kinds: state.violation_warning_kinds(),
+        };
+        evidence
+            .problems
+            .extend(abort_reason.iter().map(|reason| (reason.clone(), stop_evidence(&sim, reason, settled))));
+        let mut client_warnings =
+            Vec::from_iter(state.has_clients.then(|| excuse_refusals(&mut summary)).flatten());
+        client_warnings.extend(state.explain_clients(sim.history(), sim.now()));
+        let mut recovery = Recovery::default();
+        let is_complete = abort_reason.is_none() && injection_window.is_none();
+        if is_complete && summary.verdict != Verdict::Fail {
+            recovery = state.check_recovery(|| {
+                let mut check_abort = |sim: &Sim<'_, _>| state.first_violation().or_else(|| check_abort(sim));
+                check_simulation(&mut sim, Some(&mut check_abort), &|cluster| {
+                    self.judge.check_recovery(scenario, &ordeal, cluster)
+                })
+            });
+        }
+        if recovery.has_failed() {
+            client_warnings = state.explain_clients(sim.history(), sim.now());
+        }
+        client_warnings.extend(recovery.warning.take());
         let ProgramDiagnostics {
             mut problems,
             mut warnings,
@@ -290,29 +334,20 @@ impl ExternalProtocol {
             child_exits,
             shortage,
         } = state.finish();
-        let mut evidence = EngineEvidence {
-            operation_indices: sim.operation_indices(),
-            problems: state.violation_evidence(),
-            untouched_faults: rumormill_core::internal::untouched_faults(&sim),
-            warning_kinds: state.violation_warning_kinds(),
-        };
-        evidence
-            .problems
-            .extend(abort_reason.iter().map(|reason| (reason.clone(), stop_evidence(&sim, reason, settled))));
+        evidence.problems.splice(..0, state.violation_evidence());
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
-        let sends_forever = abort_reason.is_none()
+        let sends_forever = is_complete
             && !state.has_clients
-            && injection_window.is_none()
+            && !recovery.has_failed()
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
-        let recording = recorder.0.finish();
-        observed.observations = Observations::from_recording(&recording);
         // An aborted run reports only the reason and the violations. The judge's problems would be mere consequences of the abort.
         let is_aborted = abort_reason.is_some();
         problems.splice(..0, abort_reason);
         problems.dedup();
-        let mut summary = self.judge.judged(scenario, observed, problems.clone(), REPLICATION_GRACE);
         evidence.add_to(&mut summary);
+        recovery.judge(&mut summary);
+        add_violations(&mut summary, problems.clone());
         incidents.has_client_programs = state.has_clients;
         if is_aborted {
             summary.problems = problems;
@@ -341,7 +376,42 @@ impl ExternalProtocol {
                 summary.warnings.extend(self.pool.kept_disks.keep(disks, scenario.seed, digest.to_string()));
             }
         }
+        recovery.extend_run(&mut summary, held, observer);
         ((summary, injection_points), shortage::take().or(shortage))
+    }
+
+    /// Returns how much the programs of a run may lose.
+    fn grace(&self, sim: &Sim<'_, ExternalNode>) -> Grace {
+        let Some(period) = self.pool.disk.as_ref().and_then(|disk| disk.grace) else {
+            return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
+        };
+        let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
+        Grace { period, power_losses: crashes.map(|(_, at)| *at).collect() }
+    }
+}
+
+/// Collects what the judge gets to know about a run with these planned faults.
+fn observe(
+    sim: &Sim<'_, ExternalNode>,
+    state: &SharedRunState,
+    faults: Vec<Fault>,
+    recording: &Recording,
+) -> Observed {
+    // Without simulated disks a crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk then.
+    let with_disk = if state.disks.is_some() { sim.crashes() } else { sim.kills() };
+    let mut wipes = sim.wipes().to_vec();
+    wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));
+    wipes.sort_by_key(|(node, time)| (*time, *node));
+    Observed {
+        history: sim.history().to_vec(),
+        counters: sim.counters(),
+        ended: sim.now(),
+        members: sim.fault_history().members.clone(),
+        cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
+        faults,
+        wipes,
+        observations: Observations::from_recording(recording),
+        crashes: with_disk.to_vec(),
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use rumormill_core::internal::Remark;
+
 use super::{describe_cost, describe_subject};
 use crate::base::text::{format_count, truncate_chars};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
@@ -108,7 +110,9 @@ impl Report<'_> {
             0 => "",
             _ => " Everything in `expect` holds.",
         };
-        let sentence = format!("{}.{bounds}", self.describe_outcome());
+        let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
+        let recovery = if has_recovered { " The cluster recovered." } else { "" };
+        let sentence = format!("{}.{recovery}{bounds}", self.describe_outcome());
         let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
         let rows =

@@ -50,6 +50,7 @@ pub(crate) mod g_set;
 pub(crate) mod kafka;
 pub(crate) mod lin_kv;
 pub(crate) mod membership;
+mod recovery;
 pub(crate) mod txn;
 
 /// Configuration of a liar: the number of its mistake.

@@ -75,12 +75,19 @@ impl Summary {
         }
         let numbers = operations();
         for evidence in by_problem.values_mut().chain(unanswered.values_mut()) {
-            let of_proof = evidence.proof.iter_mut().flat_map(|proof| proof.operations_mut());
-            for operation in evidence.operations.iter_mut().chain(of_proof) {
-                operation.index = numbers[operation.index];
-            }
+            evidence.renumber(&numbers);
         }
     }
+}
+
+/// Returns the evidence for a citation. Its operations are numbered by their positions in the history.
+pub(in crate::run) fn resolve_citation<W: Workload>(
+    history: &[EntryOf<W>],
+    citation: Citation,
+    ended: Time,
+) -> Evidence {
+    let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
+    CitationResolver::new(history, &entry_at, ended).resolve(citation)
 }
 
 /// An entry of the history without the types of its workload.

@@ -15,7 +15,7 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::Override;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{EntryOf, Evidence, Outcome, Phase, Problem, Reason, Verdict, Workload};
+use crate::workload::{EntryOf, Evidence, Metric, Outcome, Phase, Problem, Reason, Verdict, Workload};
 
 /// How the nodes responded to the final request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -145,8 +145,31 @@ impl Summary {
     }
 }
 
+/// Lets a run pass whose only problem is that some nodes refused their final request with a definite error, as the followers of a server
+/// may. Returns the warning that says so.
+pub fn excuse_refusals(summary: &mut Summary) -> Option<String> {
+    let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
+    let is_refusal = |reason: &Reason| matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code));
+    let is_excused = *has_success
+        && summary.problems.iter().all(|problem| ProblemKind::of(problem) == Some(ProblemKind::Silent))
+        && (1..=failures.len()).contains(&summary.problems.len())
+        && failures.iter().all(|(_, reason)| is_refusal(reason));
+    if !is_excused {
+        return None;
+    }
+    let nodes: Vec<NodeId> = failures.drain(..).map(|(node, _)| node).collect();
+    let warning = format!(
+        "{} refused the final `{request}`. The verdict covers only the other nodes",
+        abbreviate_nodes(&nodes)
+    );
+    let has_writes = summary.metric("acknowledged") != Some(Metric::Count(0));
+    summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
+    summary.problems.clear();
+    Some(warning)
+}
+
 /// Returns whether an error is an answer in its own right, such as "the key does not exist".
-fn describes_state(code: ErrorCode) -> bool {
+pub fn describes_state(code: ErrorCode) -> bool {
     [ErrorCode::KeyDoesNotExist, ErrorCode::KeyAlreadyExists, ErrorCode::PreconditionFailed].contains(&code)
 }
 

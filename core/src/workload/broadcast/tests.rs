@@ -106,8 +106,7 @@ fn wiping_the_only_copy_excuses_a_lost_value() {
 #[test]
 fn the_report_names_the_grace_period_that_forgave_a_loss() {
     let story = "grace 1.5s\n 10ms add 1 n0 ok 12ms\n 20ms wipe n0\n 30s read n0 ok 30s [] final";
-    let expected =
-        "1 sent, 1 acknowledged, 0 lost, 1 forgiven (acknowledged at most 1.5s before their node was killed)";
+    let expected = "1 sent, 1 acknowledged, 0 lost, 1 forgiven (acknowledged at most 1.5s before a crash)";
     assert_eq!(judge(1, story).rows[0], ("values", expected.to_owned()));
 }
 

@@ -31,6 +31,10 @@ impl Store for Lists {
         list
     }
 
+    fn may_follow(list: &Vec<Value>, value: &Value) -> bool {
+        list.contains(value)
+    }
+
     fn evidence<'a>(history: &History<'a, Lists>, rigour: Rigour) -> Evidence<'a> {
         let committed = (rigour == Rigour::Strict).then(|| committed_txns(history));
         let mut evidence = Evidence::default();

@@ -50,6 +50,12 @@ pub trait Store: Clone + Copy + fmt::Debug + PartialEq + Eq + Hash + 'static {
     /// Returns the content of a key after a value is written to it.
     fn written(current: Option<Self::Held>, value: Value) -> Self::Held;
 
+    /// Returns whether a key may have this content at some time after `value` was written to it.
+    #[doc(hidden)]
+    fn may_follow(_held: &Self::Held, _value: &Value) -> bool {
+        true
+    }
+
     /// Returns a hint for the report that a read showed this value although no client wrote it. May be empty.
     fn advice(_value: &Value) -> &'static str {
         ""

@@ -8,7 +8,8 @@ use std::fmt::Display;
 use std::net::SocketAddrV4;
 
 use rumormill_core::internal::{
-    ClientHostEvent, ClientHosts, DueEvent, LogQueue, into_running_nodes, log_queue, run_with_guard,
+    ClientHostEvent, ClientHosts, DueEvent, LogQueue, RECOVERY_TIME, into_running_nodes, log_queue,
+    run_with_guard,
 };
 
 use super::{ProgramRunState, SharedRunState};
@@ -22,6 +23,7 @@ use crate::process::stderr::{Destination, StderrLog};
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::commands::{ClientKind, ServerCommands, Task};
 use crate::process::virtual_time::{FIRST_CLIENT_HOST, SteppedProcess};
+use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
 use crate::sim::{Setup, Sim, WhenBusy};
@@ -65,6 +67,10 @@ pub(super) struct Servers {
     /// Draws the latency of the agenda's packets. It loses none.
     links: Network,
     requests_wait_until: Time,
+    /// The time by which the servers must have recovered from the faults.
+    recovery_deadline: Time,
+    /// The time until which a final read is repeated.
+    repeats_until: Time,
     outcomes: Outcomes,
 }
 
@@ -73,6 +79,8 @@ enum Event {
     Packet(NodeId, Body),
     /// The client with this index gets its request, or its clock advances.
     Client(usize),
+    /// The client with this index has not answered an attempt at a final read in time.
+    Overdue(usize),
     /// A node begins a task.
     Task(NodeId, Task),
     /// A node runs `--ready`, unless it has done so more often than this.
@@ -88,7 +96,7 @@ enum Event {
 impl Servers {
     pub(super) fn new(
         commands: &'static ServerCommands,
-        client_kind: ClientKind,
+        scenario: &Scenario,
         setup: &Setup<ExternalNode>,
     ) -> Servers {
         let joins = setup.faults.iter().filter(|fault| matches!(fault.fault, FaultKind::Join(_)));
@@ -97,7 +105,7 @@ impl Servers {
         agenda.add(Time::ZERO + MAX_WAIT, Event::Deadline(Stage::Starting));
         Servers {
             commands,
-            client_kind,
+            client_kind: ClientKind::for_workload(&scenario.workload.name),
             stage: Stage::Starting,
             boot_time: None,
             first_nodes: setup.members.iter().filter(|node| !late_nodes.contains(*node)).collect(),
@@ -112,6 +120,8 @@ impl Servers {
             agenda,
             links: Network::new(&link_config(setup), Profile::Ideal, &setup.members, setup.seed, None),
             requests_wait_until: Time::ZERO,
+            recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
+            repeats_until: Time::ZERO,
             outcomes: Outcomes::default(),
         }
     }
@@ -144,6 +154,12 @@ impl Servers {
         self.booted.swap_remove(&ctx.me())
     }
 
+    /// Ends the processes that no node owns. Only the thread that traces a process can end it.
+    pub(super) fn end_processes(&mut self) {
+        self.clients.clear();
+        self.booted.clear();
+    }
+
     fn has_server(&self) -> bool {
         self.commands.server.is_some()
     }
@@ -151,7 +167,7 @@ impl Servers {
     /// Returns the index of the client that an event is for.
     fn client_of(&self, event: &Event) -> Option<usize> {
         match event {
-            Event::Client(index) => Some(*index),
+            Event::Client(index) | Event::Overdue(index) => Some(*index),
             Event::Packet(receiver, _) => self.find_client(*receiver),
             Event::Task(..) | Event::Probe(..) | Event::Listened(_) | Event::Deadline(_) | Event::Settled => {
                 None
@@ -167,7 +183,7 @@ impl Servers {
                 None,
                 Event::Packet(node, _) | Event::Task(node, _) | Event::Probe(node, _) | Event::Listened(node),
             ) => *node,
-            (None, Event::Client(_) | Event::Deadline(_) | Event::Settled) => NodeId(0),
+            (None, Event::Client(_) | Event::Overdue(_) | Event::Deadline(_) | Event::Settled) => NodeId(0),
         }
     }
 
@@ -199,6 +215,20 @@ impl ClientHosts<ExternalNode> for SharedRunState {
 
     fn requests_wait_until(&self) -> Time {
         self.lock().servers().requests_wait_until
+    }
+
+    fn repeats_final_requests_until(&self) -> Time {
+        self.lock().servers().repeats_until
+    }
+
+    fn begin_check(&self, now: Time) {
+        let shared = &mut *self.lock();
+        shared.servers().repeats_until = Time::ZERO;
+        shared.servers().await_restarted_servers(now);
+    }
+
+    fn unready_servers(&self) -> Vec<NodeId> {
+        self.lock().servers().list_unready()
     }
 
     fn handle(
@@ -278,8 +308,8 @@ impl SharedRunState {
         (setup, None)
     }
 
-    /// Ends the clients of a test of servers, and returns the warnings about them.
-    pub(in crate::process::virtual_time) fn finish_clients(
+    /// Returns the warnings about the clients of a test of servers.
+    pub(in crate::process::virtual_time) fn explain_clients(
         &self,
         history: &[Entry<Body, Body>],
         ended: Time,
@@ -291,7 +321,7 @@ impl SharedRunState {
             entry.phase == Phase::Final && !matches!(entry.outcome, Outcome::Ok(_))
         };
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
-        self.lock().finish_clients(ended, &unanswered)
+        self.lock().explain_clients(ended, &unanswered)
     }
 
     /// Returns the problem that ends a test of servers early, because the rest of the run would show only its consequences.
@@ -310,7 +340,7 @@ impl ProgramRunState {
         self.servers.as_mut().expect("only runs with --client have hosts of clients")
     }
 
-    fn first_violation(&self) -> Option<Problem> {
+    pub(super) fn first_violation(&self) -> Option<Problem> {
         self.violations.problems().into_iter().next()
     }
 
@@ -331,11 +361,17 @@ impl ProgramRunState {
                 return Some(Body { sender: Some(CLIENT_SENDER.to_owned()), ..Body::new(index.to_string()) });
             }
             (Event::Client(index), _) => self.step_client(index, None, ctx),
+            (Event::Overdue(index), _) => self.repeat_overdue_request(index, ctx),
             (Event::Listened(node), _) => self.note_listening(node, now),
             (Event::Task(node, task), _) => return Some(servers.begin_task(node, task)),
             (Event::Probe(node, count), _) => return servers.begin_probe(node, count, now),
             (Event::Deadline(stage), _) => self.miss_deadline(stage, now),
-            (Event::Settled, _) => servers.await_restarted_servers(now),
+            (Event::Settled, _) => {
+                if !servers.has_only_failed_without_faults() {
+                    servers.repeats_until = servers.recovery_deadline;
+                }
+                servers.await_restarted_servers(now);
+            }
         }
         None
     }

@@ -2,7 +2,7 @@
 //!
 //! A client has a host of its own. Only without `--server` it runs on its node, with that node's disk and faults.
 
-use rumormill_core::internal::HostedRequest;
+use rumormill_core::internal::{HostedRequest, describes_state};
 
 use super::agenda::EventId;
 use super::outcomes::Setback;
@@ -29,8 +29,11 @@ const FIRST_BACKOFF: Span = Span::from_millis(100);
 /// Maximum of that time. Each start takes real time, and a client may fail for as long as its server is down.
 const MAX_BACKOFF: Span = Span::from_secs(1);
 
-/// Number of times that a final read is repeated after an error. A server that is ready may still have to find its leader.
-const MAX_FINAL_RETRIES: u32 = 4;
+/// Number of times that a final read is repeated quickly. A server that is ready may still have to find its leader.
+const QUICK_RETRIES: u32 = 4;
+
+/// Virtual time between the later attempts at a final read.
+const SLOW_RETRY_DELAY: Span = Span::from_secs(5);
 
 /// A place for one client process at a time.
 pub(super) struct Client {
@@ -55,7 +58,10 @@ struct OpenRequest {
     call: Call,
     body: Body,
     is_written: bool,
-    retries_left: u32,
+    is_final: bool,
+    retry_count: u32,
+    /// The timeout of the present attempt, if another one may follow.
+    overdue: Option<EventId>,
 }
 
 impl Client {
@@ -147,17 +153,60 @@ impl Servers {
         result: Result<Body, Rejection>,
         ctx: &mut Context<'_, ExternalNode>,
     ) {
-        let Some(mut request) = self.clients[index].request.take() else { return };
+        if let Err(rejection) = &result
+            && self.will_repeat(index, Some(rejection.code), ctx.host_time())
+        {
+            return self.repeat_request(index, ctx.host_time());
+        }
+        let Some(request) = self.take_request(index) else { return };
+        self.outcomes.has_final_success |= request.is_final && result.is_ok();
         match result {
             Ok(response) => ctx.reply(request.call, response),
-            Err(rejection) if request.retries_left > 0 && !describes_state(&rejection) => {
-                (request.is_written, request.retries_left) = (false, request.retries_left - 1);
-                self.clients[index].request = Some(request);
-                self.back_off(index, ctx.host_time());
-                self.agenda.add(self.clients[index].backoff_until, Event::Client(index));
-            }
             Err(rejection) => ctx.reject(request.call, rejection.code, rejection.text),
         }
+    }
+
+    fn take_request(&mut self, index: usize) -> Option<OpenRequest> {
+        let mut request = self.clients[index].request.take()?;
+        if let Some(id) = request.overdue.take() {
+            self.agenda.withdraw(id);
+        }
+        Some(request)
+    }
+
+    /// Returns whether the request of a client is repeated after an attempt that has ended now, with this error or with a timeout.
+    fn will_repeat(&self, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
+        let Some(request) = self.clients[index].request.as_ref().filter(|request| request.is_final) else {
+            return false;
+        };
+        // A follower may refuse forever.
+        let is_follower = error.is_some_and(ErrorCode::is_definite)
+            && self.outcomes.has_final_success
+            && request.retry_count >= QUICK_RETRIES;
+        now < self.repeats_until && !is_follower && !error.is_some_and(describes_state)
+    }
+
+    fn repeat_request(&mut self, index: usize, now: Time) {
+        let Some(mut request) = self.take_request(index) else { return };
+        self.back_off(index, now);
+        let client = &mut self.clients[index];
+        let at =
+            if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + SLOW_RETRY_DELAY };
+        client.backoff_until = at.min(self.repeats_until);
+        (request.is_written, request.retry_count) = (false, request.retry_count + 1);
+        self.schedule_attempt(index, request, now);
+    }
+
+    fn schedule_attempt(&mut self, index: usize, mut request: OpenRequest, now: Time) {
+        let at = now.max(self.clients[index].backoff_until);
+        self.agenda.add(at, Event::Client(index));
+        // An attempt that is slow, and not stuck, must get its time in the end.
+        let timeout =
+            Span::from_nanos(self.timeout.as_nanos().saturating_mul(u64::from(request.retry_count) + 1));
+        if request.is_final && at + timeout < self.repeats_until {
+            request.overdue = Some(self.agenda.add(at + timeout, Event::Overdue(index)));
+        }
+        self.clients[index].request = Some(request);
     }
 
     /// Records why the request of a client has had no success.
@@ -166,12 +215,6 @@ impl Servers {
         let setback = Setback { client: *name, node: *node, at: now, words, log };
         self.outcomes.add_setback(type_tag(&request.body.text), setback);
     }
-}
-
-/// Returns whether an error is an answer in its own right, such as "the key does not exist".
-fn describes_state(rejection: &Rejection) -> bool {
-    use ErrorCode::{KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed};
-    [KeyDoesNotExist, KeyAlreadyExists, PreconditionFailed].contains(&rejection.code)
 }
 
 impl SharedRunState {
@@ -200,11 +243,10 @@ impl ProgramRunState {
         let HostedRequest { request: body, call, client: name, worker, is_final } = request;
         let servers = self.servers();
         let index = servers.find_idle_client(worker.0 % servers.workers, ctx.me());
-        let retries_left = if is_final { MAX_FINAL_RETRIES } else { 0 };
+        let request = OpenRequest { call, body, is_written: false, is_final, retry_count: 0, overdue: None };
+        servers.schedule_attempt(index, request, ctx.host_time());
         let client = &mut servers.clients[index];
-        (client.name, client.request) =
-            (name, Some(OpenRequest { call, body, is_written: false, retries_left }));
-        servers.agenda.add(ctx.host_time().max(client.backoff_until), Event::Client(index));
+        client.name = name;
         let is_first_final = is_final && !std::mem::replace(&mut client.has_had_final_request, true);
         // A library may wait for a connection that a fault has broken for longer than the timeout. That says nothing about the server.
         if is_first_final && servers.has_server() && !servers.faults.is_empty() {
@@ -214,9 +256,26 @@ impl ProgramRunState {
 
     /// Kills the client that has not answered a call in time.
     pub(super) fn give_up_request(&mut self, call: &Call, ctx: &Context<'_, ExternalNode>) {
-        let (now, servers) = (ctx.host_time(), self.servers());
         let has_call = |client: &Client| client.request.as_ref().is_some_and(|request| request.call == *call);
-        let Some(index) = servers.clients.iter().position(has_call) else { return };
+        let Some(index) = self.servers().clients.iter().position(has_call) else { return };
+        self.kill_silent_client(index, ctx.host_time());
+        self.servers().take_request(index);
+        self.servers().wake_clients_on(ctx.me(), ctx.host_time());
+    }
+
+    /// Repeats a final read with a new process, because its client has not answered in time.
+    pub(super) fn repeat_overdue_request(&mut self, index: usize, ctx: &Context<'_, ExternalNode>) {
+        let now = ctx.host_time();
+        if self.servers().will_repeat(index, None, now) {
+            self.kill_silent_client(index, now);
+            self.servers().repeat_request(index, now);
+            self.servers().wake_clients_on(ctx.me(), now);
+        }
+    }
+
+    /// Kills a client that has got its request, and records that it has not answered.
+    fn kill_silent_client(&mut self, index: usize, now: Time) {
+        let servers = self.servers();
         let client = &servers.clients[index];
         let is_written = client.request.as_ref().is_some_and(|request| request.is_written);
         if let Some(ClientProcess { traced, .. }) = client.process.as_ref().filter(|_| is_written) {
@@ -237,8 +296,6 @@ impl ProgramRunState {
             servers.note_setback(index, words, log, now);
             self.kill_client(index, now);
         }
-        self.servers().clients[index].request = None;
-        self.servers().wake_clients_on(ctx.me(), now);
     }
 
     /// Kills the clients that run on a node which goes down.

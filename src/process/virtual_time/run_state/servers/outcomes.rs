@@ -32,6 +32,8 @@ pub(super) struct Setback {
 pub(super) struct Outcomes {
     /// Whether any client has printed a valid response, even an error.
     pub(super) has_response: bool,
+    /// Whether any node has served a final request.
+    pub(super) has_final_success: bool,
     /// The types of requests that have succeeded.
     successes: IndexSet<String>,
     /// For each type of request, the number of its setbacks and the first one.
@@ -65,6 +67,14 @@ impl Outcomes {
 }
 
 impl Servers {
+    /// Returns whether no request has succeeded, and the first one failed before any fault. Then the test is set up wrongly, and waiting for
+    /// a recovery does not help.
+    pub(super) fn has_only_failed_without_faults(&self) -> bool {
+        let is_before_faults = |at: Time| self.faults.iter().all(|fault| fault.at > at);
+        self.outcomes.successes.is_empty()
+            && self.outcomes.setbacks.first().is_some_and(|(_, (_, first))| is_before_faults(first.at))
+    }
+
     /// Returns whether the clients are evidently unable to answer.
     pub(super) fn is_hopeless(&self, now: Time) -> bool {
         !self.outcomes.has_response
@@ -97,7 +107,7 @@ impl ProgramRunState {
     pub(super) fn report_no_success(&mut self, now: Time) {
         let servers = self.servers();
         let outcomes = &servers.outcomes;
-        let can_fail = outcomes.successes.is_empty() && servers.client_kind == ClientKind::Lines;
+        let can_fail = servers.has_only_failed_without_faults() && servers.client_kind == ClientKind::Lines;
         let Some((request_type, (_, first))) = outcomes.setbacks.first().filter(|_| can_fail) else { return };
         let Setback { client, node, at, words, log } = first;
         let text = format!(
@@ -110,33 +120,28 @@ impl ProgramRunState {
         self.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 
-    /// Ends the clients of a run, and returns the warnings about them. `unanswered` has the nodes whose final read has failed.
-    pub(super) fn finish_clients(&mut self, ended: Time, unanswered: &[NodeId]) -> Vec<String> {
+    /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
+    pub(super) fn explain_clients(&mut self, ended: Time, unanswered: &[NodeId]) -> Vec<String> {
         self.report_no_success(ended);
-        let is_explained = self.first_violation().is_some();
-        let servers = self.servers();
-        // Only the thread that traces a process can end it.
-        servers.clients.clear();
-        servers.booted.clear();
-        let Outcomes {
-            successes,
-            setbacks,
-            last_setbacks,
-            exit_count,
-            first_exit,
-            mut warnings,
-            logs_of_failure,
-            ..
-        } = std::mem::take(&mut servers.outcomes);
-        if is_explained {
+        if self.first_violation().is_some() {
             return Vec::new();
         }
+        let servers = self.servers();
+        let log = std::mem::take(&mut servers.outcomes.logs_of_failure).into_iter().next();
+        let Outcomes { successes, setbacks, last_setbacks, exit_count, first_exit, warnings, .. } =
+            &servers.outcomes;
+        let mut warnings = warnings.clone();
         if let Some((node, (at, text))) =
             unanswered.iter().find_map(|node| Some((node, last_setbacks.get(node)?)))
         {
-            warnings.push(format!("the final read of {node} failed: at {}, {text}", format_time(*at)));
+            let advice = match successes.is_empty() {
+                true => servers.advise_on_connecting(*node),
+                false => ". --settle gives servers more time to recover".to_owned(),
+            };
+            warnings
+                .push(format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at)));
         }
-        for (request_type, (count, Setback { client, at, words, .. })) in &setbacks {
+        for (request_type, (count, Setback { client, at, words, .. })) in setbacks {
             if *count >= MIN_FAILURES_FOR_WARNING && !successes.contains(request_type) {
                 warnings.push(format!(
                     "no `{request_type}` succeeded: at {}, {client} {words}",
@@ -144,13 +149,13 @@ impl ProgramRunState {
                 ));
             }
         }
-        if exit_count > 0 {
+        if *exit_count > 0 {
             warnings.push(format!(
                 "clients exited during {}, first {first_exit}",
-                format_count(exit_count, "request")
+                format_count(*exit_count, "request")
             ));
         }
-        if let Some((heading, lines)) = logs_of_failure.into_iter().next() {
+        if let Some((heading, lines)) = log {
             self.incidents.add_quote(heading, lines);
         }
         warnings

@@ -128,22 +128,28 @@ impl Servers {
         Some(self.begin_task(node, Task::Ready))
     }
 
-    /// Holds back the final reads until the servers that were restarted are ready.
+    /// Returns the nodes whose servers were restarted, and are not ready yet.
+    pub(super) fn list_unready(&self) -> Vec<NodeId> {
+        let is_gone = |node: NodeId| {
+            self.faults.iter().any(|fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node)))
+        };
+        let is_unready = |node: &NodeId| !self.servers[node.index()].is_ready && !is_gone(*node);
+        self.first_nodes.iter().copied().filter(is_unready).collect()
+    }
+
+    /// Holds back the final requests until the servers that were restarted are ready, unless they have had their time.
     pub(super) fn await_restarted_servers(&mut self, now: Time) {
-        for (node, server) in (0..).map(NodeId).zip(&mut self.servers) {
-            let is_gone = self
-                .faults
-                .iter()
-                .any(|fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node)));
-            server.is_awaited = !server.is_ready && !is_gone && self.first_nodes.contains(&node);
-            if server.is_awaited {
-                self.agenda.add(now, Event::Probe(node, server.probe_count));
-                (self.stage, self.requests_wait_until) = (Stage::Recovering, now + MAX_WAIT);
-            }
+        let nodes = self.list_unready();
+        if nodes.is_empty() || now >= self.recovery_deadline {
+            return;
         }
-        if self.stage == Stage::Recovering {
-            self.agenda.add(now + MAX_WAIT, Event::Deadline(Stage::Recovering));
+        for node in nodes {
+            let server = &mut self.servers[node.index()];
+            server.is_awaited = true;
+            self.agenda.add(now, Event::Probe(node, server.probe_count));
         }
+        (self.stage, self.requests_wait_until) = (Stage::Recovering, self.recovery_deadline);
+        self.agenda.add(self.recovery_deadline, Event::Deadline(Stage::Recovering));
     }
 
     fn begin_stage(&mut self, stage: Stage, task: Task, node_count: usize, now: Time) {
@@ -344,7 +350,13 @@ impl ProgramRunState {
                 // The simulation of the start can be stopped only after an event.
                 servers.agenda.add(now, Event::Deadline(Stage::Syncing));
             }
-            Stage::Recovering => (servers.stage, servers.requests_wait_until) = (Stage::Running, now),
+            Stage::Recovering => {
+                (servers.stage, servers.requests_wait_until) = (Stage::Running, now);
+                // A server that got ready at the last moment may still have to find its leader.
+                if servers.repeats_until > Time::ZERO {
+                    servers.repeats_until = servers.repeats_until.max(now + servers.timeout);
+                }
+            }
         }
     }
 
@@ -377,10 +389,10 @@ impl ProgramRunState {
                 let text = format!("{name} did not end within {limit} on {node}");
                 self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
             }
-            // The final reads decide whether this is a failure.
+            // The final requests decide whether this is a failure.
             Stage::Recovering => {
                 let text = format!(
-                    "after its restart, {node} did not get ready within {limit}{also}: {}",
+                    "after its restart, {node} did not get ready within --settle and another {limit}{also}: {}",
                     servers.describe_unready(node)
                 );
                 servers.outcomes.warnings.push(text);

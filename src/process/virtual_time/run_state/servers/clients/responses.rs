@@ -1,9 +1,9 @@
 //! Turns the lines that a client prints, and its exit, into the outcome of its request.
 
-use rumormill_core::internal::{LineKind, ProcessEnd};
+use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 
 use super::super::{ProgramRunState, write_to_log};
-use super::{Client, ClientProcess, describes_state};
+use super::{Client, ClientProcess};
 use crate::base::rounded::format_time;
 use crate::node::{Context, ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
@@ -75,11 +75,11 @@ impl ProgramRunState {
             Ok((tag, result)) => {
                 servers.outcomes.has_response = true;
                 match &result {
-                    Err(rejection) if !describes_state(rejection) => {
+                    Err(rejection) if !describes_state(rejection.code) => {
                         let text = shorten_line(rejection.text.as_bytes());
                         let words = format!("answered with error {}: {text}", rejection.code.number());
                         let log = log(client).unwrap_or_default();
-                        if client.request.as_ref().is_some_and(|request| request.retries_left == 0) {
+                        if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
                         }
                         servers.note_setback(index, words, log, now);
@@ -178,7 +178,7 @@ impl ProgramRunState {
         }
         servers.outcomes.add_exit(name, &words, now);
         servers.note_setback(index, words.clone(), log, now);
-        if servers.clients[index].request.as_ref().is_some_and(|request| request.retries_left == 0) {
+        if !servers.will_repeat(index, Some(ErrorCode::Crash), now) {
             servers.back_off(index, now);
         }
         servers.end_request(

@@ -1,0 +1,269 @@
+//! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and write once more.
+//!
+//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a problem do its events count as
+//! part of the run, for the digest and for observers. This module knows no engine and no particular workload.
+
+use std::borrow::Cow;
+
+use super::summary::{describes_state, resolve_citation};
+use super::{Summary, summarize};
+use crate::base::id::{Members, NodeId, abbreviate_nodes};
+use crate::base::ratio::Chance;
+use crate::base::rounded::format_span;
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Counters, Digest, Observer};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::recovery::RecoveryPlan;
+use crate::workload::remarks::Remark;
+use crate::workload::{
+    Citation, Entry, EntryOf, Evidence, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, Verdict,
+    Workload,
+};
+
+mod held_events;
+mod rounds;
+mod simulated;
+
+pub use held_events::HeldEvents;
+use rounds::{Rounds, Setback};
+pub use simulated::check_simulation;
+
+/// Time that a cluster has to recover in addition to `settle`. Servers have as long to start.
+pub const RECOVERY_TIME: Span = Span::from_secs(60);
+
+/// A cluster whose run has ended, and which takes further requests. A method returns `None` if the cluster cannot run on.
+pub trait EndedCluster<Q: Clone, A: Clone> {
+    /// Returns the earliest time of a further request.
+    fn now(&self) -> Time;
+
+    /// Returns the operations of the run and of the check.
+    fn history(&self) -> Cow<'_, [Entry<Q, A>]>;
+
+    /// Returns the number that traces give to each operation of the history.
+    fn operation_indices(&self) -> Vec<usize>;
+
+    /// Waits until the faults have ended, and until restarted servers are ready or have had their time. Returns those that are not ready.
+    fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
+
+    /// Sends a request at each of these times and to each of these nodes, each from a new client. Returns the ended operations in that order.
+    fn ask(
+        &mut self,
+        request: &Q,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+        timeout: Span,
+    ) -> Option<Vec<Entry<Q, A>>>;
+}
+
+/// What has happened to a cluster in its run.
+#[derive(Clone, Debug)]
+pub struct Ordeal {
+    /// Members of the cluster.
+    pub members: Members,
+    /// The faults, including those that deviations have added.
+    pub faults: Vec<Fault>,
+    /// Nodes that lost their disks, each with the time.
+    pub wipes: Vec<(NodeId, Time)>,
+    /// End of the storm.
+    pub storm_end: Time,
+    /// Whether the run had deviations.
+    pub has_deviations: bool,
+    /// Whether client programs send the requests.
+    pub has_client_programs: bool,
+}
+
+impl Ordeal {
+    /// Returns whether the load may have missed something: the damage of a fault, or a node that no client has asked.
+    fn needs_check(&self, scenario: &Scenario) -> bool {
+        !self.faults.is_empty()
+            || self.has_deviations
+            || self.has_client_programs
+            || scenario.client_count() < self.members.present_count()
+    }
+
+    /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or half of the disks are gone.
+    fn excuses_outage(&self, scenario: &Scenario) -> bool {
+        let is_permanent =
+            |fault: &Fault| fault.lasts == Some(Span::FOREVER) && !matches!(fault.fault, FaultKind::Join(_));
+        let network = &scenario.network;
+        let mut losses = network.links.iter().filter_map(|link| link.loss).chain([network.loss]);
+        let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
+        let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
+        let node_count = self.members.present_count() as usize;
+        self.faults.iter().any(is_permanent)
+            || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
+    }
+
+    fn is_wiped(&self, node: NodeId) -> bool {
+        self.wipes.iter().any(|(wiped, _)| *wiped == node)
+    }
+
+    /// Returns the members that are not down forever.
+    fn survivors(&self) -> Vec<NodeId> {
+        let gone: Vec<_> = self.faults.iter().filter_map(Fault::permanently_down).collect();
+        self.members.iter().filter(|node| gone.iter().all(|nodes| !nodes.contains(*node))).collect()
+    }
+}
+
+/// The result of the check. The default is that of a check that was not needed.
+#[derive(Debug, Default)]
+pub struct Recovery {
+    problems: Vec<(Problem, Option<Evidence>)>,
+    /// Whether the run had faults, and the cluster has recovered from them.
+    has_succeeded: bool,
+    /// Says what the check could not confirm, although that is no failure.
+    pub warning: Option<String>,
+    ended: Time,
+    /// The digest of the run together with the check. `None` in real time.
+    digest: Option<Digest>,
+}
+
+impl Recovery {
+    /// Returns whether the check has found a problem.
+    pub fn has_failed(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
+    /// Replaces the findings by problems that have stopped the check, if there are any. All else may be their consequence.
+    pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
+        if !problems.is_empty() {
+            self.problems =
+                problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))).collect();
+            (self.ended, self.warning) = (ended, None);
+        }
+    }
+
+    /// Fails the run if the check has failed, and adds a row if it has succeeded.
+    pub fn judge(&self, summary: &mut Summary) {
+        if !self.has_failed() {
+            let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
+            summary.rows.extend(self.has_succeeded.then_some(row));
+            return;
+        }
+        summary.verdict = Verdict::Fail;
+        summary.problems.splice(..0, self.problems.iter().map(|(problem, _)| problem.clone()));
+        for (problem, evidence) in &self.problems {
+            if let Some(evidence) = evidence {
+                summary.set_evidence(problem.clone(), evidence.clone());
+            }
+        }
+    }
+
+    /// Makes a failed check a part of its run, and shows its events to the observer. Call this after all figures have been computed.
+    pub fn extend_run(&self, summary: &mut Summary, events: HeldEvents, observer: Option<&mut dyn Observer>) {
+        if !self.has_failed() {
+            return;
+        }
+        summary.ended = self.ended;
+        summary.digest = self.digest.unwrap_or(summary.digest);
+        if let Some(observer) = observer {
+            events.replay(observer);
+        }
+    }
+}
+
+/// Checks that a cluster has kept its data, and serves again. Does nothing if the workload has no plan for that.
+pub fn check_recovery<W: Workload>(
+    scenario: &Scenario,
+    config: &W::Config,
+    ordeal: &Ordeal,
+    cluster: &mut dyn EndedCluster<W::Request, W::Response>,
+) -> Recovery {
+    if !ordeal.needs_check(scenario) {
+        return Recovery::default();
+    }
+    let history = cluster.history();
+    // A cluster that has failed its final requests is reported as such, and so is one that did not serve even before its faults.
+    let is_telling = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
+    let first_end = history.iter().map(|entry| entry.completed.at).min();
+    let had_no_chance = W::final_request().is_none()
+        && ordeal.faults.iter().any(|fault| first_end.is_some_and(|end| fault.at <= end));
+    let is_checkable = had_no_chance || history.iter().filter(is_telling).any(has_result);
+    let plan = is_checkable.then(|| W::recovery_plan(config, &history));
+    let Some(plan) = plan.flatten() else { return Recovery::default() };
+    let mut rounds = Rounds::<W>::new(scenario, ordeal, cluster);
+    let setback = follow_plan(&plan, ordeal, scenario, &mut rounds).err();
+    let mut recovery = Recovery { warning: rounds.describe_silence(), ..Recovery::default() };
+    // The judges of workloads with a final request expect no write after it.
+    let mut problems =
+        if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, ordeal, cluster) };
+    match setback {
+        Some(Setback::Failed(problem, _)) if ordeal.excuses_outage(scenario) => {
+            recovery.warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
+        }
+        Some(Setback::Failed(mut problem, citation)) => {
+            let (settle, more) = (format_span(scenario.settle), format_span(RECOVERY_TIME));
+            problem.text +=
+                &format!(". Nodes have {settle} and another {more} to recover; --settle extends that");
+            let evidence = resolve_citation::<W>(&cluster.history(), *citation, cluster.now());
+            problems.push((problem, Some(evidence)));
+        }
+        Some(Setback::Stopped) => {
+            recovery.warning =
+                Some("not checked: recovery from the faults, which takes too many events".to_owned());
+        }
+        None => recovery.has_succeeded = !ordeal.faults.is_empty(),
+    }
+    if !problems.is_empty() {
+        let numbers = cluster.operation_indices();
+        problems
+            .iter_mut()
+            .flat_map(|(_, evidence)| evidence)
+            .for_each(|evidence| evidence.renumber(&numbers));
+        recovery = Recovery { problems, ended: cluster.now(), ..Recovery::default() };
+    }
+    recovery
+}
+
+fn follow_plan<W: Workload>(
+    plan: &RecoveryPlan<W::Request, W::Response>,
+    ordeal: &Ordeal,
+    scenario: &Scenario,
+    rounds: &mut Rounds<'_, W>,
+) -> Result<(), Setback> {
+    let unready = rounds.cluster.await_nodes().ok_or(Setback::Stopped)?;
+    let may_lose_writes = !ordeal.wipes.is_empty() || ordeal.excuses_outage(scenario);
+    rounds.read(&plan.reads, plan.find_lost_write.filter(|_| !may_lose_writes))?;
+    require_ready(&unready, &rounds.cluster.history())?;
+    if let Some(write) = &plan.write {
+        rounds.write(write)?;
+        rounds.read(plan.read_back.as_slice(), None)?;
+    }
+    Ok(())
+}
+
+/// Fails if a server that is not ready has not served a final request either.
+fn require_ready<Q, A>(unready: &[NodeId], history: &[Entry<Q, A>]) -> Result<(), Setback> {
+    let has_served = |node: NodeId| {
+        history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && has_result(entry))
+    };
+    let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
+    let Some(&first) = dead.first() else { return Ok(()) };
+    let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
+    Err(Setback::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
+}
+
+/// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
+fn has_result<Q, A>(entry: &Entry<Q, A>) -> bool {
+    match &entry.outcome {
+        Outcome::Ok(_) => true,
+        Outcome::Fail(Reason::Rejected(error)) => describes_state(error.code),
+        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
+    }
+}
+
+/// Returns the problems that the judge finds in the history together with the requests of the check.
+fn judge_again<W: Workload>(
+    config: &W::Config,
+    ordeal: &Ordeal,
+    cluster: &dyn EndedCluster<W::Request, W::Response>,
+) -> Vec<(Problem, Option<Evidence>)> {
+    let run_context =
+        RunContext { storm_end: ordeal.storm_end, ended: cluster.now(), ..RunContext::new(&ordeal.members) };
+    let (history, witness) = (cluster.history(), W::witness(&ordeal.members));
+    let summary = summarize::<W>(config, &history, &witness, &run_context, Counters::default(), Some(&[]));
+    let problems = summary.problems.iter().filter(|_| summary.verdict == Verdict::Fail);
+    problems.map(|problem| (problem.clone(), summary.evidence_of(problem).cloned())).collect()
+}

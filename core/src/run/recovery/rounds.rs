@@ -1,0 +1,245 @@
+//! Repeats the requests of the check in rounds, until the cluster has served them or its time is over.
+//!
+//! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a request, followers evidently
+//! do answer. Then a node that served before, and now gives no answer at all, is dead.
+
+use super::{EndedCluster, Ordeal, RECOVERY_TIME, has_result};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::rounded::format_time;
+use crate::base::text::{format_count, printable, truncate_chars};
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+use crate::watch::descriptions::describe_payload;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::recovery::LossFinder;
+use crate::workload::{
+    Citation, Entry, EntryOf, HistoryIndex, Outcome, Problem, ReadOrWrite, Reason, Workload,
+};
+
+/// Pause after the first round without success. It doubles with each further one.
+const FIRST_PAUSE: Span = Span::from_millis(100);
+/// Maximum pause between two rounds.
+const MAX_PAUSE: Span = Span::from_secs(5);
+/// Maximum length of a request or an error in the text of a problem, in characters.
+const MAX_QUOTED_CHARS: usize = 80;
+
+/// Why the check ends without success.
+pub(super) enum Setback {
+    Failed(Problem, Box<Citation>),
+    /// The cluster cannot run on.
+    Stopped,
+}
+
+/// The state of the check across its rounds.
+pub(super) struct Rounds<'a, W: Workload> {
+    pub(super) cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
+    nodes: Vec<NodeId>,
+    base_timeout: Span,
+    /// The time from which a round without progress is the last one.
+    deadline: Time,
+    /// Number of rounds of the present step that have made no progress.
+    futile_count: u32,
+    round_start: Time,
+    /// The nodes that served during the run, and have not answered since. Each has its last success.
+    silent: IndexMap<NodeId, HistoryIndex>,
+    /// The last write of the run that was acknowledged, as a witness that the cluster did serve.
+    last_write: Option<HistoryIndex>,
+    last_server: Option<NodeId>,
+    has_read: bool,
+}
+
+impl<'a, W: Workload> Rounds<'a, W> {
+    pub(super) fn new(
+        scenario: &Scenario,
+        ordeal: &Ordeal,
+        cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
+    ) -> Rounds<'a, W> {
+        let (nodes, history) = (ordeal.survivors(), cluster.history());
+        let successes = || history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+        let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
+        silent.retain(|node, _| nodes.binary_search(node).is_ok());
+        let last_write = successes().rfind(|entry| !W::is_read(&entry.request)).map(|entry| entry.invoked);
+        let last_server = successes().map(|entry| entry.node).rfind(|node| silent.contains_key(node));
+        Rounds {
+            cluster,
+            nodes,
+            base_timeout: scenario.timeout,
+            deadline: ordeal.storm_end + scenario.settle + RECOVERY_TIME,
+            futile_count: 0,
+            round_start: Time::ZERO,
+            silent,
+            last_write,
+            last_server,
+            has_read: false,
+        }
+    }
+
+    /// Sends each request to every node, and repeats it until a node has served it and `find_loss` finds nothing.
+    pub(super) fn read(
+        &mut self,
+        requests: &[W::Request],
+        find_loss: Option<LossFinder<W::Request, W::Response>>,
+    ) -> Result<(), Setback> {
+        let Some(first_request) = requests.first().filter(|_| !self.nodes.is_empty()) else { return Ok(()) };
+        self.begin_step();
+        self.has_read = true;
+        let (mut served_count, mut do_followers_answer) = (0, false);
+        loop {
+            let (mut nodes, mut failure, served_before) = (self.nodes.clone(), None, served_count);
+            let is_repeated = served_count == requests.len();
+            for request in if is_repeated { requests } else { &requests[served_count..] } {
+                let entries = self.ask(request, &nodes)?;
+                do_followers_answer |= entries.iter().filter(|entry| has_answer(entry)).count() > 1;
+                if !entries.iter().any(is_served::<W>) {
+                    failure = (!is_repeated).then(|| self.describe_outage(ProblemKind::Silent, &entries));
+                    break;
+                }
+                served_count += usize::from(!is_repeated);
+                // To wait for the same timeouts at each request would take long.
+                nodes =
+                    entries.iter().filter(|entry| !has_timed_out(entry)).map(|entry| entry.node).collect();
+            }
+            let failure = failure
+                .or_else(|| self.find_dead_node(first_request).filter(|_| do_followers_answer))
+                .or_else(|| find_loss.and_then(|find_loss| find_loss(&self.cluster.history())));
+            match failure {
+                None => return Ok(()),
+                Some(_) if served_count > served_before => {}
+                Some(failure) => self.back_off(failure)?,
+            }
+        }
+    }
+
+    /// Sends a write to the node that served last, and then to one node after the other, until one acknowledges it.
+    pub(super) fn write(&mut self, to_request: &dyn Fn(i64) -> W::Request) -> Result<(), Setback> {
+        self.begin_step();
+        let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
+        let (nodes, mut attempts): (Vec<NodeId>, _) =
+            (self.last_server.into_iter().chain(others).collect(), 0..);
+        while !nodes.is_empty() {
+            let mut entries = Vec::new();
+            for (node, attempt) in nodes.iter().zip(&mut attempts) {
+                entries.extend(self.ask(&to_request(attempt), &[*node])?);
+                if entries.last().is_some_and(is_served::<W>) {
+                    return Ok(());
+                }
+            }
+            self.back_off(self.describe_outage(ProblemKind::NoFinalWrite, &entries))?;
+        }
+        Ok(())
+    }
+
+    /// Names the nodes that served during the run, and have not answered the reads.
+    pub(super) fn describe_silence(&self) -> Option<String> {
+        let mut nodes: Vec<NodeId> = self.silent.keys().copied().collect();
+        nodes.sort_unstable();
+        (self.has_read && !nodes.is_empty()).then(|| {
+            format!(
+                "after the faults, {} did not answer. The verdict covers only the other nodes",
+                abbreviate_nodes(&nodes)
+            )
+        })
+    }
+
+    fn begin_step(&mut self) {
+        (self.futile_count, self.round_start) = (0, self.cluster.now());
+        // A server that got ready at the last moment may still have to find its leader.
+        self.deadline = self.deadline.max(self.round_start + self.base_timeout);
+    }
+
+    /// Plans the next round, or returns the failure of the last one if the time is over.
+    fn back_off(&mut self, (problem, citation): (Problem, Citation)) -> Result<(), Setback> {
+        if self.round_start >= self.deadline {
+            return Err(Setback::Failed(problem, Box::new(citation)));
+        }
+        let (now, pause) = (self.cluster.now(), self.doubled(FIRST_PAUSE).min(MAX_PAUSE));
+        self.round_start = (now + pause).min(self.deadline).max(now);
+        self.futile_count += 1;
+        Ok(())
+    }
+
+    fn doubled(&self, span: Span) -> Span {
+        Span::from_nanos(span.as_nanos().saturating_mul(1 << self.futile_count.min(16)))
+    }
+
+    fn ask(&mut self, request: &W::Request, nodes: &[NodeId]) -> Result<Vec<EntryOf<W>>, Setback> {
+        let start = self.round_start.max(self.cluster.now());
+        // Requests that have failed together are spread out, in case they have obstructed each other.
+        let spread =
+            if self.futile_count == 0 { Span::ZERO } else { self.doubled(FIRST_PAUSE).min(MAX_PAUSE) };
+        let gap_nanos = spread.as_nanos() / nodes.len() as u64;
+        let targets: Vec<_> = (0..)
+            .zip(nodes)
+            .map(|(index, node)| (start + Span::from_nanos(1 + index * gap_nanos), *node))
+            .collect();
+        // A correct node may need longer than the timeout of the load for every request.
+        let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
+        let effect = if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
+        let entries = self.cluster.ask(request, effect, &targets, timeout).ok_or(Setback::Stopped)?;
+        for entry in entries.iter().filter(|entry| has_answer(entry)) {
+            self.silent.swap_remove(&entry.node);
+        }
+        self.last_server =
+            entries.iter().find(|entry| is_served::<W>(entry)).map(|entry| entry.node).or(self.last_server);
+        Ok(entries)
+    }
+
+    /// Describes the operations of a round, of which none was served.
+    fn describe_outage(&self, kind: ProblemKind, entries: &[EntryOf<W>]) -> (Problem, Citation) {
+        let last = entries.iter().find(|entry| Some(entry.node) == self.last_server).unwrap_or(&entries[0]);
+        let outcome = match &last.outcome {
+            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+                let text = printable(&truncate_chars(&error.text, MAX_QUOTED_CHARS));
+                let text = if text.is_empty() { text } else { format!(" ({text})") };
+                format!("answered with error {}{text}", error.code.number())
+            }
+            Outcome::Ok(_) => "sent a response of the wrong type".to_owned(),
+            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "gave no answer".to_owned(),
+        };
+        let text = format!(
+            "after the faults, no node served `{}` in {}: at {}, {} still {outcome}",
+            describe_request::<W>(&last.request),
+            format_count(u64::from(self.futile_count) + 1, "round"),
+            format_time(last.invoked.at),
+            last.node
+        );
+        let nodes: IndexSet<NodeId> = entries.iter().map(|entry| entry.node).collect();
+        (Problem::new(kind, text), Citation::of(last.invoked).with_all(self.last_write).with_nodes(nodes))
+    }
+
+    fn find_dead_node(&self, request: &W::Request) -> Option<(Problem, Citation)> {
+        let (node, last_success) = self.silent.iter().min()?;
+        let request = describe_request::<W>(request);
+        let text = format!("after the faults, {node} did not answer `{request}`, although other nodes did");
+        let citation = Citation::of_silence(*node).with(*last_success).with_all(self.last_write);
+        Some((Problem::new(ProblemKind::Silent, text), citation))
+    }
+}
+
+fn describe_request<W: Workload>(request: &W::Request) -> String {
+    let text = W::describe_request(request).unwrap_or_else(|| describe_payload(request, MAX_QUOTED_CHARS));
+    printable(&truncate_chars(&text, MAX_QUOTED_CHARS))
+}
+
+fn is_served<W: Workload>(entry: &EntryOf<W>) -> bool {
+    match &entry.outcome {
+        Outcome::Ok(response) => W::answers(&entry.request, response),
+        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {
+            W::is_read(&entry.request) && has_result(entry)
+        }
+    }
+}
+
+/// Returns whether a node has served or refused a request. An error that leaves the outcome unknown may come from a client alone.
+fn has_answer<Q, A>(entry: &Entry<Q, A>) -> bool {
+    match &entry.outcome {
+        Outcome::Ok(_) => true,
+        Outcome::Fail(Reason::Rejected(error)) => error.code.is_definite(),
+        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
+    }
+}
+
+fn has_timed_out<Q, A>(entry: &Entry<Q, A>) -> bool {
+    matches!(entry.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
+}

@@ -1,0 +1,70 @@
+//! Continues a run that has ended, with further requests and without further faults. Read the results of the run first.
+
+use std::ops::Range;
+
+use super::fault::TransitionKind;
+use super::observer::AttachedObserver;
+use super::pending::ScheduledEvent;
+use super::{Observer, Sim};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::node::client_hosts::ClientHosts;
+use crate::node::{EventOf, Node, RequestOf};
+use crate::workload::{EventCollector, ReadOrWrite};
+
+/// Returns the cluster with another observer, which gets log lines if the earlier one did.
+pub fn with_next_observer<'b, N: Node, W>(
+    sim: Sim<'_, N, W>,
+    observer: Option<&'b mut dyn Observer>,
+) -> Sim<'b, N, W> {
+    let log = sim.observer.as_ref().map(|earlier| earlier.log.clone()).unwrap_or_default();
+    Sim { observer: observer.map(|observer| AttachedObserver { observer, log }), ..sim }
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Cancels the faults that have not begun, and allows this many more events. Returns when the last fault ends.
+    pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
+        let transitions = &mut self.faults.transitions;
+        let begins = transitions.iter().filter(|transition| transition.kind == TransitionKind::Begin);
+        let cancelled: Vec<usize> = begins.map(|transition| transition.fault).collect();
+        transitions.retain(|transition| !cancelled.contains(&transition.fault));
+        let last_end = transitions.iter().find(|transition| transition.kind == TransitionKind::End);
+        self.faults.waiting.clear();
+        self.bounds.max_events = self.counters.events.saturating_add(event_budget);
+        self.bounds.event_limit = u64::MAX;
+        last_end.map_or(Time::ZERO, |transition| transition.at).max(self.end())
+    }
+
+    /// Returns the time up to which a run that has ended has processed all events.
+    pub(crate) fn end(&self) -> Time {
+        self.bounds.end.max(self.now)
+    }
+
+    /// Lets the next [`run`](Sim::run) last until `end`.
+    pub(crate) fn postpone_end(&mut self, end: Time) {
+        self.bounds.end = end;
+        self.update_next_check();
+    }
+
+    /// Schedules a request for each of these times and nodes. Returns the indices of the operations.
+    pub(crate) fn add_final_requests(
+        &mut self,
+        request: &RequestOf<N>,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+        timeout: Span,
+    ) -> Range<usize> {
+        let operations = self.clients.add_for_new_clients(request, effect, targets);
+        for (operation, (at, _)) in operations.clone().zip(targets) {
+            self.queue.push(*at, ScheduledEvent::Invoke(operation as u32).into());
+        }
+        self.timeout = timeout;
+        self.update_next_check();
+        operations
+    }
+
+    /// Returns the hosts of the client programs, if there are any.
+    pub(crate) fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
+        N::client_hosts(&self.config)
+    }
+}

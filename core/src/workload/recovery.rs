@@ -1,0 +1,55 @@
+//! The requests with which a workload finds out whether a cluster has recovered from its faults.
+//!
+//! This module does not know when they are sent, to which nodes, or how often.
+
+use super::{Citation, Entry, Problem};
+use crate::base::value::Value;
+
+/// The requests that check a cluster after a run. The default has none, so only the readiness of servers is checked.
+#[expect(missing_debug_implementations, reason = "it holds a closure")]
+pub struct RecoveryPlan<Q, A> {
+    /// Requests for every node, which together read all that clients have written. Empty if the final request has done that.
+    pub(crate) reads: Vec<Q>,
+    /// Returns the write for the attempt with this number. An earlier attempt may have taken effect, so its value is not used again.
+    pub(crate) write: Option<Box<dyn Fn(i64) -> Q>>,
+    /// The request that reads what `write` has written.
+    pub(crate) read_back: Option<Q>,
+    /// Only for a judge that accepts stale reads. The reads are repeated for as long as this finds a write that they lack.
+    pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
+}
+
+/// Returns a problem if no final read of the history shows a write that was acknowledged before.
+pub(crate) type LossFinder<Q, A> = fn(&[Entry<Q, A>]) -> Option<(Problem, Citation)>;
+
+impl<Q, A> Default for RecoveryPlan<Q, A> {
+    fn default() -> RecoveryPlan<Q, A> {
+        RecoveryPlan { reads: Vec::new(), write: None, read_back: None, find_lost_write: None }
+    }
+}
+
+impl<Q: 'static, A> RecoveryPlan<Q, A> {
+    /// Returns a plan that sends one request to every node.
+    pub(super) fn asking(request: Q) -> RecoveryPlan<Q, A> {
+        RecoveryPlan { reads: vec![request], ..RecoveryPlan::default() }
+    }
+
+    /// Returns a plan that writes a number above all `written` values. If there are none, the run has no writes, and neither has the plan.
+    pub(super) fn writing<'a>(
+        written: impl Iterator<Item = &'a Value>,
+        to_request: impl Fn(Value) -> Q + 'static,
+    ) -> RecoveryPlan<Q, A> {
+        let Some(highest) = written.map(to_leading_number).max() else { return RecoveryPlan::default() };
+        let write = move |attempt| to_request(Value::from(i64::from(highest) + 1 + attempt));
+        RecoveryPlan { write: Some(Box::new(write)), ..RecoveryPlan::default() }
+    }
+}
+
+/// Returns the number with which a value begins, or 0. A program gets a value with a size as a text that begins with its number.
+fn to_leading_number(value: &Value) -> u32 {
+    if let Some(number) = value.as_index() {
+        return u32::try_from(number).unwrap_or(0);
+    }
+    let text = value.text();
+    let digits = text.trim_start_matches('"').split(|c: char| !c.is_ascii_digit()).next();
+    digits.and_then(|digits| digits.parse().ok()).unwrap_or(0)
+}

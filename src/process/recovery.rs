@@ -1,0 +1,93 @@
+//! Lets the check of recovery use processes in real time.
+
+use std::borrow::Cow;
+use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rumormill_core::internal::{EndedCluster, HeldEvents, Ordeal, Recovery};
+
+use super::{Body, Runner, RunnerEvent};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+use crate::workload::{Entry, ReadOrWrite};
+
+impl Runner<'_> {
+    /// Checks whether the nodes have recovered from the faults of a run that has ended. Observers do not see the check.
+    ///
+    /// # Errors
+    /// If a process cannot be started.
+    pub(super) fn check_recovery(
+        &mut self,
+        scenario: &Scenario,
+        storm_end: Time,
+        interrupt: &AtomicBool,
+    ) -> io::Result<(Recovery, HeldEvents)> {
+        let ordeal = Ordeal {
+            members: self.members.clone(),
+            faults: self.faults.clone(),
+            wipes: self.wipes.clone(),
+            storm_end,
+            has_deviations: false,
+            has_client_programs: false,
+        };
+        self.observer.held = Some(HeldEvents::new(&self.members));
+        self.is_checking = true;
+        // The warnings of a run describe what Maelstrom would see.
+        let of_run = std::mem::take(&mut self.violations);
+        let judge = self.judge;
+        let mut cluster = EndedRunner { runner: self, interrupt, result: Ok(()) };
+        let mut recovery = judge.check_recovery(scenario, &ordeal, &mut cluster);
+        cluster.result?;
+        recovery.stop_at(self.now(), std::mem::replace(&mut self.violations, of_run).evidence());
+        Ok((recovery, self.observer.held.take().unwrap_or_default()))
+    }
+}
+
+struct EndedRunner<'r, 'a> {
+    runner: &'r mut Runner<'a>,
+    interrupt: &'r AtomicBool,
+    result: io::Result<()>,
+}
+
+impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
+    fn now(&self) -> Time {
+        self.runner.now()
+    }
+
+    fn history(&self) -> Cow<'_, [Entry<Body, Body>]> {
+        Cow::Borrowed(self.runner.clients.history())
+    }
+
+    fn operation_indices(&self) -> Vec<usize> {
+        self.runner.clients.operation_indices()
+    }
+
+    fn await_nodes(&mut self) -> Option<Vec<NodeId>> {
+        self.result = self.runner.apply_fault_transitions(self.now());
+        self.result.is_ok().then(Vec::new)
+    }
+
+    fn ask(
+        &mut self,
+        request: &Body,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+        timeout: Span,
+    ) -> Option<Vec<Entry<Body, Body>>> {
+        let runner = &mut *self.runner;
+        let operations = runner.clients.add_for_new_clients(request, effect, targets);
+        for (operation, (at, _)) in operations.clone().zip(targets) {
+            runner.schedule(*at, RunnerEvent::Invoke(operation));
+        }
+        runner.timeout = timeout;
+        self.result = runner.run_event_loop(self.interrupt);
+        if self.result.is_err()
+            || self.interrupt.load(Ordering::Relaxed)
+            || !runner.violations.problems().is_empty()
+        {
+            return None;
+        }
+        Some(operations.map(|operation| runner.clients.entry(operation).clone()).collect())
+    }
+}
