@@ -177,7 +177,7 @@ fn a_server_that_does_not_start_is_an_error_and_no_failure_to_save() {
 #[test]
 fn a_client_that_logs_without_end_is_stopped_by_a_limit_on_its_log() {
     let Some(workspace) = workspace() else { return };
-    let output = run(&workspace, &format!("{SHORT_TEST} --client 'yes $(seq 30) >&2' --json"));
+    let output = run(&workspace, &format!("{SHORT_TEST} --client 'yes >&2' --json"));
     assert_says(&output, 1, &["to stderr without waiting"]);
 }
 

@@ -180,7 +180,7 @@ fn a_program_that_is_dead_after_its_restart_fails_although_its_peers_serve() {
         ))
     };
     assert_says(&test(""), 0, &["PASS"]);
-    assert_says(&test("dead"), 1, &["n0 did not answer `read key 0`", "Maelstrom says pass"]);
+    assert_says(&test("dead"), 1, &["n0 did not answer `read key 0`"]);
 }
 
 #[test]

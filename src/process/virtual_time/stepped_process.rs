@@ -42,7 +42,7 @@ pub(super) const MAX_STEP_BYTES: usize = 16 * LONGEST_LINE;
 /// Maximum number of lines that a program may print for one input.
 pub(super) const MAX_STEP_LINES: usize = 100_000;
 /// Maximum number of lines and of bytes that a process may write to stderr for one input. So an endless log is found within seconds.
-const MAX_LOG_BURST: LogVolume = LogVolume { lines: 2_000_000, bytes: 512 << 20 };
+const MAX_LOG_BURST: LogVolume = LogVolume { lines: 1_000_000, bytes: 128 << 20 };
 
 /// An amount of text on stderr.
 #[derive(Clone, Copy, Debug, Default)]

@@ -111,7 +111,7 @@ impl Report<'_> {
             _ => " Everything in `expect` holds.",
         };
         let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
-        let recovery = if has_recovered { " The cluster recovered." } else { "" };
+        let recovery = if has_recovered && caveat.is_empty() { " The cluster recovered." } else { "" };
         let sentence = format!("{}.{recovery}{bounds}", self.describe_outcome());
         let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());

@@ -159,7 +159,9 @@ impl Servers {
             return self.repeat_request(index, ctx.host_time());
         }
         let Some(request) = self.take_request(index) else { return };
-        self.outcomes.has_final_success |= request.is_final && result.is_ok();
+        if request.is_final && result.is_ok() {
+            self.outcomes.final_servers.insert(self.clients[index].node);
+        }
         match result {
             Ok(response) => ctx.reply(request.call, response),
             Err(rejection) => ctx.reject(request.call, rejection.code, rejection.text),
@@ -179,9 +181,9 @@ impl Servers {
         let Some(request) = self.clients[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
         };
-        // A follower may refuse forever.
+        // A follower may refuse forever, if another node serves.
         let is_follower = error.is_some_and(ErrorCode::is_definite)
-            && self.outcomes.has_final_success
+            && self.outcomes.final_servers.iter().any(|node| *node != self.clients[index].node)
             && request.retry_count >= QUICK_RETRIES;
         now < self.repeats_until && !is_follower && !error.is_some_and(describes_state)
     }

@@ -32,8 +32,8 @@ pub(super) struct Setback {
 pub(super) struct Outcomes {
     /// Whether any client has printed a valid response, even an error.
     pub(super) has_response: bool,
-    /// Whether any node has served a final request.
-    pub(super) has_final_success: bool,
+    /// The nodes that have served a final request.
+    pub(super) final_servers: IndexSet<NodeId>,
     /// The types of requests that have succeeded.
     successes: IndexSet<String>,
     /// For each type of request, the number of its setbacks and the first one.
