@@ -30,6 +30,7 @@ use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
+pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::client_hosts::into_running_nodes;
 pub use crate::sim::continuation::with_next_observer;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};

@@ -244,6 +244,33 @@ fn a_crash_in_a_sync_fails_only_the_wrong_order() {
 }
 
 #[test]
+fn each_sync_of_a_request_is_hit_equally_often() {
+    /// Counts the crashes by the sync that they hit, the first or the second of a request.
+    #[derive(Default)]
+    struct Hits {
+        syncs: usize,
+        counts: [u32; 3],
+    }
+    impl rumormill::sim::Observer for Hits {
+        fn see(&mut self, _: rumormill::time::Time, event: &rumormill::sim::TraceEvent<'_>) {
+            match event {
+                rumormill::sim::TraceEvent::Sync { .. } => self.syncs = self.syncs % 2 + 1,
+                rumormill::sim::TraceEvent::Crash(_) => self.counts[std::mem::take(&mut self.syncs)] += 1,
+                _ => {}
+            }
+        }
+    }
+    for kinds in [r#""crash-in-sync""#, r#""kill-in-sync""#] {
+        let mut hits = Hits::default();
+        for seed in 0..100 {
+            of::<Store>().run(&with_fast_syncs(Order::TwoSyncs, kinds, seed), None, Some(&mut hits));
+        }
+        let [_, first, second] = hits.counts;
+        assert!(first + second > 200 && first.abs_diff(second) < first / 3, "{kinds}: {:?}", hits.counts);
+    }
+}
+
+#[test]
 fn an_aimed_crash_shrinks_to_one_request() {
     use rumormill::shrink::{Reason, Shrinker, shrink};
     let protocol = of::<Store>();

@@ -12,6 +12,7 @@ use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
+use crate::sim::aimed_faults::AimedHit;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::payload_type;
@@ -96,6 +97,9 @@ pub struct Summary {
     /// Indices of the faults that met no message, input, sync or stall, ascending. `fault_effects` interprets them.
     #[doc(hidden)]
     pub untouched: Vec<usize>,
+    /// Where the aimed faults have hit, for the shrinker.
+    #[doc(hidden)]
+    pub aimed_hits: Vec<AimedHit>,
     /// Indices of the deviations that had no effect, because their message or input did not occur.
     pub missed: Vec<usize>,
     /// End of the storm.
@@ -328,6 +332,7 @@ impl WorkloadResult {
             faults: Vec::new(),
             cut_by: Vec::new(),
             untouched: Vec::new(),
+            aimed_hits: Vec::new(),
             missed: Vec::new(),
             storm_end: Time::ZERO,
             settled: Time::ZERO,

@@ -210,6 +210,7 @@ impl RunPlan {
             cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
             faults,
             untouched: untouched_faults(sim),
+            aimed_hits: crate::sim::aimed_faults::aimed_hits(sim),
             missed: sim.missed_deviations(),
             storm_end,
             settled,

@@ -14,6 +14,31 @@ use crate::workload::EventCollector;
 /// end. The very last instant would be too late for a program, whose clock is some microseconds ahead.
 const REMAINING_SHARE: u64 = 16;
 
+/// An aimed fault that has begun.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct WaitingFault {
+    /// Its index in the schedule.
+    pub(super) index: usize,
+    /// Number of syncs or stalls that it has let pass.
+    pub(super) count: u32,
+    /// When the last of them began, or else the fault itself.
+    pub(super) since: Time,
+}
+
+/// An aimed fault that has taken its nodes down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AimedHit {
+    /// Its index in the schedule.
+    pub(crate) index: usize,
+    /// A time from which the sync or stall that it hit was the first.
+    pub(crate) first_from: Time,
+}
+
+/// Returns the aimed faults that have taken their nodes down.
+pub fn aimed_hits<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<AimedHit> {
+    sim.faults.hits.clone()
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Records that a thread of a node begins to stall.
     #[cold]
@@ -43,16 +68,27 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 }
 
 impl super::faults::FaultSchedule {
-    /// Schedules the outage of the oldest fault that waits for this activity of a node. That fault ends when the outage begins.
+    /// Counts this activity of a node, and schedules the outage of the oldest fault whose turn has come. That fault ends when the outage
+    /// begins.
     fn trigger(&mut self, node: NodeId, activity: Activity, now: Time, due: Time) {
-        let found = self.waiting.iter().find_map(|index| match &self.all[*index].fault {
-            FaultKind::Aimed(aimed) if aimed.during == activity && aimed.nodes.contains(node) => {
-                Some((*index, aimed.clone()))
+        let mut found = None;
+        for waiting in &mut self.waiting {
+            if let FaultKind::Aimed(aimed) = &self.all[waiting.index].fault
+                && aimed.during == activity
+                && aimed.nodes.contains(node)
+            {
+                if waiting.count + 1 >= aimed.nth && found.is_none() {
+                    found = Some((*waiting, aimed.clone()));
+                }
+                (waiting.count, waiting.since) = (waiting.count + 1, now);
             }
-            _ => None,
-        });
-        let Some((index, aimed)) = found.filter(|_| now < self.storm_end) else { return };
-        self.waiting.retain(|other| *other != index);
+        }
+        let Some((WaitingFault { index, since, .. }, aimed)) = found.filter(|_| now < self.storm_end) else {
+            return;
+        };
+        let first_from = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1)).min(now);
+        self.hits.push(AimedHit { index, first_from });
+        self.waiting.retain(|other| other.index != index);
         let length = due.since(now).as_nanos();
         let delay = (length - length / REMAINING_SHARE).min(self.storm_end.since(now).as_nanos() - 1);
         let at = now + Span::from_nanos(delay);

@@ -105,11 +105,11 @@ pub struct NodeOutage {
 #[doc(hidden)]
 pub use NodeOutage as Spell;
 
-fn default_nth() -> u32 {
+pub(super) fn default_nth() -> u32 {
     1
 }
 
-fn is_first(nth: &u32) -> bool {
+pub(super) fn is_first(nth: &u32) -> bool {
     *nth == 1
 }
 

@@ -2,6 +2,7 @@
 //!
 //! All faults of an instant begin or end first. Only then do nodes restart or resume, and only those that no remaining fault affects.
 
+use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::DataLoss;
 use super::fault::{
     Fault, FaultKind, FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse,
@@ -31,8 +32,9 @@ pub(super) struct FaultSchedule {
     pub(super) held: Vec<(usize, u32)>,
     /// Indices of the faults that deviations added, each with what it loses if it is a crash.
     pub(super) from_deviations: Vec<(usize, DataLoss)>,
-    /// Indices of the aimed faults that have begun, and still wait for a sync or a stall.
-    pub(super) waiting: Vec<usize>,
+    /// The aimed faults that have begun, and still wait for a sync or a stall.
+    pub(super) waiting: Vec<WaitingFault>,
+    pub(super) hits: Vec<AimedHit>,
     /// Indices of the faults that aimed faults added, ascending.
     pub(super) from_aimed: Vec<usize>,
     pub(super) untouched: UntouchedFaults,
@@ -118,7 +120,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         } else if let FaultKind::Disk(disks) = &fault.fault {
             self.disks.begin_fault(index, disks);
         } else if let FaultKind::Aimed(_) = &fault.fault {
-            self.faults.waiting.push(index);
+            self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now });
         } else if let Some(cut) = fault.cut(&self.env.members) {
             self.network.begin_cut(index, cut);
         }
@@ -152,7 +154,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if matches!(fault.fault, FaultKind::Busy(_)) {
             cancel_next_pulse(&mut self.faults.transitions, index);
         }
-        self.faults.waiting.retain(|waiting| *waiting != index);
+        self.faults.waiting.retain(|waiting| waiting.index != index);
         self.faults.untouched.end(index);
         self.network.end_fault(index);
         self.env.clocks.end(index);

@@ -20,7 +20,7 @@ use crate::node::log::LogQueue;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
 
-mod aimed_faults;
+pub(crate) mod aimed_faults;
 pub mod backlog;
 pub mod bandwidth;
 mod by_hand;

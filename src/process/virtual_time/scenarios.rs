@@ -289,6 +289,7 @@ impl ExternalProtocol {
         let mut sim = with_next_observer(sim, held.as_observer());
         let recording = recorder.0.finish();
         let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
+        let aimed_hits = rumormill_core::internal::aimed_hits(&sim);
         let (digest, disk_counters) = (sim.final_digest(), sim.disk_counters());
         let observed = observe(&sim, &state, faults, &recording);
         let ordeal = Ordeal {
@@ -364,7 +365,7 @@ impl ExternalProtocol {
         child_exits.explain(&mut summary, &mut warnings, &mut incidents);
         summary.set_programs(incidents);
         set_disk_counters(&mut summary, disk_counters);
-        let summary = Summary { storm_end, settled, warnings, digest, missed, ..summary };
+        let summary = Summary { storm_end, settled, warnings, digest, missed, aimed_hits, ..summary };
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let mut summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(newer_warnings, scenario);

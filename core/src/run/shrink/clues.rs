@@ -5,6 +5,7 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::run::{Protocol, Summary};
 use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::aimed_faults::AimedHit;
 use crate::workload::Verdict;
 
 /// The parts of a scenario that its failure probably needs. They only guide the search: every candidate is run. The default is no evidence.
@@ -21,13 +22,16 @@ pub(super) struct Clues {
     pub(super) certain_at: Option<Time>,
     /// Whether the evidence cites any operation, even if only a final request, which no scenario lists.
     pub(super) has_citations: bool,
+    /// Where the aimed faults have hit.
+    pub(super) aimed_hits: Vec<AimedHit>,
 }
 
 impl Clues {
     /// Reads the evidence of a run. `position` returns where the scenario lists the operation with an index of that run, if it does.
     pub(super) fn from_run(summary: &Summary, position: impl Fn(usize) -> Option<usize>) -> Clues {
+        let aimed_hits = summary.aimed_hits.clone();
         let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
-            return Clues::default();
+            return Clues { aimed_hits, ..Clues::default() };
         };
         let cited = &evidence.operations;
         let listed = cited.iter().filter(|operation| !operation.is_final);
@@ -48,6 +52,7 @@ impl Clues {
             nodes,
             certain_at: (!needs_final_requests).then_some(evidence.certain_at),
             has_citations: !cited.is_empty(),
+            aimed_hits,
         }
     }
 

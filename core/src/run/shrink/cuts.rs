@@ -4,6 +4,7 @@ use super::clues::Clues;
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
+use crate::sim::fault::{AimedFault, Fault, FaultKind};
 
 /// Time that the faults go on after the last cited request, if only the final requests show the violation. Messages need it to meet them.
 const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
@@ -14,6 +15,8 @@ const MIN_STEPS_TO_GUESS: usize = 12;
 /// A way to remove most of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
+    /// Lets each aimed fault begin just before what it hit, so that the syncs of earlier requests no longer count.
+    Aims,
     /// Keeps only the cited requests, and ends the storm after them.
     CitedAndShort,
     /// Keeps only the cited requests, with the whole storm.
@@ -30,7 +33,8 @@ pub(super) enum Cut {
 
 impl Cut {
     /// All cuts, in the order in which they are tried.
-    pub(super) const ALL: [Cut; 9] = [
+    pub(super) const ALL: [Cut; 10] = [
+        Cut::Aims,
         Cut::CitedAndShort,
         Cut::Beginning(16),
         Cut::Cited,
@@ -56,6 +60,7 @@ impl Cut {
         let start = load_start(scenario);
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
+            Cut::Aims => return with_exact_aims(scenario, clues),
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
             Cut::Beginning(_) | Cut::End(_) if step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
             Cut::CitedAndShort if clues.certain_at.is_none() => {
@@ -88,6 +93,25 @@ impl Cut {
 
 fn step_count(scenario: &Scenario) -> usize {
     scenario.operations.as_ref().map_or(0, Vec::len) + scenario.faults.len() + scenario.deviations.len()
+}
+
+/// Returns the same run with aimed faults that wait for the first sync or stall, and without those that waited in vain. `None` if all do so
+/// already.
+fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
+    let counts = |fault: &Fault| matches!(&fault.fault, FaultKind::Aimed(aimed) if aimed.nth > 1);
+    if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(counts) {
+        return None;
+    }
+    let aim = |(index, fault): (usize, &Fault)| {
+        let FaultKind::Aimed(aimed) = &fault.fault else { return Some(fault.clone()) };
+        let at = clues.aimed_hits.iter().find(|hit| hit.index == index)?.first_from;
+        let lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
+        Some(Fault { at, lasts, fault: FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() }) })
+    };
+    Some(Scenario {
+        faults: scenario.faults.iter().enumerate().filter_map(aim).collect(),
+        ..scenario.clone()
+    })
 }
 
 /// Returns the scenario with only the operations at these indices.

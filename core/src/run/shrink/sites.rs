@@ -129,6 +129,10 @@ impl Setting {
                     }
                 }
                 if let FaultKind::Aimed(aimed) = &scenario.faults[index].fault {
+                    if aimed.nth > 1 {
+                        let first = FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() });
+                        propose(&|copy| copy.faults[index].fault = first.clone());
+                    }
                     for down in shorter_spans(aimed.down, MILLISECOND) {
                         let shorter = FaultKind::Aimed(AimedFault { down, ..aimed.clone() });
                         propose(&|copy| copy.faults[index].fault = shorter.clone());

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::FaultKind;
 use crate::base::id::NodeSet;
 use crate::base::time::Span;
+use crate::sim::deviations::{default_nth, is_first};
 
-/// Takes nodes down just before one of them finishes a sync, or a stall. It happens once, at the first one that begins during the fault.
+/// Takes nodes down just before one of them finishes a sync, or a stall. It happens at most once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -20,6 +21,10 @@ pub struct AimedFault {
     pub nodes: NodeSet,
     /// What the fault waits for.
     pub during: Activity,
+    /// Which of the syncs or stalls that begin during the fault it waits for, counted from 1 over all its nodes.
+    #[serde(default = "default_nth", skip_serializing_if = "is_first")]
+    #[schemars(range(min = 1))]
+    pub nth: u32,
     /// How long the nodes stay down.
     pub down: Span,
 }

@@ -15,6 +15,13 @@ const MIN_CYCLES: u64 = 4;
 /// An outage is shortened by up to this many halvings: even a short one loses state, and the nodes must have time to work.
 const MAX_OUTAGE_HALVINGS: u64 = 6;
 
+/// An aimed fault picks one of the next so many syncs, or calls that may stall. The first one alone would spare the rest of each burst.
+/// Both numbers have many divisors, so the syncs of short bursts are hit equally often. The larger one reaches the end of long bursts.
+const AIM_RANGES: [u64; 3] = [12, 12, 60];
+
+/// An aimed fault waits for at most this many cycles, because one cycle may have fewer syncs than it lets pass.
+const MAX_WAITING_CYCLES: u64 = 4;
+
 /// How threads may stall, as (`one_in`, `longest` in milliseconds). Stalls that are both frequent and long would stop all progress.
 const STALL_PACES: [(u32, u64); 5] = [(3, 2), (3, 20), (10, 20), (100, 20), (30, 200)];
 
@@ -110,18 +117,22 @@ impl Cycle {
                 Cycle::AllDown(outage) => add(shorten(lasts, stream), outage.of(all_nodes.clone())),
                 Cycle::Aimed(fault, during) => {
                     let nodes = draw_targets(members, stream);
+                    let mut range = stream.pick_one(&AIM_RANGES);
                     if during == Activity::Stall {
-                        add(lasts, draw_stalls(nodes.clone(), stream));
+                        let stalls = draw_stalls(nodes.clone(), stream);
+                        range = range.div_ceil(stalls.one_in.into());
+                        add(lasts, FaultKind::Stall(stalls));
                     }
-                    let down = shorten(gap, stream);
-                    add(lasts, FaultKind::Aimed(AimedFault { fault, nodes, during, down }));
+                    let (nth, down) = (1 + stream.below(range) as u32, shorten(gap, stream));
+                    let wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES).min(end.since(at));
+                    add(wait, FaultKind::Aimed(AimedFault { fault, nodes, during, nth, down }));
                 }
                 Cycle::SlowSyncs => {
                     let mean = Span::from_millis(stream.pick_one(&SYNC_MILLIS));
                     let (nodes, sync) = (all_or_some(stream), Some(Latency::Exponential { mean }));
                     add(lasts, FaultKind::Disk(DiskFault { nodes, sync, fails: false }));
                 }
-                Cycle::Stalls => add(lasts, draw_stalls(all_or_some(stream), stream)),
+                Cycle::Stalls => add(lasts, FaultKind::Stall(draw_stalls(all_or_some(stream), stream))),
             }
             at = at + lasts + gap;
         }
@@ -129,7 +140,7 @@ impl Cycle {
     }
 }
 
-fn draw_stalls(nodes: NodeSet, stream: &mut Stream) -> FaultKind {
+fn draw_stalls(nodes: NodeSet, stream: &mut Stream) -> StallFault {
     let (one_in, millis) = stream.pick_one(&STALL_PACES);
-    FaultKind::Stall(StallFault { nodes, one_in, longest: Span::from_millis(millis) })
+    StallFault { nodes, one_in, longest: Span::from_millis(millis) }
 }

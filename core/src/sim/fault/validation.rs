@@ -94,8 +94,9 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
             reject_if(*one_in == 0, ".one_in", "write 1 for every call, or a greater number")?;
             reject_if(*longest < Span::from_millis(1), ".longest", "write 1ms or more")
         }
-        FaultKind::Aimed(AimedFault { nodes, down, .. }) => {
+        FaultKind::Aimed(AimedFault { nodes, nth, down, .. }) => {
             check_nodes(".nodes", nodes)?;
+            reject_if(*nth == 0, ".nth", "write 1 for the first sync or stall, or a greater number")?;
             reject_if(down.is_zero(), ".down", "0s has no effect; write a longer duration")
         }
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
