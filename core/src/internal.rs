@@ -12,6 +12,7 @@ pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
+pub use crate::run::explore::recovery::can_crash_in_recovery;
 pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };

@@ -199,11 +199,8 @@ pub(super) fn explore(
     if let Some(seeds) = args.seeds.as_ref().or(endless_seeds.as_ref()) {
         let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget, &logs)?;
         drop(quiet);
-        let text = if args.json {
-            counts.to_json(&bounds)
-        } else {
-            counts.to_text(&loaded.scenario, &bounds, terminal)
-        };
+        let text =
+            if args.json { counts.to_json() } else { counts.to_text(&loaded.scenario, &bounds, terminal) };
         print(out, &text)?;
         return Ok(report::exit_code(counts.verdict()));
     }

@@ -35,6 +35,9 @@ pub trait ProgramDisks {
     /// Ends the oldest sync that a node has [started](super::Context::start_sync).
     fn end_sync(&self, node: NodeId, outcome: SyncOutcome);
 
+    /// Returns the highest number for [`DataLoss::AllButState`] that is worth a run, or 0 if all writes of the node are synced.
+    fn last_crash_state(&self, node: NodeId) -> u32;
+
     /// Applies a fault to the disk of a node that is down. Returns the unsynced writes that are lost, in words that follow "n1 loses".
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String>;
 }

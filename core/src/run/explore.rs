@@ -26,6 +26,7 @@ use crate::workload::Verdict;
 mod baseline;
 mod candidates;
 mod left_out;
+pub(crate) mod recovery;
 mod results;
 mod size;
 

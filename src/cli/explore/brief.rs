@@ -18,6 +18,7 @@ pub(super) fn format_report(
     scope: &ExploreScope<'_>,
     results: &ExploreResults,
     remaining_runs: Option<&str>,
+    omissions: &[Omission],
     breaking_run: Option<&BreakingRun>,
     terminal: Terminal,
 ) -> String {
@@ -40,7 +41,6 @@ pub(super) fn format_report(
         screen.row("runs", &levels);
         let kinds: Vec<&str> = scope.bounds.kinds.iter().map(|kind| kind.name()).collect();
         screen.row("faults", &kinds.join(", "));
-        let omissions = left_out::list(results, &scope.bounds, scope.shard, &scope.engines);
         // The row `next` tells of runs with more faults.
         let is_told = |omission: &Omission| {
             remaining_runs.is_some()

@@ -1,10 +1,13 @@
 //! The part of an exploration's result that says what was not tried, as text and as JSON.
 
+use rumormill_core::internal::can_crash_in_recovery;
 use serde_json::{Value, json};
 
+use super::ExploreScope;
 use crate::base::text::{printable, wrapped};
-use crate::run::explore::{Bounds, ExploreResults, Kind, LeftOut};
-use crate::sweep::shard::Shard;
+use crate::cli::tested_program::{program_of, unavailable_program};
+use crate::run::QuietPanics;
+use crate::run::explore::{ExploreResults, Kind, LeftOut};
 
 /// The first engine whose explorations have deviations at syncs and writes.
 const FIRST_ENGINE_WITH_DISK_POINTS: u32 = 5;
@@ -17,21 +20,33 @@ pub(super) enum Omission {
     OtherShards,
     /// Deviations at syncs and writes, in the stored runs of this engine.
     DiskPoints(u32),
+    /// The states of a program's disk that were not picked. Unlike those of a Rust node, they are too many to list.
+    ProgramDiskStates,
+    /// A crash of a node that has restarted.
+    Recovery,
 }
 
-/// Lists what an exploration left out. `engines` are those that made its runs.
-pub(super) fn list(
-    results: &ExploreResults,
-    bounds: &Bounds,
-    shard: Option<Shard>,
-    engines: &[u32],
-) -> Vec<Omission> {
+/// Lists what an exploration left out.
+pub(super) fn list(scope: &ExploreScope<'_>, results: &ExploreResults) -> Vec<Omission> {
+    let ExploreScope { loaded, base, bounds, shard, engines, interrupt } = scope;
     let mut omissions = Vec::from_iter(shard.map(|_| Omission::OtherShards));
     let has_outages = bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind));
     if has_outages
         && let Some(engine) = engines.iter().find(|engine| **engine < FIRST_ENGINE_WITH_DISK_POINTS)
     {
         omissions.push(Omission::DiskPoints(*engine));
+    }
+    if bounds.kinds.contains(&Kind::Crash) {
+        if program_of(loaded).is_some_and(|program| program.disk.is_some()) {
+            omissions.push(Omission::ProgramDiskStates);
+        }
+        // With fewer runs, the search itself says that a second crash was left out.
+        let has_tried_pairs = bounds.most >= 2 && results.survived_depth().is_some_and(|depth| depth >= 2);
+        let can_run = unavailable_program(loaded.protocol(), base).is_none() && !interrupt.is_set();
+        let _quiet = QuietPanics::begin();
+        if has_tried_pairs && can_run && !can_crash_in_recovery(loaded.protocol(), base, bounds) {
+            omissions.push(Omission::Recovery);
+        }
     }
     omissions.extend(results.left_out(bounds).into_iter().map(Omission::Search));
     omissions
@@ -43,6 +58,8 @@ impl Omission {
             Omission::Search(left_out) => left_out.name(),
             Omission::OtherShards => "other_shards",
             Omission::DiskPoints(_) => "disk_points",
+            Omission::ProgramDiskStates => "program_disk_states",
+            Omission::Recovery => "crash_in_recovery",
         }
     }
 
@@ -53,6 +70,14 @@ impl Omission {
             Omission::DiskPoints(engine) => format!(
                 "outages at syncs and writes, which engine {engine} did not try; if the nodes sync, explore again with another --out DIR"
             ),
+            Omission::ProgramDiskStates => {
+                "all but a sample of the states that a crash can leave on the program's disk".to_owned()
+            }
+            Omission::Recovery => {
+                "a crash during a recovery, because no node runs again before the faults end (choose a shorter --lasting, or a longer \
+                 time with requests)"
+                    .to_owned()
+            }
         }
     }
 }

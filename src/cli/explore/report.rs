@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use serde_json::json;
 
+use super::left_out::{self, Omission};
 use super::remaining::RemainingRuns;
-use super::{ExploreScope, brief, left_out};
+use super::{ExploreScope, brief};
 use crate::base::text::{format_count, printable};
 use crate::cli::load::run_command;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
@@ -69,10 +70,18 @@ pub(super) fn print_report(
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
     let remaining_runs = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
     let remaining_text = remaining_runs.map(|remaining_runs| remaining_runs.describe(&results, durations));
-    let brief =
-        brief::format_report(scope, &results, remaining_text.as_deref(), breaking_run.as_ref(), terminal);
-    let text = format_text(scope, &results, remaining_text, breaking_run.as_ref());
-    let json = as_json.then(|| format_json(scope, &results, remaining_runs, breaking_run.as_ref()));
+    let omissions = left_out::list(scope, &results);
+    let brief = brief::format_report(
+        scope,
+        &results,
+        remaining_text.as_deref(),
+        &omissions,
+        breaking_run.as_ref(),
+        terminal,
+    );
+    let text = format_text(scope, &results, remaining_text, &omissions, breaking_run.as_ref());
+    let json =
+        as_json.then(|| format_json(scope, &results, remaining_runs, &omissions, breaking_run.as_ref()));
     print(out, json.as_ref().unwrap_or(if terminal.is_verbose() { &text } else { &brief }))?;
     if !is_runnable && let Some(path) = &html.html {
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
@@ -152,6 +161,7 @@ fn format_text(
     scope: &ExploreScope<'_>,
     results: &ExploreResults,
     remaining_runs: Option<String>,
+    omissions: &[Omission],
     breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base: Scenario { name, workload, seed, .. }, shard, .. } = scope;
@@ -182,7 +192,7 @@ fn format_text(
             let problems: String = problems.iter().map(|text| format!("  - {}\n", printable(text))).collect();
             text += &format!("\n{problems}\n{plain_diagram}");
         }
-        None => text += &left_out::to_rows(&left_out::list(results, &scope.bounds, *shard, &scope.engines)),
+        None => text += &left_out::to_rows(omissions),
     }
     text
 }
@@ -251,6 +261,7 @@ fn format_json(
     scope: &ExploreScope<'_>,
     results: &ExploreResults,
     remaining_runs: Option<RemainingRuns>,
+    omissions: &[Omission],
     breaking_run: Option<&BreakingRun>,
 ) -> String {
     let ExploreScope { base, bounds, shard, .. } = scope;
@@ -275,7 +286,7 @@ fn format_json(
         "closed": results.survived_depth().filter(|_| shard.is_none()),
         "levels": levels.collect::<Vec<_>>(),
         "missing": remaining_runs.map(RemainingRuns::to_json),
-        "left_out": left_out::to_json(&left_out::list(results, bounds, *shard, &scope.engines)),
+        "left_out": left_out::to_json(omissions),
         "fewest": fewest(Class::Broken),
         "no_disk_left": fewest(Class::NoDiskLeft),
         "saved": saved.map(|(path, _)| path),

@@ -7,7 +7,8 @@ use std::sync::atomic::Ordering;
 
 use serde_json::json;
 
-use super::{Args, TimeBudget, left_out, log_reported_run};
+use super::left_out::{self, Omission};
+use super::{Args, ExploreScope, TimeBudget, log_reported_run};
 use crate::base::text::format_count;
 use crate::cli::early_stop::{Batch, BatchEnd, CoveredSeeds, StopArgs, StopReason};
 use crate::cli::experiment::command_for_seed;
@@ -41,6 +42,8 @@ pub(super) struct SeedCounts {
     inconclusive: Option<(u64, VacuousReason)>,
     /// The runs of all seeds with which no run broke the protocol.
     survived: ExploreResults,
+    /// What those runs have left out.
+    omissions: Vec<Omission>,
 }
 
 /// The seeds that have the same result.
@@ -141,6 +144,10 @@ pub(super) fn explore_seeds(
         let budget_option = format!(" --budget {}s", 4 * budget.duration.as_secs().max(15));
         counts.shortened = Some(if is_timed { covered.repeated_with(budget_option) } else { covered });
     }
+    let base = args.base_scenario(loaded, &Scenario { seed: seeds.start, ..loaded.scenario.clone() });
+    let (bounds, engines, interrupt) = (bounds.clone(), vec![ENGINE], &budget.interrupt);
+    let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt };
+    counts.omissions = left_out::list(&scope, &counts.survived);
     match budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {
         true => Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided_count))),
         false => Ok(counts),
@@ -201,11 +208,10 @@ impl SeedCounts {
             screen.row("unknown", &format!("{}; give a longer {option}", format_count(unfinished, "seed")));
         }
         if !self.survived.0.is_empty() {
-            let omissions = left_out::list(&self.survived, bounds, None, &[ENGINE]);
             if terminal.is_verbose() {
-                screen.verbatim(&left_out::to_rows(&omissions));
+                screen.verbatim(&left_out::to_rows(&self.omissions));
             } else {
-                screen.row("left out", &left_out::summarize(omissions.iter()));
+                screen.row("left out", &left_out::summarize(self.omissions.iter()));
             }
         }
         if let Some(group) = self.groups.iter().find(|group| group.fewest_deviations.is_some()) {
@@ -215,7 +221,7 @@ impl SeedCounts {
         screen.finish()
     }
 
-    pub(super) fn to_json(&self, bounds: &Bounds) -> String {
+    pub(super) fn to_json(&self) -> String {
         let to_row = |group: &SeedGroup| json!({ "fewest": group.fewest_deviations, "seeds": group.count, "first": group.first_seed });
         let rows: Vec<_> = self.groups.iter().map(to_row).collect();
         let json = json!({
@@ -225,7 +231,7 @@ impl SeedCounts {
             "known": self.decided_count,
             "by_fewest": rows,
             "failed_seeds": self.failed_seeds,
-            "left_out": left_out::to_json(&left_out::list(&self.survived, bounds, None, &[ENGINE])),
+            "left_out": left_out::to_json(&self.omissions),
         });
         let text = format!("{json:#}\n");
         self.shortened.as_ref().map(|covered| append_json_keys(&text, &covered.to_json())).unwrap_or(text)

@@ -92,6 +92,10 @@ impl Disks {
 impl ProgramDisks for Disks {
     fn end_sync(&self, _: NodeId, _: SyncOutcome) {}
 
+    fn last_crash_state(&self, _: NodeId) -> u32 {
+        0
+    }
+
     fn take_down(&self, _: NodeId, _: Time, _: DataLoss, _: &mut Stream) -> Option<String> {
         None
     }

@@ -148,7 +148,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(crate) fn last_crash_state(&self, id: NodeId) -> u32 {
         let disk = self.hosts[id.index()].cold_state().and_then(|cold| cold.disk.as_deref());
         let Some((disk, node)) = disk.zip(self.node(id)) else { return 0 };
-        CrashStates::new(disk.versions(node), N::DURABILITY).last_number()
+        match N::program_disks(&self.config) {
+            Some(disks) => disks.last_crash_state(id),
+            None => CrashStates::new(disk.versions(node), N::DURABILITY).last_number(),
+        }
     }
 
     /// Returns the state that survives a crash now, and whether it lacks any writes. `None` if the node is down or loses its whole disk.
@@ -164,6 +167,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             DataLoss::SomeUnsynced => pick_version(&versions, stream).clone(),
             DataLoss::AllUnsynced => versions[0].clone(),
+            // The number is that of a state of the program's files.
+            DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions[0].clone(),
             DataLoss::AllButState(number) => CrashStates::new(versions.clone(), N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,
         };

@@ -10,7 +10,7 @@ use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::rng::Stream;
+use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::process::lock;
@@ -44,6 +44,9 @@ pub(super) use write_back::SizeChange;
 
 /// Maximum number of crashes whose losses a report lists.
 const MAX_LISTED_CRASHES: usize = 5;
+
+/// Number of partial losses that `explore` tries after each write.
+const DRAWN_STATES: u32 = 16;
 
 pub(super) type SharedDisk = Arc<Mutex<Disk>>;
 
@@ -159,6 +162,13 @@ impl ProgramDisks for Disks {
         }
     }
 
+    fn last_crash_state(&self, node: NodeId) -> u32 {
+        let has_unsynced = |disk: &Disk| {
+            disk.journal.change_count() > 0 || disk.files.values().any(|content| content.may_have_changed())
+        };
+        if self.find(node).is_some_and(|disk| has_unsynced(&lock(&disk))) { DRAWN_STATES } else { 0 }
+    }
+
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
@@ -173,8 +183,9 @@ impl ProgramDisks for Disks {
             }
             // In the other half of all cases, a crash loses all that was not synced.
             DataLoss::SomeUnsynced if stream.below(2) == 1 => disk.lose_power(Some(stream)),
-            DataLoss::SomeUnsynced | DataLoss::AllUnsynced | DataLoss::AllButState(_) => {
-                disk.lose_power(None)
+            DataLoss::SomeUnsynced | DataLoss::AllUnsynced => disk.lose_power(None),
+            DataLoss::AllButState(number) => {
+                disk.lose_power(Some(&mut Key::new(number.into(), "state").stream()))
             }
         };
         let losses = losses.map_err(|error| _ = disk.error.get_or_insert(error)).ok()??;
