@@ -14,8 +14,10 @@ pub(super) fn format_suite(suite: &Suite, elapsed: Duration) -> String {
     let mut xml = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".to_owned();
     _ = writeln!(xml, r#"<testsuites name="rumormill" {totals}>"#);
     _ = writeln!(xml, r#"  <testsuite name="{name}" {totals} skipped="{skipped}">"#);
+    // Jenkins takes what precedes the last dot for a Java package, so `echo-node.py` would be a class `py`.
+    let class_name = name.replace('.', "_");
     for case in &suite.cases {
-        write_case(&mut xml, &name, case);
+        write_case(&mut xml, &class_name, case);
     }
     xml + "  </testsuite>\n</testsuites>\n"
 }

@@ -44,6 +44,13 @@ fn each_run_is_a_case() {
 }
 
 #[test]
+fn a_class_name_has_no_dot() {
+    let workspace = Workspace::with("lossy.json", LOSSY.replace("lossy", "node.py"));
+    run(&workspace, "sweep lossy.json --seeds 0..1 --junit report.xml");
+    assert!(workspace.read("report.xml").contains(r#"<testcase classname="node_py" "#));
+}
+
+#[test]
 fn an_error_replaces_an_earlier_result_but_never_an_input() {
     let workspace = Workspace::with("lossy.json", LOSSY);
     let totals = |arguments: &str| {
