@@ -100,6 +100,11 @@ pub fn script_word(text: &str) -> String {
     crate::base::text::script_word(text)
 }
 
+/// Returns whether an input stands for one of the states that a crash can leave after a write.
+pub fn is_crash_state(input: crate::sim::deviations::InputSource) -> bool {
+    matches!(input.to_disk_event(), Some(crate::sim::deviations::DiskEvent::Write { .. }))
+}
+
 /// Adds the counters of the disks to a summary, with their row.
 pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim::DiskCounters) {
     summary.set_disk_counters(counters);

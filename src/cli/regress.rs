@@ -1,13 +1,15 @@
 //! `regress`: runs saved failures side by side, and fails until all of them pass.
 //!
 //! A shrunk failure expects to fail, so that `run` can tell whether it is still the same. This command ignores that expectation.
+//! A file that passes may only have missed the bug, so its [neighbours] must pass, too.
 //! As everywhere, only the command line names a program; a file merely says that it needs one.
 
 use std::borrow::Cow;
 use std::io::Write;
 use std::path::Path;
+use std::sync::Mutex;
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{SavedProgram, Timeline};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::{Batch, BatchEnd, StopArgs};
@@ -16,31 +18,40 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
 use super::progress::now;
-use super::save::sanitize_file_name;
+use super::save::{sanitize_file_name, save_failing_scenario};
 use super::tested_program::program_arguments;
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
+use crate::base::thread_pool::{core_count, lock};
 use crate::registry::Protocols;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::run::QuietPanics;
+use crate::run::{QuietPanics, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
 
 mod files;
-mod more_time;
+mod moves;
+mod neighbours;
+mod pauses;
 mod report;
+mod trial;
 
 use files::FoundFile;
+use neighbours::Search;
+use trial::{Finding, Trial};
 
 const EXAMPLES: &str = "\
 Examples:
   rumormill regress failures/
   rumormill regress failures/ --bin ./node.py --virtual --junit regress.xml
+
+A file that passes is run again with other timing, so that a change which only
+misses the bug does not pass. The first such run that fails is saved.
 
 A file starts no program by itself. The program on the command line runs all
 files, except failures that were saved from a built-in protocol.
@@ -48,6 +59,9 @@ files, except failures that were saved from a built-in protocol.
 Exit codes: 0 all pass; 1 one still fails; else 64, 65 or 74 if one cannot be
 run or a folder has none; else 2 if a verdict is unknown.
 docs/guides/ci.md has a workflow, a pytest and a go test.";
+
+/// A neighbour may have this many times as many events as its file allows, because it may take longer.
+const EVENTS_FACTOR: u64 = 10;
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -58,6 +72,9 @@ pub(super) struct Args {
     /// Stop at the first file that fails.
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
+    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its run is long).
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
+    neighbours: Option<u64>,
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
@@ -94,6 +111,10 @@ struct FileResult {
     subject: Option<String>,
     rerun: Option<String>,
     has_run_program: bool,
+    /// Number of runs with other timing.
+    neighbour_count: u64,
+    /// The file with the neighbour that fails.
+    saved: Option<String>,
     /// Reasons why the result may not be what it seems.
     warnings: Vec<String>,
 }
@@ -101,6 +122,15 @@ struct FileResult {
 impl FileResult {
     fn of_error(name: &str, failure: &Failure) -> FileResult {
         FileResult::without_run(Case::of_error(name.to_owned(), failure), failure.exit as u8)
+    }
+
+    /// Says that no run of the file has tested the bug, although the judge has a verdict.
+    fn set_unknown(&mut self, reason: &str) {
+        let tried = report::describe_runs(self.neighbour_count);
+        self.case.message = format!("This file proves nothing: {reason}. It was tried {tried}.");
+        self.case.details =
+            format!("{}\nrerun  {}\n", self.case.message, self.rerun.as_deref().unwrap_or_default());
+        (self.case.outcome, self.exit_code) = (Outcome::Unknown, 2);
     }
 
     fn without_run(case: Case, exit_code: u8) -> FileResult {
@@ -112,6 +142,8 @@ impl FileResult {
             subject: None,
             rerun: None,
             has_run_program: false,
+            neighbour_count: 0,
+            saved: None,
             warnings: Vec::new(),
         }
     }
@@ -122,6 +154,11 @@ struct Regression<'a> {
     built_in: &'a Protocols,
     /// The registry with the program of the command line, or why it cannot be started. `None` if there is no program.
     with_program: Option<Result<Cow<'a, Protocols>, Failure>>,
+    max_neighbours: Option<u64>,
+    /// Number of threads for the neighbours of one file.
+    jobs_per_file: usize,
+    /// Is held while a neighbour is saved, so that no two get the same name.
+    saving: Mutex<()>,
     logs: LogSettings,
     terminal: Terminal,
     interrupt: Interrupt,
@@ -150,6 +187,9 @@ fn run_files(
     let regression = Regression {
         built_in,
         with_program: has_program.then(|| args.external.apply_to(built_in)),
+        max_neighbours: args.neighbours,
+        jobs_per_file: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
+        saving: Mutex::default(),
         logs: args.logs.to_settings()?,
         terminal,
         interrupt: Interrupt::install()?,
@@ -233,62 +273,117 @@ impl Regression<'_> {
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
         let protocol = logs.attach(loaded.protocol(), LoggedRuns::OneSeed);
-        let run = |scenario: &Scenario| {
-            let options = RecordOptions { wants_timeline: true, ..RecordOptions::default() };
-            tracing::run(protocol, scenario, options, &self.interrupt)
+        let options = RecordOptions { wants_timeline: true, ..RecordOptions::default() };
+        let TracedRun { summary, timeline, .. } =
+            tracing::run(protocol, &loaded.scenario, options, &self.interrupt)?;
+        let report = Report::new(&loaded.scenario, &summary, Overridden::Yes, "");
+        let mut result = FileResult {
+            subject: Some(loaded.scenario.protocol_or_program().to_owned()),
+            rerun: Some(format_command(name, &program_arguments(&loaded))),
+            has_run_program: loaded.scenario.program.is_some(),
+            warnings: Vec::from_iter(self.describe_other_nodes(&loaded)),
+            ..FileResult::without_run(Case::new(name.clone(), Outcome::Unknown), 0)
         };
-        let mut warnings = Vec::from_iter(self.describe_other_nodes(&loaded));
-        let (mut scenario, mut traced) = (Cow::Borrowed(&loaded.scenario), run(&loaded.scenario)?);
-        for pause in more_time::PAUSES {
-            if traced.summary.verdict != Verdict::Unknown {
-                break;
-            }
-            let Some(slower) = more_time::with_pause_before_faults(&loaded.scenario, pause) else { break };
-            let retried = run(&slower)?;
-            if retried.summary.verdict != Verdict::Unknown {
-                warnings.push(format!(
-                    "as saved, it leaves nothing to judge; this run has {pause} more before each fault"
-                ));
-                (scenario, traced) = (Cow::Owned(slower), retried);
-            }
+        if report.outcome() == Verdict::Fail || !has_neighbours(&loaded.scenario) {
+            let more = Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event");
+            self.judge(&mut result, &report, timeline.as_ref(), vec![more]);
+        } else {
+            self.try_neighbours(&loaded, &stem, &mut result)?;
         }
-        let (scenario, TracedRun { summary, timeline, .. }) = (&*scenario, traced);
+        (result.case.file, result.case.elapsed) = (Some(name.clone()), now() - started_at);
+        Ok(result)
+    }
 
-        let report = Report::new(scenario, &summary, Overridden::Yes, "");
-        let rerun = format_command(name, &program_arguments(&loaded));
-        let verdict = report.outcome();
-        let hint = match verdict {
-            Verdict::Unknown => {
-                "if a fix has changed the timing, this file no longer reaches the bug; keep an unshrunk one in its place"
-            }
-            Verdict::Pass | Verdict::Fail => {
-                "`view` in place of `regress` draws it; `replay` lists every event"
-            }
+    /// Gives a file that does not fail the result of its neighbourhood.
+    fn try_neighbours(
+        &self,
+        loaded: &LoadedScenario<'_>,
+        stem: &str,
+        result: &mut FileResult,
+    ) -> Result<(), Failure> {
+        // Bounds, and a limit of events, were written for one timing.
+        let max_events = loaded.scenario.max_events.saturating_mul(EVENTS_FACTOR);
+        let saved = Scenario { expect: Expect::default(), max_events, ..loaded.scenario.clone() };
+        let (protocol, max_runs, jobs) = (loaded.protocol(), self.max_neighbours, self.jobs_per_file);
+        let search = move || {
+            let search = Search::run(protocol, explicit(protocol, &saved), max_runs, jobs);
+            let Trial { scenario, summary, finding, .. } = &search.best;
+            let timeline =
+                (*finding == Finding::Fail).then(|| tracing::record_timeline(protocol, scenario, summary));
+            (search, timeline.flatten())
         };
+        let found = self.interrupt.run_interruptible(search)?;
+        let (Search { best, as_saved, run_count, .. }, timeline) =
+            found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
+        result.neighbour_count = run_count;
+        let (mut rows, mut reason) = (Vec::new(), None);
+        match best.finding {
+            Finding::Fail => {
+                rows.push(Row::text(
+                    "found",
+                    &format!("with other timing than the file has, in run {}", run_count + 1),
+                ));
+                let scenario =
+                    Scenario { name: format!("near-{stem}"), about: String::new(), ..best.scenario.clone() };
+                let _saving = lock(&self.saving);
+                match save_failing_scenario(protocol, &scenario) {
+                    Ok(path) => {
+                        let path = from_os(path.as_os_str());
+                        (result.rerun, result.saved) =
+                            (Some(loaded.run_command(&shell_word(&path))), Some(path));
+                        rows.push(Row::text(
+                            "more",
+                            "`view` in place of `run` draws it; `shrink` makes it smaller",
+                        ));
+                    }
+                    Err(failure) => rows.push(Row::text("not saved", &failure.text)),
+                }
+            }
+            Finding::Pass if as_saved != Finding::Pass => {
+                result
+                    .warnings
+                    .push("with its own timing it proves nothing, so only its neighbours count".to_owned());
+            }
+            Finding::Pass => {}
+            Finding::NoVerdict if best.summary.verdict == Verdict::Unknown => {}
+            Finding::NoVerdict => reason = Some("wipes destroyed every copy of a value"),
+            Finding::NoEffect => reason = Some("none of its faults took effect"),
+            Finding::NoAnswer => reason = Some("no request was answered after its last fault"),
+        }
+        let report = Report::new(&best.scenario, &best.summary, Overridden::Yes, "");
+        match reason {
+            Some(reason) => result.set_unknown(reason),
+            None => self.judge(result, &report, timeline.as_ref(), rows),
+        }
+        Ok(())
+    }
+
+    /// Gives a file the verdict and the report of a run. `rows` follow the command that repeats it.
+    fn judge(
+        &self,
+        result: &mut FileResult,
+        report: &Report<'_>,
+        timeline: Option<&Timeline>,
+        rows: Vec<Row>,
+    ) {
+        let verdict = report.outcome();
+        let rerun = result.rerun.iter().map(|command| Row::command("rerun", command));
         let findings = Findings {
-            timeline: timeline.as_ref(),
-            remarks: warnings.iter().map(|text| Row::warning(text)).collect(),
-            commands: vec![Row::command("rerun", &rerun), Row::text("more", hint)],
+            timeline,
+            remarks: result.warnings.iter().map(|text| Row::warning(text)).collect(),
+            commands: rerun.chain(rows).collect(),
             ..Findings::default()
         };
         let terminal = Terminal { is_interactive: false, ..self.terminal };
-        let report_text = (verdict != Verdict::Pass).then(|| report.failure_text(terminal, &findings));
-        let mut case = Case::of_run(name.clone(), &report, verdict, || findings);
-        (case.file, case.elapsed) = (Some(name.clone()), now() - started_at);
+        result.report_text = (verdict != Verdict::Pass).then(|| report.failure_text(terminal, &findings));
+        result.case = Case::of_run(result.case.name.clone(), report, verdict, || findings);
+        result.exit_code = report.exit_code();
         if verdict == Verdict::Pass {
-            warnings.extend(report.relevant_warnings());
-            case.details = warnings.iter().map(|text| format!("warning: {text}\n")).collect();
+            result.warnings.extend(report.relevant_warnings());
+            let warnings: String = result.warnings.iter().map(|text| format!("warning: {text}\n")).collect();
+            result.case.details =
+                format!("tried {}\n{warnings}", report::describe_runs(result.neighbour_count));
         }
-        let subject = Some(scenario.protocol_or_program().to_owned());
-        Ok(FileResult {
-            case,
-            exit_code: report.exit_code(),
-            report_text,
-            subject,
-            rerun: Some(rerun),
-            has_run_program: scenario.program.is_some(),
-            warnings,
-        })
     }
 
     /// Says so if the nodes are not those of the saved run, or not those of the command line.
@@ -317,6 +412,12 @@ fn is_saved_from_protocol(loaded: &LoadedScenario<'_>) -> bool {
     let Scenario { name, workload, protocol, operations, expect, .. } = &loaded.scenario;
     let has_generated_name = *name == format!("{}-{}", workload.name, protocol.name);
     loaded.saved_program.is_none() && operations.is_some() && (has_generated_name || expect.digest.is_some())
+}
+
+/// Returns whether other timing can matter. A scenario without faults that draws its requests was not saved for its timing.
+fn has_neighbours(scenario: &Scenario) -> bool {
+    let Scenario { operations, faults, nemesis, deviations, .. } = scenario;
+    operations.is_some() || nemesis.is_some() || !faults.is_empty() || !deviations.is_empty()
 }
 
 /// Returns whether the saved run had simulated parts that the command line lacks. Without them its faults would have no effect.

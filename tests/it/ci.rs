@@ -5,6 +5,8 @@ use crate::program::{CommandOutput, Workspace};
 mod early_stop;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod guide;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod neighbours;
 mod regress;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod results;

@@ -64,6 +64,14 @@ fn format_heading(results: &[FileResult]) -> String {
     join_facts(facts)
 }
 
+/// Returns words that follow "tried", such as "as saved, and in 200 runs with other timing".
+pub(super) fn describe_runs(neighbour_count: u64) -> String {
+    match neighbour_count {
+        0 => "only as saved".to_owned(),
+        count => format!("as saved, and in {} with other timing", format_count(count, "run")),
+    }
+}
+
 /// Lists the files that do not pass. If there is only one, or with `--verbose`, each has its whole report.
 pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String {
     let mut screen = Screen::new(terminal);
@@ -92,7 +100,13 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
                 screen.verbatim(text);
                 screen.blank();
             }
-            (Outcome::Fail | Outcome::Unknown, _) => screen.row("", &case.message),
+            (Outcome::Fail | Outcome::Unknown, _) => {
+                screen.row("", &case.message);
+                // The file itself does not repeat the failure of a neighbour.
+                if let Some(command) = result.saved.as_ref().and(result.rerun.as_ref()) {
+                    screen.command("", command);
+                }
+            }
             // A program that does not start has the same error for each file.
             (Outcome::Error, _) if case.details == last_details => {}
             (Outcome::Error, _) => {
@@ -108,8 +122,12 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
     if bad.len() > listed.len() {
         screen.row("and", &format!("{} more (--verbose lists all)", bad.len() - listed.len()));
     }
+    if verdict(results) == Verdict::Pass {
+        screen.row("tried", &describe_runs(results.iter().map(|result| result.neighbour_count).sum()));
+    }
     screen.add_rows(warning_rows(results, terminal));
-    if let Some(command) = bad.iter().find_map(|result| result.rerun.as_ref()).filter(|_| !has_reports) {
+    let rerun = bad.iter().filter(|result| result.saved.is_none()).find_map(|result| result.rerun.as_ref());
+    if let Some(command) = rerun.filter(|_| !has_reports) {
         screen.command("rerun", command);
     }
     screen.finish()
@@ -138,7 +156,7 @@ fn warning_rows(results: &[FileResult], terminal: Terminal) -> Vec<Row> {
 }
 
 pub(super) fn format_json(results: &[FileResult]) -> String {
-    let to_json = |FileResult { case, subject, rerun, warnings, .. }: &FileResult| {
+    let to_json = |FileResult { case, subject, rerun, warnings, neighbour_count, saved, .. }: &FileResult| {
         json!({
             // JSON cannot hold a name that is not UTF-8.
             "file": to_os(&case.name).into_string().unwrap_or_else(|_| printable(&case.name)),
@@ -147,6 +165,8 @@ pub(super) fn format_json(results: &[FileResult]) -> String {
             "protocol": subject,
             "replay": rerun,
             "warnings": warnings,
+            "neighbours": neighbour_count,
+            "saved": saved,
         })
     };
     let json = json!({

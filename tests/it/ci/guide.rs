@@ -17,6 +17,14 @@ fn shell(workspace: &Workspace, line: &str) -> CommandOutput {
 }
 
 #[test]
+fn the_workflow_skips_regress_until_a_failure_is_saved() {
+    let workflow = listing("yaml");
+    let step = workflow.split("\n      - ").find(|step| step.contains("rumormill regress")).unwrap();
+    let folder = step.split_whitespace().nth(3).unwrap();
+    assert!(step.ends_with(&format!("if: hashFiles('{folder}/**/*.json') != ''")), "{step}");
+}
+
+#[test]
 fn the_workflow_and_the_pytest_are_red_until_the_fix() {
     if skip_without(&["pytest", "python3", TRACING]) {
         return;
@@ -25,12 +33,17 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
     let use_node =
         |name: &str| std::fs::copy(root().join("examples").join(name), workspace.path("node.py")).unwrap();
     std::fs::create_dir_all(workspace.path("tests/failures")).unwrap();
-    workspace.write("tests/test_cluster.py", listing("python"));
+    workspace.write(
+        "tests/test_cluster.py",
+        listing("python").replace(r#""regress","#, r#""regress", "--neighbours=4","#),
+    );
     let workflow = listing("yaml").replace(">\n          ", "").replace("\n          --", " --");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
     let [regress, search] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
-    let (regress, search) =
-        (format!("rumormill {regress}"), format!("rumormill {search} --node-count 2 --jobs 1"));
+    let (regress, search) = (
+        format!("rumormill {regress} --neighbours 4"),
+        format!("rumormill {search} --node-count 2 --jobs 1"),
+    );
     let codes = || [shell(&workspace, &regress).code, shell(&workspace, "pytest -q").code];
 
     use_node("forwards_once.py");
@@ -58,7 +71,8 @@ fn the_go_test_is_red_until_the_fix() {
     let node = std::fs::read_to_string(root().join("tests/fixtures/ci/echo/main.go")).unwrap();
     let workspace = Workspace::with("main.go", &node);
     workspace.write("go.mod", "module node\n\ngo 1.18\n");
-    workspace.write("cluster_test.go", listing("go"));
+    workspace
+        .write("cluster_test.go", listing("go").replace(r#""regress","#, r#""regress", "--neighbours=4","#));
     let find = "go build && rumormill test -w echo --node-count 1 --time-limit 1 --bin ./node --virtual";
     assert_eq!(shell(&workspace, &format!("{find}; mkdir testdata && mv failures testdata")).code, 0);
     let red = shell(&workspace, "go test -count=1");

@@ -56,8 +56,8 @@ fn a_fix_that_answers_after_the_saved_crash_gets_more_time() {
         ))
     };
     assert_eq!((run("regress", "OFF").code, run("run", "EXTRA").code), (1, 2));
-    let fixed = run("regress", "EXTRA");
-    assert!(fixed.code == 0 && fixed.in_one_line().contains("more before each fault"), "{fixed:?}");
+    let fixed = run("regress --neighbours 8", "EXTRA");
+    assert!(fixed.code == 0 && fixed.contains("only its neighbours count"), "{fixed:?}");
 }
 
 #[test]
@@ -97,7 +97,8 @@ fn a_built_in_protocol_does_not_pass_in_place_of_a_program() {
     let mut written: Value = serde_json::from_str(&workspace.read("kept/old/fixed.json")).unwrap();
     written["expect"] = json!({});
     workspace.write("written.json", written.to_string());
-    let regress = |path| run(&workspace, &format!("regress {path} --bin ./node.py --virtual --json"));
+    let regress =
+        |path| run(&workspace, &format!("regress {path} --bin ./node.py --virtual --json --neighbours 0"));
     assert_eq!(regress("written.json").json()["files"][0]["protocol"], "node.py");
     assert_eq!(regress("kept/old").code, 64);
 }

@@ -1,0 +1,261 @@
+//! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other random draws.
+//!
+//! The search first adds pauses, to find out how much time the program needs now. Then it alternates between moving one fault to something
+//! that the program does, and drawing all timing at random. It reads no clock, and its result does not depend on the number of threads.
+
+use std::ops::ControlFlow;
+
+use super::moves::{Moments, list_places, move_fault, with_longer_waits};
+use super::pauses::{self, Step};
+use super::trial::{Finding, Trial};
+use crate::base::hash::{IndexMap, IndexSet, stable_hash};
+use crate::base::rng::{Key, Stream};
+use crate::base::thread_pool::run_in_order;
+use crate::base::time::{Span, Time};
+use crate::run::Protocol;
+use crate::scenario::Scenario;
+use crate::sim::InjectionPoint;
+use crate::sim::fault::{Fault, FaultKind};
+
+/// Least and greatest default number of neighbours. Long runs get fewer: they cost more, and each meets more faults.
+const DEFAULT_COUNTS: (u64, u64) = (30, 200);
+/// Number of events that all neighbours of a program's failure have together, by default.
+const EVENTS_OF_PROGRAMS: u64 = 300_000;
+/// The same for nodes in Rust.
+const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
+
+/// The pauses that are tried after each start of a node, in milliseconds.
+const START_PAUSES_MS: [u64; 3] = [1_000, 5_000, 30_000];
+/// The pauses that are tried after every step, in milliseconds.
+const STEP_PAUSES_MS: [u64; 4] = [5, 50, 500, 5_000];
+/// The longest random pause or shift. Each halving of it is equally likely.
+const MAX_RANDOM_SPAN: Span = Span::from_secs(2);
+const MAX_HALVINGS: u64 = 12;
+/// The time by which the storm is extended for stalls, aimed faults and deviations, because a slower program may work after its end.
+const EXTRA_TIME: Span = Span::from_secs(1);
+
+/// Maximum number of faults, and of deviations, that are moved one by one. Each needs a run that shows where it can go.
+const MAX_MOVED: usize = 6;
+/// Number of neighbours that are made before any of them runs.
+const BATCH_LEN: usize = 8;
+
+/// The state of the search around one saved failure.
+pub(super) struct Search<'a> {
+    protocol: &'a dyn Protocol,
+    jobs: usize,
+    /// The first of the runs that show the most.
+    pub(super) best: Trial,
+    /// What the run of the file itself shows.
+    pub(super) as_saved: Finding,
+    /// Number of runs besides that of the file, including those that only show where a fault can go.
+    pub(super) run_count: u64,
+    max_runs: u64,
+    /// The hashes of all scenarios so far.
+    known: IndexSet<u64>,
+    /// The times to which a fault can move, by the hash of the scenario and the index of the fault.
+    fault_times: IndexMap<(u64, usize), Vec<Time>>,
+    /// The injection points after the last deviation of a scenario, by its hash.
+    points: IndexMap<u64, Vec<InjectionPoint>>,
+}
+
+impl<'a> Search<'a> {
+    /// Runs a scenario that lists its requests and faults, and then about `max_runs` neighbours, until one fails.
+    pub(super) fn run(
+        protocol: &'a dyn Protocol,
+        saved: Scenario,
+        max_runs: Option<u64>,
+        jobs: usize,
+    ) -> Search<'a> {
+        let known = IndexSet::from_iter([stable_hash(&saved)]);
+        let best = Trial::run(protocol, saved);
+        let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
+        let affordable = events / best.summary.counters.events.max(1);
+        let max_runs = max_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
+        let (as_saved, fault_times, points) = (best.finding, IndexMap::default(), IndexMap::default());
+        let mut search =
+            Search { protocol, jobs, best, as_saved, run_count: 0, max_runs, known, fault_times, points };
+        search.try_neighbours();
+        search
+    }
+
+    fn is_over(&self) -> bool {
+        self.best.finding == Finding::Fail || self.run_count >= self.max_runs
+    }
+
+    fn try_neighbours(&mut self) {
+        let saved = self.best.clone();
+        let after_starts = |millis| {
+            pauses::insert(&saved.scenario, |step| {
+                Span::from_millis(if step == Step::Start { millis } else { 0 })
+            })
+        };
+        let started = self.try_all(START_PAUSES_MS.map(after_starts).into());
+        let Trial { scenario: started, last_answer_at, .. } =
+            started.filter(|trial| trial.pace > saved.pace).unwrap_or(saved);
+        let after_steps = |millis| pauses::insert(&started, |_| Span::from_millis(millis));
+        let Some(spaced) = self.try_all(STEP_PAUSES_MS.map(after_steps).into()) else { return };
+        // Most bugs need each step to end before the next. A race needs requests that still overlap.
+        let bases = [spaced.scenario, with_longer_waits(started, last_answer_at + EXTRA_TIME)];
+        // Each number gives a neighbour, or one that is already known.
+        let mut numbers = 0..2 * self.max_runs;
+        while !self.is_over() && !numbers.is_empty() {
+            let mut batch = Vec::new();
+            while batch.len() < BATCH_LEN
+                && self.run_count + (batch.len() as u64) < self.max_runs
+                && let Some(number) = numbers.next()
+            {
+                let base = &bases[(number % 2) as usize];
+                let moved = if number % 4 < 2 { self.move_one(base, number / 4) } else { None };
+                batch.push(moved.unwrap_or_else(|| self.draw(base, number)));
+            }
+            self.try_all(batch);
+        }
+    }
+
+    /// Runs the scenarios that are new, until the search is over. Returns the first one with the best pace.
+    fn try_all(&mut self, mut scenarios: Vec<Scenario>) -> Option<Trial> {
+        if self.is_over() {
+            return None;
+        }
+        scenarios.retain(|scenario| self.known.insert(stable_hash(scenario)));
+        let (protocol, mut fastest) = (self.protocol, None::<Trial>);
+        let run = |(): &mut (), scenario| Some(Trial::run(protocol, scenario));
+        run_in_order(scenarios.into_iter(), &mut vec![(); self.jobs], run, |trial| {
+            self.run_count += 1;
+            if trial.finding > self.best.finding {
+                self.best = trial.clone();
+            }
+            if fastest.as_ref().is_none_or(|fastest| trial.pace > fastest.pace) {
+                fastest = Some(trial);
+            }
+            if self.is_over() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        fastest
+    }
+
+    /// Returns the neighbour with this number among those in which one fault or deviation has moved. They take turns, each going through
+    /// its places. `None` if that one has no more places.
+    fn move_one(&mut self, base: &Scenario, number: u64) -> Option<Scenario> {
+        let mut faults = list_movable_faults(base);
+        if faults.len() > MAX_MOVED {
+            faults.clear();
+        }
+        let count = (faults.len() + base.deviations.len()) as u64;
+        let (turn, rank) = (number.checked_rem(count)? as usize, (number / count) as usize);
+        let Some(&index) = faults.get(turn) else {
+            let moved = self
+                .place_deviations(base.clone(), |index| if index == turn - faults.len() { rank } else { 0 });
+            return Some(moved).filter(|moved| !self.known.contains(&stable_hash(moved)));
+        };
+        let times = self.list_times(base, index);
+        let (round, at) = (rank.checked_div(times.len())?, times[rank % times.len()]);
+        let mut moved = base.clone();
+        // What a power loss keeps is drawn from its time, so each round has other draws. Other faults would only repeat themselves.
+        move_fault(&mut moved, index, at + Span::from_nanos(round as u64));
+        let is_new = round == 0 || matches!(moved.faults[index].fault, FaultKind::Crash(_));
+        is_new.then(|| self.place_deviations(moved, |_| 0))
+    }
+
+    /// Returns the times to which a fault can move. They come from a run without it, because it cuts short what it hits.
+    fn list_times(&mut self, base: &Scenario, index: usize) -> &[Time] {
+        self.fault_times.entry((stable_hash(base), index)).or_insert_with(|| {
+            let (mut without, mut moments) = (base.clone(), Moments::default());
+            let fault = without.faults.remove(index);
+            self.run_count += 1;
+            self.protocol.run(&without, None, Some(&mut moments));
+            moments.times_for(base, &fault)
+        })
+    }
+
+    /// Moves each deviation to a message or an input that occurs after the earlier ones. `rank` returns how many nearer places a deviation
+    /// skips. One without any place is removed, unless it is the first.
+    fn place_deviations(&mut self, mut scenario: Scenario, mut rank: impl FnMut(usize) -> usize) -> Scenario {
+        if scenario.deviations.is_empty() || scenario.deviations.len() > MAX_MOVED {
+            return scenario;
+        }
+        let mut saved = std::mem::take(&mut scenario.deviations);
+        saved.sort_by_key(|deviation| deviation.injection_point().at);
+        let mut window = Time::ZERO..Time::ZERO;
+        pauses::extend_storm(&mut scenario, |end| {
+            window.end = end + EXTRA_TIME;
+            window.end
+        });
+        // The saved and the new time of the last deviation that has a place.
+        let mut last = (Time::ZERO, Time::ZERO);
+        for (index, deviation) in saved.iter().enumerate() {
+            let points = self.points.entry(stable_hash(&scenario)).or_insert_with(|| {
+                self.run_count += 1;
+                self.protocol.trials(&scenario).decisions(&scenario.deviations, &window)
+            });
+            let saved_at = deviation.injection_point().at;
+            let places = list_places(*deviation, last.1 + saved_at.since(last.0), points);
+            if let Some(place) = places.get(rank(index)).or(places.first()) {
+                last = (saved_at, place.injection_point().at);
+                scenario.deviations.push(*place);
+            }
+        }
+        if scenario.deviations.is_empty() {
+            scenario.deviations = saved;
+        }
+        scenario
+    }
+
+    /// Draws the neighbour with this number: pauses, shifts of faults, what aimed faults wait for, and the seed.
+    fn draw(&mut self, base: &Scenario, number: u64) -> Scenario {
+        let stream = &mut Key::new(number, "regress").stream();
+        let longest = draw_longest(stream);
+        let mut scenario = pauses::insert(base, |_| match stream.below(2) {
+            0 => Span::ZERO,
+            _ => stream.span(Span::ZERO, longest),
+        });
+        for index in list_movable_faults(&scenario) {
+            let Fault { at, fault, .. } = &mut scenario.faults[index];
+            if let FaultKind::Aimed(aimed) = fault {
+                aimed.nth = 1 + draw_small(stream, 4) as u32;
+            } else if stream.below(4) == 0 {
+                let longest = draw_longest(stream);
+                let earliest = Time::from_nanos(at.as_nanos().saturating_sub(longest.as_nanos()));
+                move_fault(&mut scenario, index, earliest + stream.span(Span::ZERO, longest + longest));
+            }
+        }
+        let mut has_stalls = false;
+        for fault in &mut scenario.faults {
+            if let FaultKind::Stall(stall) = &mut fault.fault {
+                // The saved failure was the rare seed that stalled the right call.
+                stall.one_in = stall.one_in.min(1 + draw_small(stream, 4) as u32);
+                has_stalls = true;
+            }
+        }
+        if !has_lasting_damage(base) && (has_stalls || stream.below(2) == 0) {
+            scenario.seed = stream.below(1 << 32);
+        }
+        self.place_deviations(scenario, |_| draw_small(stream, 2))
+    }
+}
+
+fn draw_longest(stream: &mut Stream) -> Span {
+    Span::from_nanos(MAX_RANDOM_SPAN.as_nanos() >> stream.below(MAX_HALVINGS + 1))
+}
+
+/// Draws how many tries fail before one with a chance of one in `odds` succeeds.
+fn draw_small(stream: &mut Stream, odds: u64) -> usize {
+    std::iter::repeat_with(|| stream.below(odds)).take_while(|draw| *draw > 0).count()
+}
+
+/// Returns whether a fault wipes a disk or never ends. Even a correct node then depends on what was replicated before, so only pauses are safe.
+fn has_lasting_damage(scenario: &Scenario) -> bool {
+    scenario
+        .faults
+        .iter()
+        .any(|fault| fault.lasts == Some(Span::FOREVER) || matches!(fault.fault, FaultKind::Wipe(_)))
+}
+
+/// Returns the indices of the faults that may begin at another time. A stall has its own random times.
+fn list_movable_faults(scenario: &Scenario) -> Vec<usize> {
+    if has_lasting_damage(scenario) {
+        return Vec::new();
+    }
+    let is_movable =
+        |index: &usize| !matches!(scenario.faults[*index].fault, FaultKind::Stall(_) | FaultKind::Join(_));
+    (0..scenario.faults.len()).filter(is_movable).collect()
+}

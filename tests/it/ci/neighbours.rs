@@ -1,0 +1,123 @@
+//! `regress` stays red after a change that only moves a bug, and says when a file tests nothing.
+//!
+//! `tests/fixtures/regress/measure.py` has more cases, whose failures it finds and shrinks first.
+
+use serde_json::{Value, json};
+
+use super::run;
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::support::root;
+
+/// Returns a workspace whose `saved.json` has these keys, and one node unless they say otherwise.
+fn with_saved(keys: &Value) -> Workspace {
+    let mut scenario = json!({ "name": "saved", "nodes": 1, "settle": "1s" });
+    scenario.as_object_mut().unwrap().extend(keys.as_object().unwrap().clone());
+    Workspace::with("saved.json", scenario.to_string())
+}
+
+fn request(at: &str, request: &Value) -> Value {
+    json!({ "at": at, "node": "n0", "request": request })
+}
+
+fn two_adds() -> Value {
+    let add = |at, element| request(at, &json!({ "type": "add", "element": element }));
+    json!([add("100ms", 1), add("200ms", 2)])
+}
+
+fn fixture(name: &str) -> String {
+    format!("-S -B \"{}\"", root().join("tests/fixtures/regress").join(name).display())
+}
+
+/// Checks that `saved.json` itself fails with the bug, that only a neighbour does after each change, and that the fix passes.
+fn assert_red_until_fixed(
+    workspace: &Workspace,
+    program: impl Fn(&str) -> String,
+    bug: &str,
+    changes: &[&str],
+) {
+    let regress = |options: &str, words: &str| {
+        run(workspace, &format!("regress saved.json {options} {}", program(words)))
+    };
+    assert_eq!(regress("--neighbours 0", bug).code, 1);
+    for change in changes {
+        let output = regress("", &format!("{bug} {change}"));
+        assert!(output.code == 1 && output.contains("with other timing"), "{change}: {output:?}");
+        assert_eq!(workspace.shell(output.row("rerun")).code, 1, "{change}: {output:?}");
+    }
+    let fixed = regress("--neighbours 12", changes[0]);
+    assert!(fixed.code == 0 && fixed.row("tried").contains("12 runs"), "{fixed:?}");
+}
+
+#[test]
+fn a_crash_follows_the_sync_that_it_hit() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let program = |words: &str| format!("--client 'python3 {} {words}'", fixture("file_set.py"));
+    let aimed = json!({ "aimed": { "fault": "kill", "nodes": ["n0"], "during": "sync", "down": "1ms" } });
+    let deviation = json!({ "crash": { "node": "n0", "at": "201ms", "when": "after sync", "for": "1ms" } });
+    for (key, entry, changes) in [
+        ("faults", json!({ "at": "200ms", "for": "1ms", "fault": aimed }), ["slow=0.003", "syncs=3"]),
+        ("deviations", deviation, ["start=2", "syncs=1"]),
+    ] {
+        let workload = json!({ "g-set": { "time_limit": "203ms" } });
+        let workspace = with_saved(&json!({ "workload": workload, "operations": two_adds(), key: [entry] }));
+        assert_red_until_fixed(&workspace, program, "empties", &changes);
+    }
+}
+
+#[test]
+fn a_partition_waits_for_a_slower_node() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let workspace = with_saved(&json!({
+        "nodes": 2, "workload": { "broadcast": { "time_limit": "102ms" } },
+        "operations": [request("100ms", &json!({ "type": "broadcast", "message": 1 }))],
+        "faults": [{ "at": "99ms", "for": "3ms", "fault": { "partition": [["n0"], ["n1"]] } }],
+    }));
+    let program = |words: &str| format!("--bin python3 --virtual --disk -- {} {words}", fixture("node.py"));
+    assert_red_until_fixed(&workspace, program, "sends-once", &["slow=0.02", "start=3"]);
+}
+
+#[test]
+fn lost_messages_of_rust_nodes_are_found_again() {
+    let workspace = Workspace::new();
+    let found = run(&workspace, "explore two-losses --kinds lose");
+    let mut saved: Value = serde_json::from_str(&workspace.read(found.row("saved"))).unwrap();
+    saved["network"]["client_latency"] = json!("3ms");
+    workspace.write("saved.json", saved.to_string());
+    assert_eq!(run(&workspace, "regress saved.json --neighbours 0").code, 2);
+    let [one, many] = [1, 4]
+        .map(|jobs| run(&workspace, &format!("regress saved.json --json --junit red.xml --jobs {jobs}")));
+    assert_eq!((one.code, &one.stdout), (1, &many.stdout));
+    let file = &one.json()["files"][0];
+    let rerun = file["replay"].as_str().unwrap();
+    assert!(
+        rerun.ends_with(file["saved"].as_str().unwrap()) && workspace.read("red.xml").contains(rerun),
+        "{file}"
+    );
+    assert_eq!(workspace.shell(rerun).code, 1);
+
+    saved["protocol"] = json!({ "gossip": { "anti_entropy": "100ms" } });
+    workspace.write("saved.json", saved.to_string());
+    assert_eq!(run(&workspace, "regress saved.json --junit green.xml").code, 0);
+    assert!(workspace.read("green.xml").contains("runs with other timing"));
+}
+
+#[test]
+fn a_file_whose_faults_test_nothing_has_no_verdict() {
+    let regress = |fault: Value| -> CommandOutput {
+        let echo = |at| request(at, &json!({ "type": "echo", "echo": "hello" }));
+        let workspace = with_saved(&json!({
+            "nodes": 2, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "1s" } },
+            "operations": [echo("100ms"), echo("900ms")], "faults": [fault],
+        }));
+        run(&workspace, "regress saved.json")
+    };
+    let no_effect = regress(json!({ "at": "0s", "fault": { "partition": [["n0"], ["n1"]] } }));
+    assert!(no_effect.code == 2 && no_effect.contains("none of its faults took effect"), "{no_effect:?}");
+    let no_answer = regress(json!({ "at": "500ms", "for": "ever", "fault": { "crash": ["n0", "n1"] } }));
+    assert!(no_answer.code == 2 && no_answer.contains("no request was answered after"), "{no_answer:?}");
+    assert_eq!(regress(json!({ "at": "500ms", "for": "1ms", "fault": { "crash": ["n0"] } })).code, 0);
+}
