@@ -1,6 +1,6 @@
 //! One run of a saved failure or of a neighbour, and what it shows about the bug.
 
-use rumormill_core::internal::{FaultCoverage, fault_coverage};
+use rumormill_core::internal::{FaultCoverage, Remark, fault_coverage};
 
 use super::pauses::list_steps;
 use crate::base::time::Time;
@@ -56,12 +56,16 @@ impl Trial {
             let Judgement { wipes, values, .. } = Judgement::from_summary(&summary, &scenario);
             wipes > 0 && no_disk_left(protocol, &scenario, &values)
         };
+        // Observers do not see the requests of a check of recovery that succeeds.
+        let has_recovered = summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
         let finding = match (summary.verdict, fault_coverage(&summary, &scenario)) {
             (Verdict::Unknown, _) => Finding::NoVerdict,
             (Verdict::Fail, _) if has_lost_all_copies() => Finding::NoVerdict,
             (Verdict::Fail, _) => Finding::Fail,
             (Verdict::Pass, FaultCoverage::NoneTookEffect) => Finding::NoEffect,
-            (Verdict::Pass, FaultCoverage::SomeTookEffect) if answers.is_missing() => Finding::NoAnswer,
+            (Verdict::Pass, FaultCoverage::SomeTookEffect) if answers.is_missing() && !has_recovered => {
+                Finding::NoAnswer
+            }
             (Verdict::Pass, FaultCoverage::SomeTookEffect | FaultCoverage::NoneRequested) => Finding::Pass,
         };
         Trial { scenario, summary, finding, pace: answers.pace, last_answer_at: answers.last_at }
