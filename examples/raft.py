@@ -10,12 +10,17 @@ import random
 import select
 import sys
 import time
-from typing import Any
+from typing import Any, TextIO
 
 Body = dict[str, Any]
 
 HEARTBEAT_SECONDS = 0.25
 ELECTION_SECONDS = (0.75, 1.5)
+
+
+def write_line(stream: TextIO, line: str) -> None:
+    # Like `print` with `flush=True`, which reads the clock in some versions of Python.
+    os.write(stream.fileno(), f"{line}\n".encode())
 
 
 class Raft:
@@ -38,10 +43,10 @@ class Raft:
         self.postpone_election()
 
     def say(self, text: str) -> None:
-        print(f"{self.role} in term {self.term}: {text}", file=sys.stderr)
+        write_line(sys.stderr, f"{self.role} in term {self.term}: {text}")
 
     def send(self, node: str, **body: Any) -> None:
-        print(json.dumps({"src": self.name, "dest": node, "body": body}), flush=True)
+        write_line(sys.stdout, json.dumps({"src": self.name, "dest": node, "body": body}))
 
     def reply(self, request: Body, **body: Any) -> None:
         self.send(request["client"], in_reply_to=request["msg_id"], **body)

@@ -9,6 +9,8 @@ use std::ffi::{OsStr, OsString};
 use std::sync::OnceLock;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
+///
+/// Many containers set PYTHONUNBUFFERED. It changes how often `print` reads the clock, and lets another thread write before the newline.
 const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTSIZE HISTFILE HISTFILESIZE HISTCONTROL MAIL \
     MOTD_SHOWN EDITOR VISUAL PAGER LESS LESSOPEN LESSCLOSE LS_COLORS LSCOLORS ZSH STARSHIP_* ATUIN_* DIRENV_* \
     TERM_PROGRAM TERM_PROGRAM_VERSION TERM_SESSION_ID TERMCAP COLORTERM COLORFGBG COLUMNS LINES GPG_TTY TMUX TMUX_PANE STY WINDOWID \
@@ -16,16 +18,10 @@ const SESSION_VARIABLES: &str = "_ SHLVL OLDPWD PS1 PS2 PS4 PROMPT_COMMAND HISTS
     DISPLAY WAYLAND_DISPLAY XAUTHORITY SESSION_MANAGER DESKTOP_SESSION DBUS_SESSION_BUS_ADDRESS XDG_SESSION_* XDG_SEAT* XDG_VTNR \
     XDG_CURRENT_DESKTOP XDG_MENU_PREFIX INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID \
     SSH_AGENT_PID SSH_AUTH_SOCK SSH_CLIENT SSH_CONNECTION SSH_TTY SUDO_COMMAND SUDO_USER SUDO_UID SUDO_GID SUDO_HOME \
-    LC_* LANGUAGE NO_COLOR FORCE_COLOR CLICOLOR* PYTHON_COLORS NODE_DISABLE_COLORS";
+    LC_* LANGUAGE NO_COLOR FORCE_COLOR CLICOLOR* PYTHON_COLORS NODE_DISABLE_COLORS PYTHONUNBUFFERED";
 
-/// Variables that have these values unless the command line names them.
-const FIXED_VARIABLES: [(&str, &str); 3] = [
-    // Scripts expect these two to exist.
-    ("SHELL", "/bin/sh"),
-    ("TERM", "dumb"),
-    // Many containers set this. With a buffer, Python reads the clock at each `print`, and that takes virtual time.
-    ("PYTHONUNBUFFERED", "1"),
-];
+/// Variables of the session that scripts expect to exist, and the values that they always have.
+const FIXED_VARIABLES: [(&str, &str); 2] = [("SHELL", "/bin/sh"), ("TERM", "dumb")];
 
 fn describes_session(name: &OsStr) -> bool {
     SESSION_VARIABLES.split(' ').any(|pattern| match pattern.strip_suffix('*') {

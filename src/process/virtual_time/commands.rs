@@ -129,8 +129,9 @@ pub(super) fn node_address(node: NodeId) -> std::net::Ipv4Addr {
 fn export_variables(node: NodeId, members: &Members) -> String {
     let names: Vec<String> = members.iter().map(|node| node.to_string()).collect();
     let addresses: Vec<String> = members.iter().map(|node| node_address(node).to_string()).collect();
+    // Python would keep responses and the last lines of a log in its buffer.
     format!(
-        "export RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
+        "export PYTHONUNBUFFERED=1 RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
          RUMORMILL_ADDRESSES='{}'",
         node.0,
         node_address(node),
