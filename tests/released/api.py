@@ -56,7 +56,11 @@ BODIES = {
     "PartialEq": "fn eq(&self, _: &Self) -> bool { loop {} }",
     "std::fmt::Debug": "fn fmt(&self, _: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { loop {} }",
     "std::hash::Hash": "fn hash<H: std::hash::Hasher>(&self, _: &mut H) { loop {} }",
+    "serde::ser::Serialize": "fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> { loop {} }",
+    "serde::de::Deserialize<'de>": "fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> { loop {} }",
 }
+# Traits that a type gets by implementing others.
+BLANKET = {"rumormill::node::Data"}
 
 
 class Unreachable(Exception):
@@ -384,6 +388,7 @@ class Uses:
         for field in fields:
             with self.names(f"{path}.{field['name']}"):
                 self.same("fields", scope, of, self.library.type(opened(field)[1]), f"&mut a0.{field['name']}")
+        is_whole = is_whole and "non_exhaustive" not in json.dumps(item["attrs"])
         if kind != "named" and is_whole:
             self.build("structs", item, path, scope, of)
         elif is_whole and any(implements(self.library.item(one), "Default") for one in opened(item)[1]["impls"]):
@@ -454,7 +459,8 @@ class Uses:
         names = joined(one.split(":")[0] for one in chosen)
         lines = [f"struct Own<{names}>(std::marker::PhantomData<fn({names})>);"]
         for name, items in impls:
-            lines += [f"impl<{joined(chosen)}> {name} for Own<{names}> {{", *(f"    {item}" for item in items), "}"]
+            parameters = ["'de", *chosen] if "'de" in name else chosen
+            lines += [f"impl<{joined(parameters)}> {name} for Own<{names}> {{", *(f"    {item}" for item in items), "}"]
         self.add(what, "const _: () = {\n" + "".join(f"    {line}\n" for line in lines) + "};")
 
     def collect(self, trait, of, is_full, types, impls):
@@ -478,11 +484,13 @@ class Uses:
                 items.append(f"{head}{joined(conditions, ' where {}')} {{ loop {{}} }}")
         for kind, bound in map(opened, opened(trait)[1]["bounds"]):
             required = kind == "trait_bound" and self.library.path(bound["trait"])
+            required = required and required.replace("DeserializeOwned", "Deserialize<'de>")
             if required and self.library.item(bound["trait"]["id"]):
                 self.collect(self.library.item(bound["trait"]["id"]), required, False, types, impls)
             elif required in BODIES:
                 impls.append((required, filter(None, [BODIES[required]])))
-        impls.append((of, items))
+        if of not in BLANKET:
+            impls.append((of, items))
 
     # What types have.
 

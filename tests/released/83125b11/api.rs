@@ -32,7 +32,6 @@ fn f25(a0: &mut rumormill::scenario::LoadRanges) { let _: &mut Option<[u32; 2]> 
 fn f26(a0: &mut rumormill::scenario::LoadRanges) { let _: &mut Option<[u32; 2]> = &mut a0.key_count; }
 fn f27(a0: &mut rumormill::scenario::LoadRanges) { let _: &mut Option<[u32; 2]> = &mut a0.max_txn_length; }
 fn f28(a0: &mut rumormill::scenario::LoadRanges) { let _: &mut Option<[u32; 2]> = &mut a0.max_writes_per_key; }
-fn f29(a0: rumormill::scenario::LoadRanges) -> rumormill::scenario::LoadRanges { rumormill::scenario::LoadRanges { ..a0 } }
 fn f30(a0: &mut rumormill::scenario::Scenario) { let _: &mut Vec<String> = &mut a0.names; }
 fn f31(a0: &mut rumormill::scenario::Scenario) { let _: &mut Option<rumormill::scenario::LoadRanges> = &mut a0.load_ranges; }
 fn f32(a0: &mut rumormill::scenario::Scenario) { let _: &mut Option<rumormill::scenario::Date> = &mut a0.start_date; }
@@ -167,7 +166,11 @@ const _: () = {
     impl<Any: 'static> std::hash::Hash for Own<Any> {
         fn hash<H: std::hash::Hasher>(&self, _: &mut H) { loop {} }
     }
-    impl<Any: 'static> rumormill::node::Data for Own<Any> {
+    impl<Any: 'static> serde::ser::Serialize for Own<Any> {
+        fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> { loop {} }
+    }
+    impl<'de, Any: 'static> serde::de::Deserialize<'de> for Own<Any> {
+        fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> { loop {} }
     }
     impl<Any: 'static> rumormill::workload::convergence::Update for Own<Any> {
     }
@@ -183,7 +186,11 @@ const _: () = {
     impl<Any: 'static> std::hash::Hash for Own<Any> {
         fn hash<H: std::hash::Hasher>(&self, _: &mut H) { loop {} }
     }
-    impl<Any: 'static> rumormill::node::Data for Own<Any> {
+    impl<Any: 'static> serde::ser::Serialize for Own<Any> {
+        fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> { loop {} }
+    }
+    impl<'de, Any: 'static> serde::de::Deserialize<'de> for Own<Any> {
+        fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> { loop {} }
     }
     impl<Any: 'static> rumormill::workload::convergence::Update for Own<Any> {
         fn draw(_: &mut rumormill::rng::Stream) -> Self { loop {} }
