@@ -16,10 +16,14 @@ pub(super) fn compare_with_ext4() -> Outcome {
             "NOT COMPARED: this step needs root and a loop device; in Docker, use --privileged\n{reason}"
         ));
     }
-    let line = format!(
-        "unshare --mount python3 {SCRIPT} record {SEQUENCES} > \"$0\" && python3 {SCRIPT} check ordered {MAX_CRASHES} < \"$0\""
-    );
-    output(
-        command("sh").args(["-c", &line]).arg(built("../tmp/ext4.txt")).env("RUMORMILL", built("rumormill")),
-    )
+    let states = built("../tmp/ext4.txt");
+    let shell = |line: String| {
+        output(command("sh").args(["-c", &line]).arg(&states).env("RUMORMILL", built("rumormill")))
+    };
+    shell(format!("unshare --mount python3 {SCRIPT} record {SEQUENCES} > \"$0\""))?;
+    let check = |half: u32| {
+        shell(format!("split -n r/{half}/2 \"$0\" | python3 {SCRIPT} check ordered {MAX_CRASHES}"))
+    };
+    let (first, second) = rayon::join(|| check(1), || check(2));
+    Ok(first? + &second?)
 }
