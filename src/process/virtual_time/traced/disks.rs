@@ -10,7 +10,7 @@ use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::rng::{Key, Stream};
+use crate::base::rng::Stream;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::process::lock;
@@ -46,7 +46,7 @@ pub(super) use write_back::SizeChange;
 const MAX_LISTED_CRASHES: usize = 5;
 
 /// Number of partial losses that `explore` tries after each write.
-const DRAWN_STATES: u32 = 16;
+const EXPLORED_STATES: u32 = 16;
 
 pub(super) type SharedDisk = Arc<Mutex<Disk>>;
 
@@ -166,13 +166,13 @@ impl ProgramDisks for Disks {
         let has_unsynced = |disk: &Disk| {
             disk.journal.change_count() > 0 || disk.files.values().any(|content| content.may_have_changed())
         };
-        if self.find(node).is_some_and(|disk| has_unsynced(&lock(&disk))) { DRAWN_STATES } else { 0 }
+        if self.find(node).is_some_and(|disk| has_unsynced(&lock(&disk))) { EXPLORED_STATES } else { 0 }
     }
 
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
-        disk.abandon_syncs();
+        disk.abandon_syncs(loss);
         let losses = match loss {
             DataLoss::Nothing => disk.close_all().map(|()| None),
             DataLoss::WholeDisk => {
@@ -184,9 +184,7 @@ impl ProgramDisks for Disks {
             // In the other half of all cases, a crash loses all that was not synced.
             DataLoss::SomeUnsynced if stream.below(2) == 1 => disk.lose_power(Some(stream)),
             DataLoss::SomeUnsynced | DataLoss::AllUnsynced => disk.lose_power(None),
-            DataLoss::AllButState(number) => {
-                disk.lose_power(Some(&mut Key::new(number.into(), "state").stream()))
-            }
+            DataLoss::AllButState(number) => disk.lose_power_in_state(number),
         };
         let losses = losses.map_err(|error| _ = disk.error.get_or_insert(error)).ok()??;
         lock(&self.0).losses.push((now, node, losses.clone()));

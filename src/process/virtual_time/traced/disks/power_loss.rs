@@ -17,13 +17,26 @@ use super::paths::{SHARED_MEMORY, is_volatile};
 use super::real_folder::remove_tree;
 use super::survival::LostChanges;
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::rng::Stream;
+use crate::base::rng::{Key, Stream};
 use crate::base::text::format_thousands;
 
 /// Maximum number of losses of one power loss that a report names.
 const MAX_NAMED_LOSSES: usize = 3;
 
+/// Maximum number of the states for `explore` that keep a prefix of the journal and no data.
+const MAX_PREFIX_STATES: u64 = 8;
+
 impl Disk {
+    /// Like `lose_power`, for the state with this number from 1 on: first the longest prefixes of the journal, and then random states.
+    pub(super) fn lose_power_in_state(&mut self, number: u32) -> io::Result<Option<String>> {
+        let (number, length) = (u64::from(number), self.journal.change_count() as u64);
+        if number > length.min(MAX_PREFIX_STATES) {
+            return self.lose_power(Some(&mut Key::new(number, "state").stream()));
+        }
+        self.commit_first(length + 1 - number);
+        self.lose_power(None)
+    }
+
     /// Loses all that is not durable or, with a `stream`, a random part of it. The node's processes must never run again.
     ///
     /// Returns what is lost, in words that follow "n1 loses".

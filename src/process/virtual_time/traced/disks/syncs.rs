@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::ops::Range;
 
-use rumormill_core::internal::{DiskModel, SyncOutcome};
+use rumormill_core::internal::{DataLoss, DiskModel, SyncOutcome};
 
 use super::content::{Update, WHOLE_FILE};
 use super::disk::{Disk, Inode};
@@ -121,11 +121,13 @@ impl Disk {
         });
     }
 
-    /// Forgets the syncs of a node that goes down. Their data stays unsynced.
-    pub(super) fn abandon_syncs(&mut self) {
+    /// Forgets the syncs of a node that goes down. A kill comes before they write anything, and a power loss while they do.
+    pub(super) fn abandon_syncs(&mut self, loss: DataLoss) {
         let syncs = std::mem::take(&mut self.syncs);
-        for write in syncs.pending.iter().flat_map(|sync| &sync.writes) {
-            self.journal.withdraw(write.step);
+        if loss == DataLoss::Nothing {
+            for write in syncs.pending.iter().flat_map(|sync| &sync.writes) {
+                self.journal.withdraw(write.step);
+            }
         }
     }
 
