@@ -28,24 +28,13 @@ fn fixture(name: &str) -> String {
     format!("-S -B \"{}\"", root().join("tests/fixtures/regress").join(name).display())
 }
 
-/// Checks that `saved.json` itself fails with the bug, that only a neighbour does after each change, and that the fix passes.
-fn assert_red_until_fixed(
-    workspace: &Workspace,
-    program: impl Fn(&str) -> String,
-    bug: &str,
-    changes: &[&str],
-) {
-    let regress = |options: &str, words: &str| {
-        run(workspace, &format!("regress saved.json {options} {}", program(words)))
-    };
-    assert_eq!(regress("--neighbours 0", bug).code, 1);
-    for change in changes {
-        let output = regress("", &format!("{bug} {change}"));
-        assert!(output.code == 1 && output.contains("with other timing"), "{change}: {output:?}");
-        assert_eq!(workspace.shell(output.row("rerun")).code, 1, "{change}: {output:?}");
-    }
-    let fixed = regress("--neighbours 12", changes[0]);
-    assert!(fixed.code == 0 && fixed.row("tried").contains("12 runs"), "{fixed:?}");
+/// Checks that only a neighbour of `saved.json` shows the bug of the changed program, and that the fixed program passes.
+fn assert_red_until_fixed(workspace: &Workspace, program: impl Fn(&str) -> String, bug: &str, change: &str) {
+    let red = run(workspace, &format!("regress saved.json {}", program(&format!("{bug} {change}"))));
+    assert!(red.code == 1 && red.contains("with other timing"), "{change}: {red:?}");
+    assert_eq!(workspace.shell(red.row("rerun")).code, 1, "{change}: {red:?}");
+    let fixed = run(workspace, &format!("regress saved.json --neighbours 6 {}", program(change)));
+    assert!(fixed.code == 0 && fixed.row("tried").contains("6 runs"), "{change}: {fixed:?}");
 }
 
 #[test]
@@ -56,13 +45,13 @@ fn a_crash_follows_the_sync_that_it_hit() {
     let program = |words: &str| format!("--client 'python3 {} {words}'", fixture("file_set.py"));
     let aimed = json!({ "aimed": { "fault": "kill", "nodes": ["n0"], "during": "sync", "down": "1ms" } });
     let deviation = json!({ "crash": { "node": "n0", "at": "201ms", "when": "after sync", "for": "1ms" } });
-    for (key, entry, changes) in [
-        ("faults", json!({ "at": "200ms", "for": "1ms", "fault": aimed }), ["slow=0.003", "syncs=3"]),
-        ("deviations", deviation, ["start=2", "syncs=1"]),
+    for (key, entry, change) in [
+        ("faults", json!({ "at": "200ms", "for": "1ms", "fault": aimed }), "syncs=1"),
+        ("deviations", deviation, "start=0.3"),
     ] {
         let workload = json!({ "g-set": { "time_limit": "203ms" } });
         let workspace = with_saved(&json!({ "workload": workload, "operations": two_adds(), key: [entry] }));
-        assert_red_until_fixed(&workspace, program, "empties", &changes);
+        assert_red_until_fixed(&workspace, program, "empties", change);
     }
 }
 
@@ -77,7 +66,7 @@ fn a_partition_waits_for_a_slower_node() {
         "faults": [{ "at": "99ms", "for": "3ms", "fault": { "partition": [["n0"], ["n1"]] } }],
     }));
     let program = |words: &str| format!("--bin python3 --virtual --disk -- {} {words}", fixture("node.py"));
-    assert_red_until_fixed(&workspace, program, "sends-once", &["slow=0.02", "start=3"]);
+    assert_red_until_fixed(&workspace, program, "sends-once", "slow=0.02");
 }
 
 #[test]

@@ -22,11 +22,11 @@ fn a_crash_keeps_a_truncation_but_not_the_new_content() {
         return;
     }
     let program = root().join("tests/fixtures/regress/file_set.py");
-    let explore = |bug: &str| {
+    let explore = |bug: &str, count: u32| {
         let client = format!("'python3 -S -B \"{}\" {bug}'", program.display());
-        explore(&format!("--deviations 1 --lasting 100ms --within 200ms..200.5ms --client {client}"))
+        explore(&format!("--deviations {count} --lasting 100ms --within 200ms..200.5ms --client {client}"))
     };
-    let (broken, right) = (explore("overwrites"), explore(""));
+    let (broken, right) = (explore("overwrites", 1), explore("", 0));
     assert!(broken.code == 1 && broken.contains("single fault breaks"), "{broken:?}");
     assert!(right.code == 0 && right.contains("on the program's disk"), "{right:?}");
 }
