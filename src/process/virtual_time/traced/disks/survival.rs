@@ -96,7 +96,8 @@ fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stre
     let committed = versions.values().flatten().filter(|version| version.step < first_lost_step);
     let ends = committed.map(|version| version.end).filter(|end| *end > image.size);
     let sizes = Vec::from_iter(BTreeSet::from_iter(ends.chain([image.size])));
-    let size = if stream.below(2) == 0 { sizes[sizes.len() - 1] } else { *pick(&sizes, stream) };
+    let choices = [image.size, *pick(&sizes, stream), sizes[sizes.len() - 1]];
+    let size = *pick(&choices, stream);
     let is_torn = stream.below(2) == 0;
     for (number, versions) in versions {
         let end = (number + 1) * PAGE;
