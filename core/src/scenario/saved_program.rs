@@ -87,7 +87,7 @@ pub struct SavedDisk {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DiskModel {
-    /// As on ext4: changes of folders reach the disk in order, and with any sync. Pages are not torn.
+    /// As on ext4: changes of folders reach the disk in order, and blocks are allocated late. Pages are not torn.
     Ordered,
     /// All that POSIX permits: only a sync of its folder protects a name. Writes are torn at sectors, and appends may leave zeros.
     Strict,
