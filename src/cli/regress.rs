@@ -18,8 +18,8 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
 use super::progress::now;
-use super::save::{sanitize_file_name, save_failing_scenario};
-use super::tested_program::program_arguments;
+use super::save::{sanitize_file_name, save_failure_of_program};
+use super::tested_program::{program_arguments, program_of};
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
@@ -326,7 +326,7 @@ impl Regression<'_> {
                 let scenario =
                     Scenario { name: format!("near-{stem}"), about: String::new(), ..best.scenario.clone() };
                 let _saving = lock(&self.saving);
-                match save_failing_scenario(protocol, &scenario) {
+                match save_failure_of_program(protocol, &scenario, program_of(loaded).as_ref()) {
                     Ok(path) => {
                         let path = from_os(path.as_os_str());
                         (result.rerun, result.saved) =
