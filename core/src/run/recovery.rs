@@ -204,7 +204,7 @@ pub fn check_recovery<W: Workload>(
             recovery.warning =
                 Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
-        None => recovery.has_succeeded = !ordeal.faults.is_empty(),
+        None => recovery.has_succeeded = !ordeal.faults.is_empty() && !ordeal.survivors().is_empty(),
     }
     if !problems.is_empty() {
         let numbers = cluster.operation_indices();
