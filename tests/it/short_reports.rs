@@ -65,7 +65,7 @@ fn line_count(output: &CommandOutput) -> usize {
 fn a_pass_shows_only_what_is_unusual() {
     expect![[r#"
         PASS  quickstart · gossip · broadcast · 25 nodes · seed 7
-              All 96 values reached all 25 nodes. Everything in `expect` holds.
+              All 96 values reached all 25 nodes. The cluster recovered. Everything in `expect` holds.
 
           time to all  median 606 ms · max 5.96 s
           messages     71.7 per value · 364 lost · 301 dropped at cut links
@@ -126,7 +126,7 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
     let output = run(&workspace, "run s.json");
     expect![[r#"
         PASS  s · echo · 3 nodes · seed 0
-              3 of 19 requests succeeded, and all answers are right.
+              3 of 19 requests succeeded, and all answers are right. The cluster recovered.
           warning   only 3 of 19 operations had a result; 16 requests arrived while the node was down. The
                     verdict covers only these
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
