@@ -177,9 +177,12 @@ pub fn check_recovery<W: Workload>(
     let history = cluster.history();
     // A cluster that has failed its final requests is reported as such, and so is one that did not serve even before its faults.
     let is_telling = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
-    let first_end = history.iter().map(|entry| entry.completed.at).min();
+    // Servers were ready when the run began, so a request that a fault has met says nothing against them.
+    let chances =
+        history.iter().map(|entry| if ordeal.has_client_programs { entry.completed } else { entry.invoked });
+    let first_chance = chances.min().map(|index| index.at);
     let had_no_chance = W::final_request().is_none()
-        && ordeal.faults.iter().any(|fault| first_end.is_some_and(|end| fault.at <= end));
+        && ordeal.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
     let is_checkable = had_no_chance || history.iter().filter(is_telling).any(has_result);
     let plan = is_checkable.then(|| W::recovery_plan(config, &history));
     let Some(plan) = plan.flatten() else { return Recovery::default() };
