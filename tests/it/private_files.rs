@@ -49,6 +49,16 @@ fn a_private_file_stays_private_by_each_route() {
 }
 
 #[test]
+fn all_names_of_a_file_of_the_machine_share_one_copy_also_after_a_crash() {
+    let Some(workspace) = workspace() else { return };
+    workspace.shell("mkdir far; echo old > a; ln a b; ln a far/c");
+    let script = "if test -e a; then echo new >> a; rm a; sync; echo unsynced > b; touch unsynced; \
+                  else stat -c %h far/c; cmp b far/c; echo newer > far/c; cat b; fi";
+    assert_eq!(run_script(&workspace, script, &[fault(1, "crash")], "--disk"), "2\nnewer\n");
+    assert_eq!(workspace.read("a"), "old\n");
+}
+
+#[test]
 fn a_node_reaches_no_unix_socket_of_the_machine() {
     let Some(workspace) = workspace() else { return };
     let home = workspace.path("link").parent().unwrap().display().to_string();

@@ -14,6 +14,7 @@ use nix::libc::{self, mmsghdr};
 use super::super::calls::Syscall;
 use super::super::disks::{Errno, to_errno};
 use super::super::host::{FileId, UnixSocket};
+use super::super::memory::encode_words;
 use super::super::scheduler::{Action, ThreadId};
 use super::super::sockets::duplicate_file;
 use super::Ptracer;
@@ -178,32 +179,16 @@ impl Ptracer {
             return Ok(None);
         }
         let stack = self.scheduler.thread(id).tracee.scratch_address(replaced.len() * ADDRESS_BYTES);
-        let mut patches = Vec::new();
+        let (memory, mut borrowed) = (&self.environment(id).memory, Vec::new());
         for ((header, real), address) in replaced.into_iter().zip((stack..).step_by(ADDRESS_BYTES)) {
-            patches.push((header, [address, real.len() as u64].map(u64::to_le_bytes).concat()));
-            patches.push((address, real));
+            for (address, bytes) in [(header, encode_words(&[address, real.len() as u64])), (address, real)] {
+                borrowed.push(memory.borrow_bytes(address, &bytes).or(Err(libc::EFAULT))?);
+            }
         }
-        self.swap_memory(id, &mut patches)?;
-        let action = if call == original {
-            self.begin_call(id, call);
-            self.attempt_with_real_ids(id)
-        } else {
-            self.attempt_replacement(id, original, call)
-        };
-        if self.scheduler.threads.contains_key(&id) {
-            _ = self.swap_memory(id, &mut patches);
+        if call != original {
+            return Ok(Some(self.attempt_replacement(id, original, call)));
         }
-        Ok(Some(action))
-    }
-
-    /// Exchanges each of these byte strings with the program's memory at its address.
-    fn swap_memory(&mut self, id: ThreadId, patches: &mut [(u64, Vec<u8>)]) -> Result<(), Errno> {
-        let memory = &self.environment(id).memory;
-        let saved = patches.iter().map(|(address, bytes)| memory.read(*address, bytes.len()));
-        let saved = saved.collect::<io::Result<Vec<_>>>().or(Err(libc::EFAULT))?;
-        for ((address, bytes), saved) in patches.iter_mut().zip(saved) {
-            memory.write(*address, &std::mem::replace(bytes, saved)).or(Err(libc::EFAULT))?;
-        }
-        Ok(())
+        self.begin_call(id, call);
+        Ok(Some(self.attempt_with_real_ids(id)))
     }
 }

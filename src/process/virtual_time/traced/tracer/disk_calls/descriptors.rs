@@ -85,14 +85,12 @@ impl Ptracer {
         let Cursor { position, flags, .. } = Cursor::read(self.real_id(id), fd as u64);
         self.scheduler.thread(id).tracee.postpone_call(RESTART_ALWAYS);
         let open = Syscall::new(libc::SYS_open, &[0, flags as u64]);
-        let (open, address, saved) = self
-            .place_on_stack(id, open, &[(0, copy.as_os_str().as_bytes().to_vec())])
-            .ok_or(libc::EFAULT)?;
+        let (open, stack) = self.place_on_stack(id, open, &[(0, copy.as_os_str().as_bytes().to_vec())])?;
         let opened = with_rights(&copy, 0o444, || {
             let result = self.run_undisturbed(id, &open);
             u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
         });
-        _ = self.environment(id).memory.write(address, &saved);
+        drop(stack);
         let new_fd = opened.map_err(to_errno)?;
         self.run_undisturbed(id, &Syscall::new(libc::SYS_lseek, &[new_fd, position]));
         let arguments = [new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64];

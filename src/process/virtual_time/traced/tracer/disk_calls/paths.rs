@@ -15,6 +15,7 @@ use super::super::super::calls::{CallPath, HostCall, NewTime, PathUse, Syscall};
 use super::super::super::disks::{
     Errno, Found, Lookup, NameChange, Resolved, SizeChange, is_of_kernel, to_errno,
 };
+use super::super::super::memory::BorrowedBytes;
 use super::super::super::scheduler::{Action, ThreadId};
 use super::super::super::time::NANOS_PER_SECOND;
 use super::super::super::tracee::{RESTART_ALWAYS, Tracee};
@@ -254,27 +255,26 @@ impl Ptracer {
         geteuid().is_root() && file.ancestors().skip(1).any(is_closed) && is_other_user()
     }
 
-    /// Writes replacements to the thread's stack. Returns the call that points to them, and the address and former bytes of that memory.
+    /// Puts replacements on the thread's stack. Returns the call that points to them, and that memory.
     pub(super) fn place_on_stack(
         &mut self,
         id: ThreadId,
         mut call: Syscall,
         replacements: &[Replacement],
-    ) -> Option<(Syscall, u64, Vec<u8>)> {
-        let length = replacements.iter().map(|(_, text)| text.len() + 1).sum();
-        let (address, mut texts) = (self.scheduler.thread(id).tracee.scratch_address(length), Vec::new());
+    ) -> Result<(Syscall, BorrowedBytes), Errno> {
+        let texts: Vec<u8> =
+            replacements.iter().flat_map(|(_, text)| text.iter().copied().chain([0])).collect();
+        let tracee = self.scheduler.thread(id).tracee;
+        let stack = tracee.put_on_stack(&self.environment(id).memory, &texts).or(Err(libc::EFAULT))?;
+        let mut address = stack.address;
         for (index, text) in replacements {
-            call.arguments[*index] = address + texts.len() as u64;
-            texts.extend_from_slice(text);
-            texts.push(0);
+            call.arguments[*index] = address;
+            address += text.len() as u64 + 1;
         }
-        let memory = &self.environment(id).memory;
-        let saved = memory.read(address, length).ok()?;
-        memory.write(address, &texts).ok()?;
-        Some((call, address, saved))
+        Ok((call, stack))
     }
 
-    /// Like `execute`, with replaced arguments. The stack is restored afterwards, because those of Go are tiny and lie side by side.
+    /// Like `execute`, with replaced arguments.
     pub(in super::super) fn execute_with(
         &mut self,
         id: ThreadId,
@@ -285,12 +285,8 @@ impl Ptracer {
         if replacements.is_empty() {
             return self.execute(id, original, &call);
         }
-        let (call, address, saved) = self.place_on_stack(id, call, replacements).ok_or(fail(libc::EFAULT))?;
-        let result = self.execute(id, original, &call);
-        if self.scheduler.threads.contains_key(&id) {
-            _ = self.environment(id).memory.write(address, &saved);
-        }
-        result
+        let (call, _stack) = self.place_on_stack(id, call, replacements).map_err(fail)?;
+        self.execute(id, original, &call)
     }
 
     /// Like `execute_with`, for a call that may block.
@@ -301,14 +297,10 @@ impl Ptracer {
         call: Syscall,
         replacements: &[Replacement],
     ) -> Action {
-        let Some((call, address, saved)) = self.place_on_stack(id, call, replacements) else {
-            return fail(libc::EFAULT);
-        };
-        let action = self.attempt_replacement(id, original, call);
-        if self.scheduler.threads.contains_key(&id) {
-            _ = self.environment(id).memory.write(address, &saved);
+        match self.place_on_stack(id, call, replacements) {
+            Ok((call, _stack)) => self.attempt_replacement(id, original, call),
+            Err(errno) => fail(errno),
         }
-        action
     }
 
     /// Lets the kernel carry out a call that changes nothing on the disk.
@@ -332,7 +324,10 @@ impl Ptracer {
         }
         let (index, real) = (target.argument.index, target.real_text());
         let given = self.environment(id).memory.read_string(call.arguments[index])?;
-        let (call, ..) = self.place_on_stack(id, call, &[(index, real.clone())])?;
+        let Ok((call, stack)) = self.place_on_stack(id, call, &[(index, real.clone())]) else {
+            return Some(fail(libc::EFAULT));
+        };
+        stack.keep();
         self.mount().last_executed = Some(ExecutedPath { real, given });
         self.scheduler.thread(id).tracee.replace_call(&call);
         Some(Action::Continue)
