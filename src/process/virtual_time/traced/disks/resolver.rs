@@ -44,6 +44,16 @@ pub(in super::super) struct Lookup<'a> {
     pub(in super::super) text: &'a [u8],
     /// Whether a symbolic link at the end of the path is followed.
     pub(in super::super) follows_link: bool,
+    /// The same, if a slash comes after the link.
+    pub(in super::super) follows_link_before_slash: bool,
+}
+
+/// Where a name stands in a path, after links have been replaced by their targets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Position {
+    Inner,
+    Last,
+    BeforeLastSlash,
 }
 
 /// Where a path leads. All but its last name exist.
@@ -102,11 +112,11 @@ impl Disk {
         if !lookup.text.starts_with(b"/") {
             walk.jump(lookup.start.to_owned())?;
         }
-        walk.walk(lookup.text, lookup.follows_link)?;
+        walk.walk(lookup.text, Position::Last)?;
         let Resolved { real, is_on_disk, found, has_slash, .. } = &walk.place;
         if walk.is_private && !is_on_disk && *found == Found::Folder && !is_of_kernel(real) {
             let (folder, has_slash) = (real.clone(), *has_slash);
-            walk.walk_in_lower_layer(&folder, true)?;
+            walk.walk_in_lower_layer(&folder, Position::Last)?;
             walk.place.has_slash = has_slash;
         }
         Ok(walk.place)
@@ -128,7 +138,7 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    fn walk(&mut self, text: &[u8], follows_link: bool) -> Result<(), Errno> {
+    fn walk(&mut self, text: &[u8], position: Position) -> Result<(), Errno> {
         let mut rest = text;
         if text.starts_with(b"/") {
             // A program may have learnt a real path, for example from /proc/self/maps.
@@ -139,11 +149,22 @@ impl Walk<'_> {
             rest = on_disk.unwrap_or(text);
         }
         let mut names = rest.split(|byte| *byte == b'/').filter(|name| !name.is_empty()).peekable();
+        let has_last_slash = position == Position::Last && text.ends_with(b"/");
+        let last = if has_last_slash { Position::BeforeLastSlash } else { position };
         while let Some(name) = names.next() {
-            self.step(OsStr::from_bytes(name), follows_link || names.peek().is_some())?;
+            self.step(OsStr::from_bytes(name), if names.peek().is_some() { Position::Inner } else { last })?;
         }
         self.place.has_slash |= text.ends_with(b"/");
         Ok(())
+    }
+
+    /// Returns whether a symbolic link at this position is followed.
+    fn is_followed(&self, position: Position) -> bool {
+        match position {
+            Position::Inner => true,
+            Position::Last => self.lookup.follows_link,
+            Position::BeforeLastSlash => self.lookup.follows_link_before_slash,
+        }
     }
 
     fn move_to(&mut self, folder: PathBuf) {
@@ -157,7 +178,7 @@ impl Walk<'_> {
         self.place.is_redirected = true;
     }
 
-    fn step(&mut self, name: &OsStr, follows_link: bool) -> Result<(), Errno> {
+    fn step(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
         match self.place.found {
             Found::Folder => self.place.has_slash = false,
             Found::Nothing => return Err(ENOENT),
@@ -171,16 +192,16 @@ impl Walk<'_> {
             b".." if self.place.real == self.host => self.place.is_redirected = true,
             b".." if self.place.real == self.disk.root() => self.redirect(PathBuf::from("/")),
             b".." => _ = self.place.real.pop(),
-            _ if self.place.is_on_disk => return self.step_on_disk(name, follows_link),
-            _ => return self.step_on_machine(name, follows_link),
+            _ if self.place.is_on_disk => return self.step_on_disk(name, position),
+            _ => return self.step_on_machine(name, position),
         }
         Ok(())
     }
 
-    fn step_on_disk(&mut self, name: &OsStr, follows_link: bool) -> Result<(), Errno> {
+    fn step_on_disk(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
         if (name == "proc" || name == "sys" || name == &MOUNT_POINT[1..]) && self.place.real == self.host {
             self.redirect(PathBuf::from("/"));
-            return self.step_on_machine(name, follows_link);
+            return self.step_on_machine(name, position);
         }
         let path = self.place.real.join(name);
         let mut real = look_up(&path)?;
@@ -193,10 +214,10 @@ impl Walk<'_> {
             let inode = self.disk.inode(link.ino());
             if self.disk.original_of(inode).is_some() {
                 self.place.found = Found::Stub(inode);
-            } else if follows_link && self.disk.lower.is_made_by_node(inode) {
-                return self.follow(&path);
-            } else if follows_link {
-                return self.follow_and_claim(&path);
+            } else if self.is_followed(position) && self.disk.lower.is_made_by_node(inode) {
+                return self.follow(&path, position);
+            } else if self.is_followed(position) {
+                return self.follow_and_claim(&path, position);
             }
         }
         self.place.real = path;
@@ -205,8 +226,8 @@ impl Walk<'_> {
 
     /// Follows a link that the node has found on its disk, and makes the machine's path of its target private, too. Programs resolve
     /// links themselves, as realpath(3) does, and then use that path.
-    fn follow_and_claim(&mut self, link: &Path) -> Result<(), Errno> {
-        let result = self.follow(link);
+    fn follow_and_claim(&mut self, link: &Path, position: Position) -> Result<(), Errno> {
+        let result = self.follow(link, position);
         if matches!(result, Ok(()) | Err(ENOENT)) {
             match self.place.real.strip_prefix(&self.host) {
                 Ok(rest) if self.has_left_machine => self.disk.lower.claim(Path::new("/").join(rest)),
@@ -217,24 +238,24 @@ impl Walk<'_> {
         result
     }
 
-    fn follow(&mut self, link: &Path) -> Result<(), Errno> {
+    fn follow(&mut self, link: &Path, position: Position) -> Result<(), Errno> {
         self.link_count += 1;
         if self.link_count > MAX_LINKS {
             return Err(ELOOP);
         }
         let target = fs::read_link(link).map_err(to_errno)?;
         self.place.found = Found::Folder;
-        self.walk(target.as_os_str().as_bytes(), true)
+        self.walk(target.as_os_str().as_bytes(), position)
     }
 
-    fn step_on_machine(&mut self, name: &OsStr, follows_link: bool) -> Result<(), Errno> {
+    fn step_on_machine(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
         if self.place.real.starts_with("/proc") {
-            return self.step_in_proc(name, follows_link);
+            return self.step_in_proc(name, position);
         }
         let path = self.place.real.join(name);
         if let Some(folder) = self.find_folder_for_new_name(name) {
             self.redirect(folder);
-            return self.step_on_disk(name, follows_link);
+            return self.step_on_disk(name, position);
         }
         let is_private = self.is_private
             || path.as_os_str() == "/var"
@@ -245,11 +266,11 @@ impl Walk<'_> {
         } else if is_junction(&path) {
             self.place.real = path;
         } else if is_private && !is_of_kernel(&path) {
-            return self.walk_in_lower_layer(&path, follows_link);
+            return self.walk_in_lower_layer(&path, position);
         } else {
             self.place.found = Found::of(look_up(&path)?.as_ref());
-            if self.place.found == Found::Link && follows_link {
-                return self.follow(&path);
+            if self.place.found == Found::Link && self.is_followed(position) {
+                return self.follow(&path, position);
             }
             self.place.real = path;
         }
@@ -268,31 +289,33 @@ impl Walk<'_> {
     }
 
     /// Continues at the private form of an absolute path of the machine.
-    fn walk_in_lower_layer(&mut self, path: &Path, follows_link: bool) -> Result<(), Errno> {
+    fn walk_in_lower_layer(&mut self, path: &Path, position: Position) -> Result<(), Errno> {
         self.redirect(self.host.clone());
         self.has_left_machine = true;
-        self.walk(&path.as_os_str().as_bytes()[1..], follows_link)
+        self.walk(&path.as_os_str().as_bytes()[1..], position)
     }
 
-    fn step_in_proc(&mut self, name: &OsStr, follows_link: bool) -> Result<(), Errno> {
+    fn step_in_proc(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
         let (Lookup { thread, pid, ids, .. }, folder) = (self.lookup, &self.place.real);
         let is_top = folder.as_os_str() == "/proc";
         let real_name = match name.to_str() {
-            Some("self") if is_top && follows_link => Some(pid.to_string()),
-            Some("thread-self") if is_top && follows_link => Some(format!("{pid}/task/{thread}")),
+            Some("self") if is_top && self.is_followed(position) => Some(pid.to_string()),
+            Some("thread-self") if is_top && self.is_followed(position) => {
+                Some(format!("{pid}/task/{thread}"))
+            }
             name => name.and_then(|name| to_real_path(name, || folder.to_str().map(str::to_owned), ids)),
         };
         let path = folder.join(real_name.as_ref().map_or(name, OsStr::new));
         let is_of_process = folder.iter().nth(2).is_some_and(|id| id.as_bytes()[0].is_ascii_digit());
         self.place.found = Found::of(look_up(&path)?.as_ref());
-        if self.place.found != Found::Link || !follows_link {
+        if self.place.found != Found::Link || !self.is_followed(position) {
             self.place.real = path;
         } else if is_of_process {
             self.jump(path)?;
             // The program's path may have a virtual id.
             self.place.is_redirected |= self.place.is_on_disk;
         } else {
-            self.follow(&path)?;
+            self.follow(&path, position)?;
         }
         Ok(())
     }

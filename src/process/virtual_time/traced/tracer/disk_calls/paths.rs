@@ -80,9 +80,10 @@ impl Ptracer {
     ) -> Result<Target, Errno> {
         let (thread, pid) = (self.real_id(id), self.scheduler.threads[&id].pid);
         let start = &descriptor_link(thread, argument.folder);
-        let follows_link =
-            if text.ends_with(b"/") { argument.follows_link_before_slash } else { argument.follows_link };
-        let result = self.disk().resolve(Lookup { thread, pid, ids: &self.ids, start, text, follows_link });
+        let CallPath { follows_link, follows_link_before_slash, .. } = argument;
+        let lookup =
+            Lookup { thread, pid, ids: &self.ids, start, text, follows_link, follows_link_before_slash };
+        let result = self.disk().resolve(lookup);
         let place =
             result.map_err(|errno| match (!text.starts_with(b"/")).then(|| read_descriptor_link(start)) {
                 Some(Err(error)) => self.disk().break_down(error),
