@@ -21,11 +21,11 @@ fn two_hundred_storms_pass() {
 }
 
 #[test]
-fn a_send_before_the_sync_is_found_and_shrunk_to_one_crash() {
+fn a_send_before_the_sync_is_found_and_shrunk_to_one_failing_disk() {
     // The size after shrinking depends on the seed. Seed 21 fails, too, and keeps five faults.
-    let smallest = find_failure::<RaftNode>(&storm_with(Bug::SendBeforeSync), 33..100).unwrap();
+    let smallest = find_failure::<RaftNode>(&storm_with(Bug::SendBeforeSync), 22..100).unwrap();
     assert_eq!(smallest.faults.len(), 1);
-    assert!(matches!(smallest.faults[0].fault, FaultKind::Crash(_)));
+    assert!(matches!(smallest.faults[0].fault, FaultKind::Disk(_)));
 }
 
 #[test]
