@@ -110,7 +110,7 @@ fn a_truncated_file_is_written_when_its_last_descriptor_is_closed() {
 #[test]
 fn an_append_that_is_synced_at_once_leaves_no_zeros() {
     let Some(workspace) = workspace() else { return };
-    let options = "-w g-set --virtual --disk --node-count 1 --time-limit 2 --rate 100 --timeout 0.05 --nemesis crash-in-sync --nemesis-interval 0.05";
+    let options = "-w g-set --virtual --disk --node-count 1 --time-limit 2 --rate 100 --timeout 0.05 --nemesis crash-in-sync,kill-in-sync --nemesis-interval 0.05";
     let output = test(&workspace, &format!("{options} --bin python3 -- -S styles.py style=append"));
     assert_eq!(output.code, 0, "{output:?}");
 }

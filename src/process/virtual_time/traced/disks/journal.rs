@@ -150,9 +150,12 @@ impl Journal {
         }
     }
 
-    /// Removes the change of content with this step.
-    pub(super) fn withdraw(&mut self, step: u64) {
-        self.changes.retain(|change| change.step != step);
+    /// Removes the write of a sync, and the sizes of the appends to its file that it has gone before.
+    pub(super) fn withdraw(&mut self, file: Inode, step: u64) {
+        let Some(index) = self.changes.iter().position(|change| change.step == step) else { return };
+        self.changes
+            .extract_if(index.., |change| change.step <= step && change.concerns(file))
+            .for_each(drop);
     }
 }
 

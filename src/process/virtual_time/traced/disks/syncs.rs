@@ -126,7 +126,7 @@ impl Disk {
         let syncs = std::mem::take(&mut self.syncs);
         if loss == DataLoss::Nothing {
             for write in syncs.pending.iter().flat_map(|sync| &sync.writes) {
-                self.journal.withdraw(write.step);
+                self.journal.withdraw(write.file, write.step);
             }
         }
     }
