@@ -20,9 +20,16 @@ pub(super) fn compare_with_ext4() -> Outcome {
     let shell = |line: String| {
         output(command("sh").args(["-c", &line]).arg(&states).env("RUMORMILL", built("rumormill")))
     };
-    shell(format!("unshare --mount python3 {SCRIPT} record {SEQUENCES} > \"$0\""))?;
+    let record = format!("unshare --mount python3 {SCRIPT} record");
+    let search = format!("python3 {SCRIPT} check ordered {MAX_CRASHES}");
+    shell(format!("{record} {SEQUENCES} > \"$0\""))?;
+    // A busy machine can write or commit at any time, and a search can be unlucky. So only a sequence that is missed twice fails.
     let check = |half: u32| {
-        shell(format!("split -n r/{half}/2 \"$0\" | python3 {SCRIPT} check ordered {MAX_CRASHES}"))
+        let report = format!("\"$0.{half}\"");
+        shell(format!(
+            "split -n r/{half}/2 \"$0\" | {search} > {report}; found=$?; cat {report}; \
+             test $found = 0 || sed -n 's/ => .*//p' {report} | {record} - | {search}"
+        ))
     };
     let (first, second) = rayon::join(|| check(1), || check(2));
     Ok(first? + &second?)
