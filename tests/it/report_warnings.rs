@@ -362,3 +362,15 @@ fn a_partition_among_nodes_that_send_nothing_has_no_useless_advice() {
         assert!(warnings.contains(reason) && !warnings.contains("another seed"), "{output:?}");
     }
 }
+
+#[test]
+fn warnings_of_one_kind_are_counted_across_seeds_whatever_their_words() {
+    if crate::program::skip_without(&[crate::program::TRACING]) {
+        return;
+    }
+    // Each client answers one request, and exits during the next.
+    let client = r#"read -r line; case $line in *element*) echo '{"type": "error", "code": 11}';; *) echo '{"value": []}';; esac; read -r line"#;
+    let test = "test -w g-set --time-limit 2 --settle 0 --seeds 0..6 --client".split(' ');
+    let output = Workspace::new().run_verbose(test.chain([client]));
+    assert_eq!(output.in_one_line().matches("first: no `add` succeeded").count(), 1, "{output:?}");
+}

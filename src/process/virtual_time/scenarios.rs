@@ -361,6 +361,7 @@ impl ExternalProtocol {
         let newer_warnings = (caveats.len() + outside_disk.len() + client_warnings.len()) as u64;
         warnings.extend(outside_disk);
         warnings.extend(client_warnings);
+        summary.warning_kinds.extend(state.client_warning_kinds());
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         child_exits.explain(&mut summary, &mut warnings, &mut incidents);
         summary.set_programs(incidents);

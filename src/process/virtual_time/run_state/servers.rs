@@ -324,6 +324,13 @@ impl SharedRunState {
         self.lock().explain_clients(ended, &unanswered)
     }
 
+    /// Returns the kinds of the warnings about clients and servers, by their text.
+    pub(in crate::process::virtual_time) fn client_warning_kinds(
+        &self,
+    ) -> Vec<(String, rumormill_core::internal::WarningKind)> {
+        self.lock().servers.as_ref().map_or_else(Vec::new, |servers| servers.outcomes.warning_kinds.clone())
+    }
+
     /// Returns the problem that ends a test of servers early, because the rest of the run would show only its consequences.
     pub(in crate::process::virtual_time) fn find_reason_to_stop(&self, now: Time) -> Option<Problem> {
         let shared = &mut *self.lock();

@@ -1,5 +1,7 @@
 //! Why requests of client programs had no success. A client may fail while a fault lasts, so this is reported only if it explains a result.
 
+use rumormill_core::internal::WarningKind;
+
 use super::readiness::describe_listeners;
 use super::{ProgramRunState, Servers};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -27,6 +29,15 @@ pub(super) struct Setback {
     pub(super) log: Vec<String>,
 }
 
+/// What a warning about clients or servers is about.
+#[derive(Hash)]
+enum Concern {
+    UnreadyServer,
+    FailedFinalRequest,
+    NoSuccess { request_type: String },
+    ClientExits,
+}
+
 /// How the requests of a run have ended.
 #[derive(Default)]
 pub(super) struct Outcomes {
@@ -43,6 +54,8 @@ pub(super) struct Outcomes {
     exit_count: u64,
     first_exit: String,
     pub(super) warnings: Vec<String>,
+    /// The kinds of the warnings that `explain_clients` has returned, by their text.
+    pub(super) warning_kinds: Vec<(String, WarningKind)>,
     /// Logs with their headings, to be quoted if the run fails.
     pub(super) logs_of_failure: Vec<(String, Vec<String>)>,
 }
@@ -130,7 +143,8 @@ impl ProgramRunState {
         let log = std::mem::take(&mut servers.outcomes.logs_of_failure).into_iter().next();
         let Outcomes { successes, setbacks, last_setbacks, exit_count, first_exit, warnings, .. } =
             &servers.outcomes;
-        let mut warnings = warnings.clone();
+        let mut warnings: Vec<_> =
+            warnings.iter().map(|text| (text.clone(), Concern::UnreadyServer)).collect();
         if let Some((node, (at, text))) =
             unanswered.iter().find_map(|node| Some((node, last_setbacks.get(node)?)))
         {
@@ -138,26 +152,26 @@ impl ProgramRunState {
                 true => servers.advise_on_connecting(*node),
                 false => ". --settle gives servers more time to recover".to_owned(),
             };
-            warnings
-                .push(format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at)));
+            let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
+            warnings.push((text, Concern::FailedFinalRequest));
         }
         for (request_type, (count, Setback { client, at, words, .. })) in setbacks {
             if *count >= MIN_FAILURES_FOR_WARNING && !successes.contains(request_type) {
-                warnings.push(format!(
-                    "no `{request_type}` succeeded: at {}, {client} {words}",
-                    format_time(*at)
-                ));
+                let text =
+                    format!("no `{request_type}` succeeded: at {}, {client} {words}", format_time(*at));
+                warnings.push((text, Concern::NoSuccess { request_type: request_type.clone() }));
             }
         }
         if *exit_count > 0 {
-            warnings.push(format!(
-                "clients exited during {}, first {first_exit}",
-                format_count(*exit_count, "request")
-            ));
+            let text =
+                format!("clients exited during {}, first {first_exit}", format_count(*exit_count, "request"));
+            warnings.push((text, Concern::ClientExits));
         }
         if let Some((heading, lines)) = log {
             self.incidents.add_quote(heading, lines);
         }
-        warnings
+        let kinds = warnings.iter().map(|(text, concern)| (text.clone(), WarningKind::of(concern)));
+        self.servers().outcomes.warning_kinds.extend(kinds);
+        warnings.into_iter().map(|(text, _)| text).collect()
     }
 }
