@@ -1,6 +1,6 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
-use rumormill_core::internal::{FaultCoverage, FaultEffect, fault_coverage, fault_effects};
+use rumormill_core::internal::{FaultCoverage, FaultEffect, Remark, fault_coverage, fault_effects};
 
 use super::storm::count_names;
 use super::{Report, ReportSummary};
@@ -45,15 +45,23 @@ impl Report<'_> {
             return describe_recorded_run(self.summary.nodes.into(), &faults, Some(report));
         }
         let sentences = [
-            self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT)),
-            Some(self.describe_outcome()),
-            (!faults.is_empty()).then(|| format!("The run had {}", describe_faults(&faults))),
-            report.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}")),
+            self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT) + "."),
+            Some(self.describe_pass()),
+            (!faults.is_empty()).then(|| format!("The run had {}.", describe_faults(&faults))),
+            report.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
         ];
-        sentences.into_iter().flatten().map(|sentence| sentence + ".").collect::<Vec<_>>().join(" ")
+        sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
-    /// Says what a run that passes has shown, in a clause. Every report, page and drawing takes it from here.
+    /// Says what a run that passes has shown. Every report, page and drawing takes it from here.
+    pub(super) fn describe_pass(&self) -> String {
+        let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
+        let recovery =
+            if has_recovered && !self.has_only_idle_faults() { " The cluster recovered." } else { "" };
+        format!("{}.{recovery}", self.describe_outcome())
+    }
+
+    /// Says what the judge has found to be right, in a clause.
     pub(super) fn describe_outcome(&self) -> String {
         let count = |name| self.figure(name).map(|count| count as u64);
         if let Some(total) = self.figure("time_to_all_p50").and(count("acknowledged")) {

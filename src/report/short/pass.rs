@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::Remark;
-
 use super::{describe_cost, describe_subject};
 use crate::base::text::{format_count, truncate_chars};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
@@ -110,9 +108,7 @@ impl Report<'_> {
             0 => "",
             _ => " Everything in `expect` holds.",
         };
-        let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
-        let recovery = if has_recovered && caveat.is_empty() { " The cluster recovered." } else { "" };
-        let sentence = format!("{}.{recovery}{bounds}", self.describe_outcome());
+        let sentence = self.describe_pass() + bounds;
         let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
         let rows =
