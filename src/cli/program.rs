@@ -179,7 +179,6 @@ pub(super) fn replace_protocols(
     let disk = sockets.disk.to_options()?;
     options.disk = sockets.disk.to_saved();
     sockets.environment.install(&mut options)?;
-    let arguments = format!(" {}", format_options(&options));
     let launch = if sockets.are_simulated { Launch::WithSockets } else { Launch::Plain };
     let failure = |exit, reason| Failure { exit, text: format!("--virtual: {} {reason}", path.display()) };
     let choice = match sockets.start_date {
@@ -190,17 +189,27 @@ pub(super) fn replace_protocols(
     };
     let probe_date = choice.map_or(Date::DEFAULT, |(StartDate::Given(date) | StartDate::Default(date))| date);
     _ = START_DATE.set(choice);
-    let pool =
-        ProgramPool::start(program, arguments, launch, disk, probe_date).map_err(|error| match error {
-            StartError::NotStarted(error) => spawn_failure(&path, &error),
-            // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
-            StartError::Exited(reason) => {
-                let advice =
-                    advise_on_bin(&path).map(|advice| format!("\n  help: it ran as a shell script{advice}"));
-                failure(Exit::NodeFails, reason + &advice.unwrap_or_default())
+    let start_pool = |options: &SavedProgram| {
+        let arguments = format!(" {}", format_options(options));
+        ProgramPool::start(program.clone(), arguments, launch, disk.clone(), probe_date).map_err(|error| {
+            match error {
+                StartError::NotStarted(error) => spawn_failure(&path, &error),
+                // A program that exits at startup is a failing node, not a usage error. Runs in real time treat it in the same way.
+                StartError::Exited(reason) => {
+                    let advice = advise_on_bin(&path)
+                        .map(|advice| format!("\n  help: it ran as a shell script{advice}"));
+                    failure(Exit::NodeFails, reason + &advice.unwrap_or_default())
+                }
+                StartError::Unready(reason) => failure(Exit::Usage, reason),
             }
-            StartError::Unready(reason) => failure(Exit::Usage, reason),
-        })?;
+        })
+    };
+    let mut pool = start_pool(&options)?;
+    if pool.adopt_unbuffered_python(launch) {
+        super::print_note("this program does not flush stdout, so it runs with --env PYTHONUNBUFFERED=1");
+        options.env.push("PYTHONUNBUFFERED=1".to_owned());
+        pool = start_pool(&options)?;
+    }
     let pool = match commands {
         Some(commands) => pool.with_commands(commands),
         None => pool,

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
 ///
@@ -58,6 +59,24 @@ fn chosen() -> &'static ChosenVariables {
     CHOSEN.get_or_init(ChosenVariables::default)
 }
 
+const UNBUFFERED_PYTHON: &str = "PYTHONUNBUFFERED";
+
+static IS_PYTHON_UNBUFFERED: AtomicBool = AtomicBool::new(false);
+
+/// Returns whether the user has set PYTHONUNBUFFERED, and it is removed although no option asks for that.
+pub(super) fn has_unused_unbuffered_python() -> bool {
+    let is_named = chosen().inherited.contains(UNBUFFERED_PYTHON)
+        || chosen().assigned.iter().any(|(name, _)| name == UNBUFFERED_PYTHON);
+    !is_named
+        && !chosen().is_clean
+        && std::env::var_os(UNBUFFERED_PYTHON).is_some_and(|value| !value.is_empty())
+}
+
+/// Chooses whether the programs that start from now on get `PYTHONUNBUFFERED=1`.
+pub(super) fn set_unbuffered_python(is_unbuffered: bool) {
+    IS_PYTHON_UNBUFFERED.store(is_unbuffered, Ordering::Relaxed);
+}
+
 /// Returns whether programs inherit variables that the user has not named.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) fn inherits_unnamed() -> bool {
@@ -103,6 +122,9 @@ pub(super) fn environment(own: &[(&str, &str)]) -> BTreeMap<OsString, OsString> 
         variables.extend(padded_folders());
     }
     variables.extend(own.iter().map(to_owned));
+    if IS_PYTHON_UNBUFFERED.load(Ordering::Relaxed) {
+        variables.insert(UNBUFFERED_PYTHON.into(), "1".into());
+    }
     if chosen().has_shell {
         // A shell keeps any value that names its working folder.
         let folder = own.iter().find(|(name, _)| *name == "PWD").map(|(_, folder)| OsString::from(folder));

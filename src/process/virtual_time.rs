@@ -21,6 +21,7 @@ use std::sync::{Mutex, OnceLock};
 use super::erased_workload::ErasedWorkload;
 use super::guard::Launch;
 use super::open_file_limit;
+use super::process_tree::read_proc;
 use super::semaphore::Semaphore;
 use super::{Logs, Program, lock};
 use crate::base::hash::IndexSet;
@@ -30,6 +31,7 @@ use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
 use crate::scenario::Date;
 
+mod buffering;
 mod caveat;
 mod child_exit;
 mod client_templates;
@@ -173,6 +175,7 @@ pub struct ProgramPool {
     probe_date: Date,
     /// Whether the executable contains the instruction RDRAND or RDSEED.
     has_rdrand: bool,
+    runs_python: bool,
     name: String,
     arguments: String,
     /// Idle processes that speak the lockstep protocol and can serve as any node.
@@ -253,7 +256,7 @@ impl ProgramPool {
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise_to_hard_limit();
         let probe_process = match &disk {
-            Some(options) => Ok(start_probe_on_disk(&program, launch, options, probe_date)?),
+            Some(options) => Ok(start_probe_on_disk(&program, launch, &Disks::new(options), probe_date)?),
             None => start_probe(&program, launch, probe_date),
         };
         let probe_process = match probe_process {
@@ -275,6 +278,7 @@ impl ProgramPool {
             probe: Mutex::default(),
             probe_date,
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
+            runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
             name,
             arguments,
             idle_processes: Mutex::default(),
@@ -440,12 +444,12 @@ fn start_probe(program: &Program, launch: Launch, start_date: Date) -> Result<Tr
 fn start_probe_on_disk(
     program: &Program,
     launch: Launch,
-    options: &DiskOptions,
+    disks: &Disks,
     start_date: Date,
 ) -> Result<TracedProcess, StartError> {
     let _pinned = processor::PinnedCpu::pin();
     let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
-    let mut process = TracedProcess::spawn_on_disk(program, launch, incarnation, &Disks::new(options))?;
+    let mut process = TracedProcess::spawn_on_disk(program, launch, incarnation, disks)?;
     process.boot(node_clock::ClockReading::default()).map(|()| process)
 }
 

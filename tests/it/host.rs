@@ -110,6 +110,31 @@ fn neither_buffering_nor_the_locale_nor_colours_change_a_run() {
 }
 
 #[test]
+fn a_node_that_does_not_flush_keeps_the_variable_that_it_relies_on() {
+    let Some(workspace) = workspace() else { return };
+    workspace.write("lazy.py", workspace.read("node.py").replace("flush=True", "flush=False"));
+    for options in ["", "--disk", "--sockets"] {
+        let test = |shell: &str, node: &str| {
+            workspace.shell(&format!(
+                "{shell} {TEST} --start-date {PAST} --virtual {options} --bin python3 -- {node} printing"
+            ))
+        };
+        assert!(test("", "lazy.py").contains("flush stdout"), "{options}");
+        for (node, is_kept) in [("node.py", false), ("lazy.py", true)] {
+            // At this date the answers are wrong.
+            let failure = test("PYTHONUNBUFFERED=1", node);
+            let texts =
+                [failure.stderr.as_str(), failure.row("rerun"), &workspace.read(failure.row("saved"))];
+            assert!(texts.iter().all(|text| text.contains("PYTHONUNBUFFERED=1") == is_kept), "{failure:?}");
+            assert!(
+                failure.contains("wrong") && workspace.shell(failure.row("rerun")).contains("wrong"),
+                "{failure:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
     let node = "import json, os, sys\nfor line in sys.stdin:\n    m = json.loads(line)\n    \
         body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id']}\n    \
