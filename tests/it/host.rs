@@ -124,12 +124,9 @@ fn a_node_that_does_not_flush_keeps_the_variable_that_it_relies_on() {
             // At this date the answers are wrong.
             let failure = test("PYTHONUNBUFFERED=1", node);
             let texts =
-                [failure.stderr.as_str(), failure.row("rerun"), &workspace.read(failure.row("saved"))];
+                [failure.stderr.as_str(), failure.row("in CI"), &workspace.read(failure.row("saved"))];
             assert!(texts.iter().all(|text| text.contains("PYTHONUNBUFFERED=1") == is_kept), "{failure:?}");
-            assert!(
-                failure.contains("wrong") && workspace.shell(failure.row("rerun")).contains("wrong"),
-                "{failure:?}"
-            );
+            assert!(failure.contains("wrong echo"), "{failure:?}");
         }
     }
 }

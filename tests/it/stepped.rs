@@ -357,7 +357,7 @@ fn a_failed_fork_is_no_failure_of_the_node() {
     let test = "test -w broadcast --node-count 5 --time-limit 1 --settle 0 --virtual --bin sh node.sh";
     for seeds in ["", "--seeds 0..2"] {
         let output = workspace.shell(&format!("rm -f begun.*; $RUMORMILL {test} {seeds}"));
-        assert!(output.code == 74 && output.stdout.starts_with("UNKNOWN"), "{output:?}");
+        assert!(output.code == 74 && output.stdout.is_empty(), "{output:?}");
         assert!(output.stderr.contains("the system has no more processes"), "{output:?}");
     }
 }
