@@ -16,7 +16,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ),
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
     ("names that Linux gives to open files", &["socket:"]),
-    ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby"]),
+    ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby", "python"]),
     ("grammar and layout of a text that is only shown", &["links", "messages", " under ", "large"]),
 ];
 
