@@ -79,6 +79,23 @@ fn a_kill_hits_a_thread_that_is_about_to_write() {
 }
 
 #[test]
+fn a_process_waits_in_virtual_time_for_a_lock_whose_holder_stalls() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let client = root().join("tests/fixtures/regress/file_set.py");
+    let stall = r#"{"at":"0s","for":"1s","fault":{"stall":{"nodes":["n0"],"one_in":2,"longest":"20ms"}}}"#;
+    let command = format!(
+        "\"$RUMORMILL\" test -w g-set --concurrency 2 --rate 20 --time-limit 1 --settle 0 --set 'faults=[{stall}]' \
+         --client 'python3 -S -B \"{}\"' --json",
+        client.display()
+    );
+    let [first, second] = [(); 2].map(|()| Workspace::new().shell(&command));
+    assert_eq!(first.code, 0, "{first:?}");
+    assert_eq!(first.json()["digest"], second.json()["digest"]);
+}
+
+#[test]
 fn nodes_that_are_not_traced_cannot_stall() {
     for (options, advice) in [("", "use --bin PROGRAM --virtual"), ("--bin /bin/cat", "add --virtual")] {
         let output =

@@ -11,7 +11,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::tracee::{TraceStop, Tracee};
+use super::tracee::{TraceStop, Tracee, would_block};
 use crate::process::child::spawn_io_thread;
 use crate::process::lock;
 use crate::process::process_tree::{list_threads, read_thread_state};
@@ -73,6 +73,13 @@ impl Watchdog {
         self.shared.current.store(self.wait_count << 32 | tracee.0 as u64, Ordering::SeqCst);
         let stop = tracee.wait();
         self.shared.current.store(0, Ordering::SeqCst);
+        // A thread that stops at every call reports the exit of the interrupted one first, and the signal only in the next wait.
+        if stop == TraceStop::Syscall
+            && self.found_asleep()
+            && tracee.registers().as_ref().is_some_and(would_block)
+        {
+            self.shared.last_asleep.store((self.wait_count + 1) << 32, Ordering::SeqCst);
+        }
         if self.shared.patience.swap(0, Ordering::Relaxed) == 0 {
             self.restart_count = 0;
         }
