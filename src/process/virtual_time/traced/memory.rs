@@ -1,10 +1,12 @@
 //! Access to the memory of another process.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, IoSlice};
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
+use nix::errno::Errno;
+use nix::sys::uio::{RemoteIoVec, process_vm_writev};
 use nix::unistd::Pid;
 
 use super::time::NANOS_PER_SECOND;
@@ -113,9 +115,21 @@ impl Memory {
         Some(u32::from_le_bytes(bytes))
     }
 
-    /// Writes the result of a call.
+    /// Writes the result of a call. As in the kernel, this fails at a page that the program may not write.
     pub(super) fn write(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
-        self.patch(address, bytes)
+        let target = [RemoteIoVec { base: address as usize, len: bytes.len() }];
+        let attempt = || process_vm_writev(self.pid, &[IoSlice::new(bytes)], &target);
+        let result = attempt().or_else(|_| {
+            // Only an access through the file makes the stack grow.
+            _ = self.read_u32(address);
+            attempt()
+        });
+        match result {
+            Ok(count) if count == bytes.len() => Ok(()),
+            Ok(_) | Err(Errno::EFAULT) => Err(Errno::EFAULT.into()),
+            // Some sandboxes forbid the call.
+            Err(_) => self.patch(address, bytes),
+        }
     }
 
     /// Writes even to code and constants.
