@@ -55,6 +55,9 @@ pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {
         NoOrder, NonmonotonicPoll, PollSkip, RejectedButAdded, ShownTwice, Silent, Unacceptable, Vanished,
         WrongAnswer,
     };
+    if summary.rows.iter().any(|(label, _)| *label == Remark::FoundAfterRun.id()) {
+        return "it does not read and write once more after the run";
+    }
     let Some(problem) = summary.problems.first() else {
         return "it also passes a run in which nothing was acknowledged";
     };

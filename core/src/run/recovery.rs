@@ -135,7 +135,7 @@ impl Recovery {
         }
     }
 
-    /// Fails the run if the check has failed, and adds a row if it has succeeded.
+    /// Fails the run if the check has failed. Adds a row if it has failed or succeeded.
     pub fn judge(&self, summary: &mut Summary) {
         if !self.has_failed() {
             let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
@@ -143,6 +143,7 @@ impl Recovery {
             return;
         }
         summary.verdict = Verdict::Fail;
+        summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
         summary.problems.splice(..0, self.problems.iter().map(|(problem, _)| problem.clone()));
         for (problem, evidence) in &self.problems {
             if let Some(evidence) = evidence {

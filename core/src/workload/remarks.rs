@@ -12,6 +12,8 @@ crate::identifiers! {
         MaelstromReason = "Maelstrom",
         /// The row says that the check of recovery has succeeded. The full report prints it with this label.
         Recovered = "recovery",
+        /// The row says that only the check of recovery has failed the run. The full report prints it with this label.
+        FoundAfterRun = "found by",
     }
 }
 
