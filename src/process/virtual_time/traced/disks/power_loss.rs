@@ -85,8 +85,13 @@ impl Disk {
         self.commit(&mut |change| change.step < committed_step);
         // ext4 also commits by a timer, which may have fired after any change.
         let length = self.journal.change_count() as u64;
-        let counts = [0, length, stream.below(length + 1)];
-        self.commit_first(counts[stream.below(3) as usize]);
+        // A commit between two changes is what programs forget most, so it gets half of the draws.
+        let count = if length >= 2 && stream.below(2) == 0 {
+            1 + stream.below(length - 1)
+        } else {
+            length * stream.below(2)
+        };
+        self.commit_first(count);
         DiskModel::Ordered
     }
 
