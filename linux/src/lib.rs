@@ -1,1 +1,47 @@
-//! A Linux machine in virtual time.
+//! A Linux machine in virtual time, on which unchanged programs run. It knows no workload and no scenario.
+//!
+//! A node is a process with all its threads and child processes. Only one thread runs at a time, until it would block, and the order of
+//! the threads is fixed. Clocks, random numbers, ids, sockets and disks come from the simulator. `table` says what happens to each call.
+//!
+//! Tracing needs Linux on x86-64. Elsewhere the package has only `interface` and `system`.
+#![cfg(unix)]
+#![allow(
+    missing_docs,
+    reason = "only rumormill uses this package, and its items are documented like private ones"
+)]
+
+mod interface;
+pub mod system;
+
+pub use interface::*;
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod calls;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod files;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod filter;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod machine;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod network;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod ptrace;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod scheduler;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod template;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod tracer;
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub use self::{
+    calls::ATOMIC_WRITE_BYTES,
+    files::disks::{Disks, KeptDisks},
+    files::host::SharedHost,
+    filter::{trap_environment_calls, trap_file_calls, trap_socket_calls},
+    network::OrphanedSockets,
+    ptrace::memory::{Mapping, read_mappings},
+    template::{Fork, ForkPoint, Template},
+    tracer::{Mount, Progress, Ptracer as Tracer, StepEvents},
+};

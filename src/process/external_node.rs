@@ -4,6 +4,7 @@
 //! response are the node's effects. In real time, the runner manages the processes and uses only the types of this module.
 
 use rumormill_core::internal::{ClientHosts, Kernel, ProgramDisks};
+pub(super) use rumormill_linux::PACKET_SENDER;
 
 use super::startup::StartupStage;
 use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
@@ -142,9 +143,6 @@ impl Node for ExternalNode {
 
 /// Latency of a message from a node to itself.
 pub(super) const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
-
-/// The sender name of messages that are packets of simulated sockets. Programs cannot forge it, because it is not a valid `src`.
-pub(super) const PACKET_SENDER: &str = "socket";
 
 /// The sender name of messages that are scripts for the shell of a server's node.
 pub(super) const SCRIPT_SENDER: &str = "script";

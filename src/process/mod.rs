@@ -44,7 +44,6 @@ mod erased_workload;
 mod external_node;
 mod failures;
 mod faults;
-mod free_space;
 mod guard;
 mod host;
 mod java;
@@ -60,7 +59,6 @@ mod routing;
 pub(crate) mod scripts;
 mod semaphore;
 mod services;
-mod shortage;
 pub(crate) mod sized_values;
 mod startup;
 mod stderr;
@@ -76,14 +74,14 @@ pub(crate) use guard::Launch;
 #[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
+pub(crate) use rumormill_linux::{DiskOptions, STOP_COUNTS};
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub(crate) use rumormill_linux::{trap_file_calls, trap_socket_calls};
 pub(crate) use variables::{ChosenVariables, inherited_variable_names};
 pub(crate) use violations::{is_caused_by_slowness, is_start_failure};
-pub(crate) use virtual_time::DiskOptions;
+pub(crate) use virtual_time::StartError;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
 pub(crate) use virtual_time::{SHELL, ServerCommands};
-pub(crate) use virtual_time::{STOP_COUNTS, StartError};
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(crate) use virtual_time::{trap_file_calls, trap_socket_calls};
 
 use child::{NodeOutput, RealTimeProcess};
 use erased_workload::EngineEvidence;

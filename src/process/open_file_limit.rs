@@ -8,9 +8,6 @@ use std::sync::OnceLock;
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Number of open files that are set aside for everything but nodes.
-const RESERVED_FILES: u64 = 64;
-
 /// Number of open files that the runner needs for each node: the pipes for stdin, stdout and stderr.
 pub(super) const FILES_PER_NODE: u64 = 3;
 
@@ -27,12 +24,7 @@ pub(super) fn raise_to_hard_limit() -> u64 {
         setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).ok()?;
         limit.current
     });
-    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).saturating_sub(RESERVED_FILES)
-}
-
-/// Returns the share of the descriptors for nodes that is set aside for files which only make traced programs faster.
-pub(super) fn spare_files() -> u64 {
-    raise_to_hard_limit() / 16
+    rumormill_linux::system::count_files_for_nodes()
 }
 
 /// Returns the soft limit from before [`raise_to_hard_limit`]. Nodes run with this limit. `None` if it was not raised.

@@ -5,10 +5,10 @@ use std::ffi::OsString;
 use std::io;
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 
+use rumormill_linux::system::proc::read_proc;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
 use super::child::{Guard, Program};
-use super::process_tree::read_proc;
 use super::{guard, java};
 use crate::base::text::file_names::to_os;
 

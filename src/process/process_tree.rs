@@ -1,25 +1,11 @@
-//! Reads /proc: its files, fields and numbered folders, process trees, and their CPU use. Systems other than Linux yield no data.
+//! The CPU use of a process with its descendants, and time limits that do not count waits for a CPU. Systems other than Linux yield no data.
 
-use std::io;
 use std::time::{Duration, Instant};
+
+use rumormill_linux::system::proc::{list_threads, read_cpu_time_and_wait, read_proc, read_thread_state};
 
 use super::process_handle::ProcessHandle;
 use super::read_clock;
-
-/// Returns the text of a file below /proc, or an empty text if the file cannot be read.
-pub(super) fn read_proc(path: &str) -> String {
-    std::fs::read_to_string(format!("/proc/{path}")).unwrap_or_default()
-}
-
-/// Returns the rest of the first line that begins with `key`, such as "1024 kB" for "VmRSS:" in /proc/PID/status.
-pub(super) fn find_field<'a>(text: &'a str, key: &str) -> Option<&'a str> {
-    text.lines().find_map(|line| line.strip_prefix(key)).map(str::trim)
-}
-
-/// Returns the numbers that are file names in a folder of /proc: process ids, thread ids or file descriptors.
-pub(super) fn list_ids(folder: &str) -> io::Result<Vec<i32>> {
-    Ok(std::fs::read_dir(folder)?.filter_map(|file| file.ok()?.file_name().to_str()?.parse().ok()).collect())
-}
 
 /// Returns the ids of a process and of all its descendants.
 fn list_process_tree(pid: i32) -> Vec<i32> {
@@ -32,11 +18,6 @@ fn list_process_tree(pid: i32) -> Vec<i32> {
         }
     }
     tree
-}
-
-/// Returns the thread ids of a process.
-pub(super) fn list_threads(pid: i32) -> Vec<i32> {
-    list_ids(&format!("/proc/{pid}/task")).unwrap_or_default()
 }
 
 /// CPU use of a node: the total of all its threads since each of them started.
@@ -83,21 +64,6 @@ impl CpuUsage {
             is_busy: self.is_busy,
         }
     }
-}
-
-/// Returns how long a thread has run, and how long it has waited for a CPU. `thread_folder` is a path below /proc.
-pub(super) fn read_cpu_time_and_wait(thread_folder: &str) -> (Duration, Duration) {
-    let schedstat = read_proc(&format!("{thread_folder}/schedstat"));
-    let mut durations =
-        schedstat.split_whitespace().map(|nanos| Duration::from_nanos(nanos.parse().unwrap_or(0)));
-    (durations.next().unwrap_or_default(), durations.next().unwrap_or_default())
-}
-
-/// Returns a thread's state from /proc: `R` (running), `D` (disk wait), `T` (stopped), `Z` (zombie) and so on, or a space on failure.
-pub(super) fn read_thread_state(thread: i32) -> char {
-    let stat = read_proc(&format!("{thread}/task/{thread}/stat"));
-    // The state follows the thread's name, which may contain any character and ends at the last parenthesis.
-    stat.rsplit(')').next().and_then(|fields| fields.trim_start().chars().next()).unwrap_or(' ')
 }
 
 /// A time limit for a process, in real time. Time spent waiting for a CPU does not count, so that a busy machine causes no false reports.

@@ -18,26 +18,24 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 
+use rumormill_linux::system::proc::read_proc;
+use rumormill_linux::{DiskOptions, FIRST_CLIENT_HOST, Incarnation};
+
 use super::erased_workload::ErasedWorkload;
 use super::guard::Launch;
 use super::open_file_limit;
-use super::process_tree::read_proc;
 use super::semaphore::Semaphore;
 use super::{Logs, Program, lock};
 use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
-use crate::base::rng::Key;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
 use crate::scenario::Date;
 
 mod buffering;
-mod caveat;
 mod child_exit;
 mod client_templates;
 mod commands;
-mod disk_options;
-mod gap;
 mod lockstep;
 mod node_clock;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -45,7 +43,6 @@ mod probe;
 mod run_state;
 mod stalls;
 mod stepped_process;
-mod stop_counts;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod traced;
@@ -80,17 +77,8 @@ use traced::{Disks, ForkServer, KeptDisks, TracedProcess};
 use worker::Worker;
 
 pub(crate) use commands::{SHELL, ServerCommands};
-pub(crate) use disk_options::DiskOptions;
 pub(super) use run_state::{SharedRunState, TIMER_SENDER};
 pub(super) use stepped_process::SteppedProcess;
-pub(crate) use stop_counts::STOP_COUNTS;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) use traced::trap_environment_calls;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(crate) use traced::{trap_file_calls, trap_socket_calls};
-
-/// The id of the host of the first client program. It gives the address 10.128.0.1, and exceeds the id of every traced node.
-const FIRST_CLIENT_HOST: u32 = 1 << 15;
 
 /// Reason why a program cannot run in virtual time.
 #[derive(Debug)]
@@ -134,32 +122,6 @@ impl fmt::Display for UnsupportedProgram {
     }
 }
 
-/// A node's process from its start to its next crash. These fields determine the random numbers and the clocks that the process sees.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Incarnation {
-    seed: u64,
-    node: NodeId,
-    /// Number of earlier starts of this node.
-    restart_count: u32,
-    /// The date at which the run begins.
-    start_date: Date,
-}
-
-impl Incarnation {
-    /// Returns the first start of a node with seed 0.
-    fn first(node: NodeId) -> Incarnation {
-        Incarnation { seed: 0, node, restart_count: 0, start_date: Date::DEFAULT }
-    }
-
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only traced programs need random numbers from this key")
-    )]
-    fn key(self) -> Key {
-        Key::new(self.seed, "program").with(u64::from(self.node.0)).with(u64::from(self.restart_count))
-    }
-}
-
 /// An external program that runs in virtual time in place of a built-in protocol, with its idle processes.
 #[derive(Debug)]
 pub struct ProgramPool {
@@ -187,7 +149,7 @@ pub struct ProgramPool {
     file_semaphore: Semaphore,
     /// The resource exhaustion error (processes, files or memory) that made a run fail.
     shortage: OnceLock<io::Error>,
-    /// Whether a run has met a [restriction of the system](caveat::Caveat::is_system_restriction).
+    /// Whether a run has met a [restriction of the system](rumormill_linux::Caveat::is_system_restriction).
     is_restricted: AtomicBool,
     /// What a lockstep program writes to stderr before its first input. A reused process repeats it, so that it logs like a new one.
     startup_stderr: OnceLock<Vec<u8>>,
@@ -346,7 +308,7 @@ impl ProgramPool {
     }
 
     /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
-    fn choose_traced_mode(&self, mut probe_process: TracedProcess) -> StepMode {
+    fn choose_traced_mode(&self, probe_process: TracedProcess) -> StepMode {
         // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
         // real program. Later processes then copy the command line of that process, and skip the wrapper.
         let can_start_like = |pid| start_probe(&self.program, Launch::SameAs(pid), self.probe_date).is_ok();

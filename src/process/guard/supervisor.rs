@@ -14,13 +14,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use rumormill_linux::system::proc::list_ids;
 use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, kill_process, kill_process_group, wait};
 use rustix::{process, stdio};
 use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
 use signal_hook::{flag, low_level};
 
 use super::SPAWN_ERROR_PREFIX;
-use crate::process::process_tree::list_ids;
 use crate::process::read_clock;
 
 /// Time within which a killed process usually exits.
@@ -97,7 +97,7 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     }
     // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be reproducible.
     #[cfg(target_arch = "x86_64")]
-    let _ = crate::process::virtual_time::trap_environment_calls();
+    let _ = rumormill_linux::trap_environment_calls();
     crate::process::variables::pad_stack(&mut node);
     let error = node.exec();
     _ = report_spawn_error(&error, out);

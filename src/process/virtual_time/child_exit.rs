@@ -3,9 +3,9 @@
 //! Programs also start helpers that may fail, so an end never changes a verdict. It explains a run that does not pass.
 
 use std::os::unix::process::ExitStatusExt as _;
-use std::process::ExitStatus;
 
 use rumormill_core::internal::{ProgramError, ProgramIncidents};
+use rumormill_linux::ChildExit;
 
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
@@ -13,28 +13,8 @@ use crate::process::violations::ViolationKind;
 use crate::run::Summary;
 use crate::workload::{Problem, Verdict};
 
-/// Maximum number of different ends that are kept for a step or a run.
-const MAX_CHILD_EXITS: usize = 16;
-
 /// Number of ends that a report names.
 const MAX_NAMED_EXITS: usize = 3;
-
-/// How a child process has ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ChildExit {
-    /// The name of its program.
-    pub(super) name: String,
-    pub(super) status: ExitStatus,
-}
-
-impl ChildExit {
-    /// Returns whether this end is to be added to a list, and makes room for it. A list has different failures, and the last success: of
-    /// the children that succeed, the last is the likeliest to be a server.
-    pub(super) fn make_room_in<T>(&self, list: &mut Vec<T>, exit_of: impl Fn(&T) -> &ChildExit) -> bool {
-        list.retain(|entry| !(self.status.success() && exit_of(entry).status.success()));
-        list.len() < MAX_CHILD_EXITS && list.iter().all(|entry| exit_of(entry) != self)
-    }
-}
 
 /// The ends of children in a run. Each has the node and the time of its first occurrence, and the end of stderr then.
 #[derive(Debug, Default)]

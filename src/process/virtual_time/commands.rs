@@ -5,6 +5,8 @@
 
 use std::path::Path;
 
+use rumormill_linux::node_address;
+
 use crate::base::id::{Members, NodeId};
 use crate::base::text::shell_word;
 use crate::process::scripts::advise_on_script;
@@ -118,12 +120,6 @@ impl ServerCommands {
         };
         format!("{} RUMORMILL_CLIENT=c{number}; {start}", export_variables(node, members))
     }
-}
-
-/// Returns the address of a node or of a client's host: n3 is 10.0.3.1, and n256 is 10.1.0.1.
-pub(super) fn node_address(node: NodeId) -> std::net::Ipv4Addr {
-    let [.., high, low] = node.0.to_be_bytes();
-    std::net::Ipv4Addr::new(10, high, low, 1)
 }
 
 fn export_variables(node: NodeId, members: &Members) -> String {

@@ -8,8 +8,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 
 use memchr::memmem;
-
-use super::traced::{Mapping, read_mappings};
+use rumormill_linux::{Mapping, read_mappings};
 
 const LOCKSTEP_WORD: &[u8; 8] = b"lockstep";
 

@@ -6,12 +6,11 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use rumormill_core::internal::{LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, Recovery, log_queue};
+use rumormill_linux::{Caveat, Gap, describe_gaps};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 
-use super::caveat::Caveat;
 use super::child_exit::ChildExits;
-use super::gap::{Gap, describe_gaps};
 use super::node_clock::{ClockReading, NodeClock};
 use super::processor::PinnedCpu;
 use super::stalls::NodeStalls;

@@ -9,6 +9,7 @@ use rumormill_core::internal::{
     HeldEvents, LogSink, Ordeal, Recovery, WithoutLogs, check_simulation, excuse_refusals, run_with_guard,
     set_disk_counters, stop_evidence, with_next_observer,
 };
+use rumormill_linux::system::shortage;
 
 use super::commands::ClientKind;
 use super::run_state::{ProgramDiagnostics, SharedRunState};
@@ -21,7 +22,7 @@ use crate::base::value::Value;
 use crate::cancellation::{self, Cancellation};
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, Grace, add_violations, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
-use crate::process::{ExternalNode, Observed, lock, open_file_limit, shortage};
+use crate::process::{ExternalNode, Observed, lock, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
@@ -220,7 +221,7 @@ impl ExternalProtocol {
         let client_count = if pool.commands.is_some() { scenario.client_count() } else { 0 };
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;
-        let limit = open_file_limit::raise_to_hard_limit() - open_file_limit::spare_files();
+        let limit = open_file_limit::raise_to_hard_limit() - rumormill_linux::system::count_spare_files();
         // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup of their template is not
         // deterministic, so the second run starts its processes anew.
         let is_compared = observer.is_some() && !lock(&pool.observed_scenarios).insert(stable_hash(scenario));

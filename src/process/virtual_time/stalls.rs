@@ -5,13 +5,12 @@
 
 use std::ops::Range;
 
+use rumormill_linux::StallPace;
+
 use crate::base::id::NodeId;
-use crate::base::rng::{Key, Stream};
+use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind};
-
-/// The shortest stall is the longest one after this many halvings.
-const HALVINGS: u64 = 10;
 
 /// The stalls of one node during a whole run.
 #[derive(Clone, Debug)]
@@ -28,14 +27,6 @@ pub(super) struct NodeStalls {
 #[derive(Clone, Debug)]
 struct Period {
     time: Range<Time>,
-    one_in: u32,
-    longest: Span,
-}
-
-/// How the threads of a node stall in one millisecond.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct StallPace {
-    key: Key,
     one_in: u32,
     longest: Span,
 }
@@ -66,25 +57,5 @@ impl NodeStalls {
         self.active.retain(|period| period.time.contains(&now));
         let Period { one_in, longest, .. } = *self.active.last()?;
         Some(StallPace { key: self.key.with(now.since(Time::ZERO).as_millis()), one_in, longest })
-    }
-}
-
-#[cfg_attr(
-    not(all(target_os = "linux", target_arch = "x86_64")),
-    expect(dead_code, reason = "only traced programs stall")
-)]
-impl StallPace {
-    /// Returns the random numbers for the calls of this millisecond.
-    pub(super) fn stream(self) -> Stream {
-        self.key.stream()
-    }
-
-    /// Draws for how long the next call stalls, if at all.
-    pub(super) fn draw(self, stream: &mut Stream) -> Option<Span> {
-        if stream.below(self.one_in.into()) != 0 {
-            return None;
-        }
-        let least = self.longest.as_nanos() >> (1 + stream.below(HALVINGS));
-        Some(Span::from_nanos(least + stream.below(least)))
     }
 }

@@ -7,14 +7,13 @@ use std::time::Duration;
 use rumormill_core::internal::ThreadStall;
 use rustix::io::ioctl_fionbio;
 
-use super::caveat::Caveat;
-use super::child_exit::ChildExit;
-use super::gap::Gap;
+use rumormill_linux::system::proc::{find_field, read_proc};
+use rumormill_linux::system::shortage;
+use rumormill_linux::{Caveat, ChildExit, Gap, MAX_BYTES_IN_FLIGHT, StallPace};
+
 use super::lockstep::Lockstep;
 use super::node_clock::ClockReading;
 use super::processor::pin_thread;
-use super::stalls::StallPace;
-use super::storm::MAX_BYTES_IN_FLIGHT;
 use super::traced::TracedProcess;
 use crate::base::id::NodeId;
 use crate::node::wire::LONGEST_LINE;
@@ -23,10 +22,9 @@ use crate::process::external_node::Body;
 use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{Pipes, ProcessHandle};
-use crate::process::process_tree::{find_field, read_proc};
 use crate::process::stderr::{StderrLog, exit_cause};
 use crate::process::variables::environment;
-use crate::process::{Program, guard, read_clock, shortage};
+use crate::process::{Program, guard, read_clock};
 
 /// Maximum real time that a program may take to handle one input.
 pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(5);

@@ -2,12 +2,13 @@
 //! or exhaust the memory.
 
 use rumormill_core::internal::{count_in_flight, for_each_undelivered};
+use rumormill_linux::{MAX_BYTES_IN_FLIGHT, message_bytes};
 
 use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
 use crate::node::ClusterState as _;
-use crate::process::external_node::{Body, ExternalNode};
+use crate::process::external_node::ExternalNode;
 use crate::process::violations::ViolationKind;
 use crate::sim::{Counters, Sim};
 use crate::workload::Problem;
@@ -20,17 +21,8 @@ const EXTRA_IN_FLIGHT: u64 = 10_000;
 /// Number of deliveries that are allowed per node and virtual second, in addition to the limit on messages in flight.
 const DELIVERIES_PER_NODE: u64 = 10_000;
 
-/// Maximum number of bytes in messages that have not reached their receivers, including those that wait for a paused node.
-pub(super) const MAX_BYTES_IN_FLIGHT: usize = 256 << 20;
-/// Number of bytes that each message counts in addition to its length, for the memory that holds it.
-pub(super) const MESSAGE_OVERHEAD_BYTES: usize = 128;
 /// Number of bytes that programs may send between two measurements of the bytes in flight. A measurement visits every message.
 const BYTES_PER_MEASUREMENT: usize = MAX_BYTES_IN_FLIGHT / 32;
-
-/// Returns the number of bytes that a message counts towards [`MAX_BYTES_IN_FLIGHT`].
-pub(super) fn message_bytes(message: &Body) -> usize {
-    message.line_length.map_or(message.text.len(), |length| length as usize) + MESSAGE_OVERHEAD_BYTES
-}
 
 /// The limits on the messages of one run.
 pub(super) struct MessageStormLimit {

@@ -1,64 +1,29 @@
-//! Runs an unmodified program in virtual time by tracing it with ptrace. Linux on x86-64 only.
+//! A node whose unchanged program runs under a [`Tracer`]. This file passes lines in and out, and enforces the limits.
 //!
-//! A node is a process with all its threads and child processes. Only one thread runs at a time, until it would block (`tracer`), and the
-//! order of the threads is fixed (`scheduler`). The node has handled an input when no thread can continue. The nearest timeout of a thread
-//! then becomes a timer in the simulator. Clocks and random numbers come from the simulator, too (`environment`).
-//!
-//! This file passes lines in and out, and enforces the limits.
+//! The node has handled an input when no thread can continue. The nearest timeout of a thread then becomes a timer in the simulator.
 
 use std::net::SocketAddrV4;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use super::gap::Gap;
+use rumormill_linux::{ATOMIC_WRITE_BYTES, Caveat, Gap, Progress, StallPace, StepEvents, Tracer};
+pub(in crate::process) use rumormill_linux::{Disks, KeptDisks, OrphanedSockets, SharedHost};
+
 use super::node_clock::ClockReading;
-use super::stalls::StallPace;
 use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, StepInput, StepOutput,
     TimerUpdates,
 };
+use crate::base::time::Span;
 use crate::process::process_tree::ProcessTimeout;
+use crate::process::variables::inherits_unnamed;
 
-mod alarms;
-mod calls;
-mod disks;
-mod elf;
-mod environment;
-mod file_names;
-mod filter;
-mod forecast;
 mod fork_server;
-mod futex;
-mod host;
-mod ids;
-mod machine;
-mod memory;
-mod polling;
-mod proc_files;
-mod python_random;
-mod scheduler;
-mod signals;
-mod sockets;
 mod startup;
-mod time;
-mod tracee;
-mod tracer;
-mod watchdog;
-mod watches;
 
-pub(in crate::process) use disks::Disks;
-pub(super) use disks::KeptDisks;
-pub(in crate::process) use filter::trap_environment_calls;
-pub(crate) use filter::{trap_file_calls, trap_socket_calls};
 pub(super) use fork_server::ForkServer;
-pub(super) use host::SharedHost;
-pub(super) use memory::{Mapping, read_mappings};
-pub(super) use sockets::OrphanedSockets;
 
 use fork_server::KeepAlive;
-use sockets::SocketTable;
-use time::NANOS_PER_SECOND;
-use tracer::{Progress, Ptracer};
 
 /// Nanoseconds by which each input advances the program's clock, so that inputs of the same instant see different times.
 const CLOCK_OFFSET_STEP_NANOS: u64 = 50;
@@ -75,7 +40,7 @@ const LIMIT_CHECK_PERIOD: u32 = 64;
 #[derive(Debug)]
 pub(in crate::process) struct TracedProcess {
     pub(super) process: Process,
-    tracer: Ptracer,
+    tracer: Tracer,
     /// Input that did not fit into the pipe yet, because the program has not read the earlier lines.
     pending_input: Vec<u8>,
     /// Start of the current one-second window for counting wake-ups, in nanoseconds of virtual time.
@@ -103,19 +68,23 @@ impl TracedProcess {
     }
 
     pub(super) fn has_started_children(&self) -> bool {
-        self.tracer.child_count > 0
+        self.tracer.has_started_children()
+    }
+
+    pub(super) fn can_fork(&self) -> bool {
+        self.tracer.can_fork()
     }
 
     pub(super) fn first_child_status(&self) -> Option<ExitStatus> {
-        self.tracer.first_child_status
+        self.tracer.first_child_status()
     }
 
     pub(super) fn listeners(&self) -> Vec<SocketAddrV4> {
-        self.tracer.sockets.as_ref().map_or_else(Vec::new, SocketTable::listeners)
+        self.tracer.listeners()
     }
 
     pub(super) fn is_reading_stdin(&self) -> bool {
-        self.tracer.scheduler.is_reading_stdin()
+        self.tracer.is_reading_stdin()
     }
 
     /// Gives each input as much real time as a start. Any input may let a script start a program.
@@ -125,38 +94,34 @@ impl TracedProcess {
 
     /// Lets blocked threads try again in the next step, because a process of another tracer may have released a lock.
     pub(super) fn retry_waits(&mut self) {
-        self.tracer.scheduler.retry_blocked();
-        self.tracer.wake_changed_futexes();
+        self.tracer.retry_waits();
         self.has_waits_to_retry = true;
     }
 
     /// Kills the node's processes, and returns their closed sockets if these are simulated.
     pub(super) fn into_orphans(mut self) -> Option<OrphanedSockets> {
-        let sockets = self.tracer.sockets.take();
-        drop(self);
-        sockets.map(SocketTable::into_orphans)
+        self.kill();
+        self.tracer.take_orphans()
     }
 
     /// Continues the connections that the node's previous process has left.
     pub(super) fn adopt(&mut self, orphans: OrphanedSockets) {
-        if let Some(sockets) = &mut self.tracer.sockets {
-            sockets.adopt(orphans);
-        }
+        self.tracer.adopt(orphans);
     }
 
     /// Sets how threads stall in the next step, if at all.
     pub(super) fn set_stall_pace(&mut self, pace: Option<StallPace>) {
-        self.tracer.stalls.set_pace(pace);
+        self.tracer.set_stall_pace(pace);
     }
 
     /// Returns the gaps that the program has met since the last call.
     pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
-        std::mem::take(&mut self.tracer.gaps)
+        self.tracer.take_gaps()
     }
 
     /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".
     pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
-        if self.tracer.exit_status.is_some() || self.tracer.error.is_some() {
+        if self.tracer.has_ended() {
             self.kill();
         }
         if failure != ProcessFailure::Hangs {
@@ -196,15 +161,13 @@ impl TracedProcess {
         match input {
             StepInput::Time => {}
             StepInput::Line(line) => self.pending_input.extend_from_slice(line),
-            StepInput::Packet(body) => {
-                self.tracer.sockets.iter_mut().for_each(|sockets| sockets.receive(body))
-            }
+            StepInput::Packet(body) => self.tracer.receive_packet(body),
         }
         let has_new_input =
             input != StepInput::Time && (self.write_pending_input()? | self.exchange_packets()?);
         if has_new_input {
             self.wakeups_in_window = 0;
-            self.tracer.scheduler.on_input();
+            self.tracer.on_input();
             self.run_until_idle(timeout)?;
             // The sleeps of polling threads are extended while there is no input. `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
@@ -219,11 +182,9 @@ impl TracedProcess {
             }
             None => timer_updates.cancel.push(0),
         }
-        let packets = self.tracer.sockets.as_mut().map_or(Vec::new(), SocketTable::take_outgoing);
+        let StepEvents { packets, mut caveats, child_exits, stalls } = self.tracer.take_events();
+        caveats.retain(|caveat| *caveat != Caveat::InheritedVariables || inherits_unnamed());
         let lines = self.take_lines()?;
-        let caveats = self.tracer.take_caveats();
-        let child_exits = std::mem::take(&mut self.tracer.child_exits);
-        let stalls = std::mem::take(&mut self.tracer.stalls.begun);
         // The end of a stall is no sign of polling.
         self.wakeups_in_window = self.wakeups_in_window.saturating_sub(stalls.len() as u32);
         Ok(StepOutput { stray_output: None, stalls, packets, lines, timer_updates, caveats, child_exits })
@@ -233,8 +194,8 @@ impl TracedProcess {
     fn expire_deadlines(&mut self, timeout: &mut ProcessTimeout) -> Result<(), ProcessFailure> {
         while self.tracer.expire_next() {
             self.run_until_idle(timeout)?;
-            let now = self.tracer.scheduler.now;
-            if now - self.window_start > NANOS_PER_SECOND {
+            let now = self.tracer.now();
+            if now - self.window_start > Span::from_secs(1).as_nanos() {
                 (self.window_start, self.wakeups_in_window) = (now, 0);
             }
             self.wakeups_in_window += 1;
@@ -251,7 +212,7 @@ impl TracedProcess {
         loop {
             match self.tracer.run(LIMIT_CHECK_PERIOD) {
                 Progress::Busy => {}
-                Progress::Idle if self.exchange_data()? => self.tracer.scheduler.retry_blocked(),
+                Progress::Idle if self.exchange_data()? => self.tracer.retry_blocked(),
                 Progress::Idle | Progress::AtForkPoint => return Ok(()),
                 Progress::Ended => return self.process.read_output().and(Err(ProcessFailure::Ended)),
             }
@@ -272,20 +233,18 @@ impl TracedProcess {
         if self.process.output.len() > MAX_STEP_BYTES {
             return Err(ProcessFailure::Floods);
         }
-        let may_have_blocked_writer = self.process.bytes_read - bytes_before >= calls::ATOMIC_WRITE_BYTES;
+        let may_have_blocked_writer = self.process.bytes_read - bytes_before >= ATOMIC_WRITE_BYTES;
         Ok(self.write_pending_input()? | self.exchange_packets()? | may_have_blocked_writer)
     }
 
     /// Moves data between the sockets and the network. Returns whether this may have unblocked a thread.
     fn exchange_packets(&mut self) -> Result<bool, ProcessFailure> {
-        let has_changed =
-            self.tracer.sockets.as_mut().is_some_and(|sockets| sockets.exchange(self.tracer.scheduler.now));
+        let has_changed = self.tracer.exchange_packets();
         self.check_packet_bytes().map(|()| has_changed)
     }
 
     fn check_packet_bytes(&self) -> Result<(), ProcessFailure> {
-        let is_flooded = self.tracer.sockets.as_ref().is_some_and(|sockets| sockets.is_flooded);
-        if is_flooded { Err(ProcessFailure::FloodsSockets) } else { Ok(()) }
+        if self.tracer.is_flooding() { Err(ProcessFailure::FloodsSockets) } else { Ok(()) }
     }
 
     /// Writes as much of the unread input as fits into the pipe. Returns whether anything was written.
@@ -312,7 +271,7 @@ impl TracedProcess {
     fn kill(&mut self) {
         // The parent of a traced process can reap it only after the tracer has done so.
         self.tracer.kill();
-        self.process.handle.set_exit_status(self.tracer.exit_status);
+        self.process.handle.set_exit_status(self.tracer.exit_status());
     }
 }
 

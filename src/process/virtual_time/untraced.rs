@@ -5,10 +5,9 @@ use std::net::SocketAddrV4;
 use std::process::ExitStatus;
 
 use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
+use rumormill_linux::{Gap, StallPace};
 
-use super::gap::Gap;
 use super::node_clock::ClockReading;
-use super::stalls::StallPace;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput};
 use super::{DiskOptions, Incarnation, StartError};
 use crate::base::id::NodeId;
@@ -183,7 +182,7 @@ impl TracedProcess {
         match self.never {}
     }
 
-    pub(super) fn can_fork(&mut self) -> bool {
+    pub(super) fn can_fork(&self) -> bool {
         match self.never {}
     }
 

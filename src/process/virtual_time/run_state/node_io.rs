@@ -1,6 +1,7 @@
 //! Gives inputs to external programs, and translates their output into the effects of a simulated node.
 
 use rumormill_core::internal::{LineKind, ProgramError, report_stall};
+use rumormill_linux::message_bytes;
 
 use super::{ProgramRunState, SharedRunState, TIMER_SENDER, startup_client};
 use crate::base::id::{ClientId, NodeId};
@@ -15,7 +16,6 @@ use crate::process::startup::{self, StartupRound, StartupStage};
 use crate::process::stderr::log_message;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput, StepOutput, TimerUpdates};
-use crate::process::virtual_time::storm::message_bytes;
 use crate::process::virtual_time::{StartError, UnsupportedProgram};
 use crate::process::{guard, open_file_limit};
 

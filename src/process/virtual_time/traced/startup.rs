@@ -4,26 +4,20 @@ use std::io;
 use std::time::Duration;
 
 use rumormill_core::internal::format_stderr_tail;
+use rumormill_linux::system::proc::read_thread_state;
+use rumormill_linux::{Disks, Incarnation, Mount, SharedHost, Tracer, list_gaps, node_address};
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
-use super::disks::{Disks, SharedDisk};
-use super::environment::VirtualEnvironment;
 use super::fork_server::ForkedProcess;
-use super::host::SharedHost;
-use super::sockets::{SocketTable, duplicate_file, node_address};
-use super::tracer::{Mount, Ptracer};
 use crate::base::text::file_names::from_os;
 use crate::process::Program;
 use crate::process::guard::{Launch, program_stopped_at_start};
-use crate::process::lock;
-use crate::process::process_tree::{ProcessTimeout, read_thread_state};
-use crate::process::virtual_time::StartError::{Exited, NotStarted, Unready};
-use crate::process::virtual_time::gap::list_gaps;
+use crate::process::process_tree::ProcessTimeout;
+use crate::process::virtual_time::StartError::{self, Exited, NotStarted, Unready};
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT};
-use crate::process::virtual_time::{Incarnation, StartError};
 
 /// Real time between two checks whether a process has finished starting.
 const POLL_INTERVAL: Duration = Duration::from_micros(250);
@@ -88,7 +82,7 @@ impl TracedProcess {
             program,
             launch,
             incarnation,
-            Some(disks.mount(incarnation).map_err(NotStarted)?),
+            Some(Mount::new(disks, incarnation).map_err(NotStarted)?),
         )
     }
 
@@ -96,9 +90,9 @@ impl TracedProcess {
         program: &Program,
         launch: Launch,
         incarnation: Incarnation,
-        disk: Option<SharedDisk>,
+        disk: Option<Mount>,
     ) -> Result<TracedProcess, StartError> {
-        let folder = disk.as_ref().map(|disk| from_os(lock(disk).start_folder().as_os_str()));
+        let folder = disk.as_ref().map(|disk| from_os(disk.start_folder().as_os_str()));
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let (name, address) = (incarnation.node.to_string(), node_address(incarnation.node).to_string());
         if launch == Launch::WithSockets {
@@ -111,14 +105,12 @@ impl TracedProcess {
         let held_program = program_stopped_at_start(program, launch, folder.as_deref());
         let process = Process::start(&held_program, &variables).map_err(NotStarted)?;
         let mut traced_process =
-            TracedProcess::attach(process, |pid| VirtualEnvironment::new(pid, incarnation))?;
-        traced_process.tracer.mount = disk.map(Mount::new);
+            TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, disk))?;
         if launch == Launch::WithSockets {
-            // Simulated sockets need to duplicate the process's file descriptors. Check that this is permitted, with stdin.
-            if let Err(error) = duplicate_file(traced_process.tracer.root_environment().pid, 0) {
-                return Err(Unready(format!("{SOCKETS_DENIED} ({error})")));
-            }
-            traced_process.tracer.sockets = Some(SocketTable::new(incarnation));
+            traced_process
+                .tracer
+                .simulate_sockets()
+                .map_err(|error| Unready(format!("{SOCKETS_DENIED} ({error})")))?;
         }
         Ok(traced_process)
     }
@@ -128,20 +120,15 @@ impl TracedProcess {
     /// # Errors
     /// If the process cannot be traced.
     pub(super) fn from_fork(fork: ForkedProcess) -> Result<TracedProcess, StartError> {
-        let incarnation = fork.environment.incarnation;
-        let mut traced_process = TracedProcess::attach(fork.process, |_| Ok(fork.environment))?;
-        traced_process.tracer.sockets = fork.has_sockets.then(|| SocketTable::new(incarnation));
-        traced_process.tracer.gaps = fork.gaps;
-        traced_process.tracer.scheduler.thread(0).robust_list = fork.robust_list;
+        let mut traced_process = TracedProcess::attach(fork.process, |_| Tracer::attach_fork(fork.fork))?;
         traced_process.keep_alive = Some(fork.keep_alive);
-        traced_process.tracer.check_sandbox();
         Ok(traced_process)
     }
 
     /// Traces a process that has stopped itself, or will do so soon.
     fn attach(
         mut process: Process,
-        create_environment: impl FnOnce(i32) -> io::Result<VirtualEnvironment>,
+        attach_tracer: impl FnOnce(i32) -> io::Result<Tracer>,
     ) -> Result<TracedProcess, StartError> {
         let mut timeout = ProcessTimeout::start(STARTUP_TIMEOUT);
         let pid = loop {
@@ -163,8 +150,7 @@ impl TracedProcess {
             }
             std::thread::sleep(POLL_INTERVAL);
         };
-        let tracer = create_environment(pid).and_then(Ptracer::attach);
-        let tracer = tracer.map_err(|error| match error.kind() {
+        let tracer = attach_tracer(pid).map_err(|error| match error.kind() {
             io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => Unready(PTRACE_DENIED.to_owned()),
             io::ErrorKind::Other => Unready(format!("cannot run in virtual time: {error}")),
             _ => NotStarted(error),
@@ -185,8 +171,8 @@ impl TracedProcess {
 
     /// Makes the process part of a run whose nodes share `host`. A restarted node sees the current date already while it starts.
     pub(in crate::process::virtual_time) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
-        self.tracer.host = host;
-        if self.tracer.root_environment().incarnation.restart_count > 0 {
+        self.tracer.share_host(host);
+        if self.tracer.incarnation().restart_count > 0 {
             self.tracer.set_wall_offset(
                 clocks.wall_offset_nanos.saturating_add_unsigned(clocks.monotonic.as_nanos()),
             );
@@ -202,9 +188,9 @@ impl TracedProcess {
         self.tracer.update_file_time();
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         for _ in 0..MAX_STARTUP_SLEEPS {
-            let has_sent = self.tracer.sockets.as_ref().is_some_and(SocketTable::has_outgoing);
-            let needs_cluster = has_sent || self.tracer.scheduler.awaits_input();
-            let Some(deadline) = self.tracer.first_deadline().filter(|_| !needs_cluster) else { break };
+            let Some(deadline) = self.tracer.first_deadline().filter(|_| !self.tracer.needs_cluster()) else {
+                break;
+            };
             self.tracer.advance_to(deadline);
             self.tracer.expire_next();
             self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
@@ -236,8 +222,9 @@ impl TracedProcess {
         if let Some(error) = self.process.spawn_error() {
             return NotStarted(error);
         }
-        let has_ended = self.tracer.error.is_none() && failure == ProcessFailure::Ended;
-        let text = match (self.tracer.error.take(), failure) {
+        let error = self.tracer.take_error();
+        let has_ended = error.is_none() && failure == ProcessFailure::Ended;
+        let text = match (error, failure) {
             (Some(error), _) => format!("cannot run in virtual time: {error}"),
             (None, ProcessFailure::Hangs) => format!(
                 "did not wait for input within {} s of its start: one of its threads never blocks; wait with a read or a sleep, or test \

@@ -1,0 +1,4 @@
+//! The files of a node.
+
+pub(crate) mod disks;
+pub(crate) mod host;

@@ -1,0 +1,197 @@
+//! The simulated disks of traced programs (`--disk`): one private folder for each node, which a crash treats like a power loss.
+//!
+//! The files are real, so the kernel serves reads, writes, locks and memory maps. Next to them, `disk` keeps what a real disk would hold.
+//! Nothing here knows how long a sync takes or when a fault begins: the simulator decides that, as it does for Rust nodes.
+
+use std::io;
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::base::hash::IndexMap;
+use rumormill_core::base::id::NodeId;
+use rumormill_core::base::rng::Stream;
+use rumormill_core::base::text::format_count;
+use rumormill_core::base::time::Time;
+use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
+use rumormill_core::watch::descriptions::format_seconds;
+
+use crate::system::lock;
+use crate::{DiskOptions, Incarnation};
+
+mod answers;
+mod content;
+mod copies;
+mod disk;
+mod extents;
+mod image;
+mod journal;
+mod lower_layer;
+mod paths;
+mod power_loss;
+mod real_folder;
+mod resolver;
+mod survival;
+mod syncs;
+mod write_back;
+
+pub(crate) use content::WHOLE_FILE;
+pub use copies::KeptDisks;
+pub(crate) use disk::{Disk, Inode};
+pub(crate) use journal::NameChange;
+pub(crate) use lower_layer::with_rights;
+pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
+pub(crate) use syncs::SyncTarget;
+pub(crate) use write_back::SizeChange;
+
+/// Maximum number of crashes whose losses a report lists.
+const MAX_LISTED_CRASHES: usize = 5;
+
+/// Number of partial losses that `explore` tries after each write.
+const EXPLORED_STATES: u32 = 16;
+
+pub(crate) type SharedDisk = Arc<Mutex<Disk>>;
+
+/// A handle to the disks of one run. A disk is removed when the last handle and the last process that uses it are gone.
+#[derive(Clone, Debug)]
+pub struct Disks(Arc<Mutex<RunDisks>>);
+
+#[derive(Debug)]
+struct RunDisks {
+    options: DiskOptions,
+    by_node: IndexMap<NodeId, SharedDisk>,
+    /// What each crash has lost.
+    losses: Vec<(Time, NodeId, String)>,
+    /// The first error of a disk that has been wiped, or could not be created.
+    error: Option<io::Error>,
+}
+
+impl Disks {
+    pub fn new(options: &DiskOptions) -> Disks {
+        let disks = RunDisks {
+            options: options.clone(),
+            by_node: IndexMap::default(),
+            losses: Vec::new(),
+            error: None,
+        };
+        Disks(Arc::new(Mutex::new(disks)))
+    }
+
+    /// Returns the disk of a node. Creates it if there is none.
+    pub(crate) fn mount(&self, incarnation: Incarnation) -> io::Result<SharedDisk> {
+        if let Some(disk) = self.find(incarnation.node) {
+            return Ok(disk);
+        }
+        let disks = &mut *lock(&self.0);
+        let disk = Disk::create(&disks.options, incarnation).map_err(|error| {
+            disks.error.get_or_insert(explain(incarnation.node, &error));
+            explain(incarnation.node, &error)
+        })?;
+        Ok(Arc::clone(disks.by_node.entry(incarnation.node).or_insert(Arc::new(Mutex::new(disk)))))
+    }
+
+    fn find(&self, node: NodeId) -> Option<SharedDisk> {
+        lock(&self.0).by_node.get(&node).cloned()
+    }
+
+    /// Returns all disks, by ascending node.
+    fn list(&self) -> Vec<(NodeId, SharedDisk)> {
+        let mut disks = Vec::from_iter(lock(&self.0).by_node.clone());
+        disks.sort_by_key(|(node, _)| *node);
+        disks
+    }
+
+    /// Returns how many syncs the processes of a node have begun since the last call. The simulator must be told of each.
+    pub fn take_new_syncs(&self, node: NodeId) -> usize {
+        self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).syncs.new_count))
+    }
+
+    /// Completes the syncs that a node has begun, and that no simulator will end.
+    pub fn end_syncs_of(&self, node: NodeId) {
+        if let Some(disk) = self.find(node) {
+            let disk = &mut *lock(&disk);
+            while !disk.syncs.pending.is_empty() {
+                disk.end_sync(SyncOutcome::Durable);
+            }
+        }
+    }
+
+    /// Returns whether a sync of this node has failed since its last start.
+    pub fn has_failed(&self, node: NodeId) -> bool {
+        self.find(node).is_some_and(|disk| !lock(&disk).syncs.failed.is_empty())
+    }
+
+    /// Returns the first error of the real file system.
+    pub fn take_error(&self) -> Option<io::Error> {
+        let earlier = lock(&self.0).error.take();
+        earlier.or_else(|| {
+            self.list().iter().find_map(|(node, disk)| Some(explain(*node, lock(disk).error.as_ref()?)))
+        })
+    }
+
+    /// Returns a paragraph on what the first crashes have lost.
+    pub fn describe_losses(&self) -> Option<String> {
+        let losses = &lock(&self.0).losses;
+        let mut text =
+            format!("unsynced writes were lost at {}:", format_count(losses.len() as u64, "power cut"));
+        for (time, node, lost) in losses.iter().take(MAX_LISTED_CRASHES) {
+            text += &format!("\n  at {}, {node} lost {lost}", format_seconds(*time));
+        }
+        (!losses.is_empty()).then_some(text)
+    }
+
+    /// Returns the warnings that may explain a failure.
+    pub fn list_warnings(&self) -> Vec<String> {
+        let disks = self.list();
+        let full = disks.iter().find(|(_, disk)| lock(disk).was_full).map(|(node, _)| {
+            format!("the disk of {node} was full, and a call failed with ENOSPC; --disk-size makes it larger")
+        });
+        let inherited = disks.iter().find_map(|(node, disk)| {
+            let path = lock(disk).first_inherited_file.clone()?;
+            Some(format!(
+                "{node} opened {path} for writing, which existed before the run, so it began with that content; if an earlier run \
+                 has left the file, remove it"
+            ))
+        });
+        full.into_iter().chain(inherited).collect()
+    }
+}
+
+impl ProgramDisks for Disks {
+    fn end_sync(&self, node: NodeId, outcome: SyncOutcome) {
+        if let Some(disk) = self.find(node) {
+            lock(&disk).end_sync(outcome);
+        }
+    }
+
+    fn last_crash_state(&self, node: NodeId) -> u32 {
+        let has_unsynced = |disk: &Disk| {
+            disk.journal.change_count() > 0 || disk.files.values().any(|content| content.may_have_changed())
+        };
+        if self.find(node).is_some_and(|disk| has_unsynced(&lock(&disk))) { EXPLORED_STATES } else { 0 }
+    }
+
+    fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
+        let disk = self.find(node)?;
+        let disk = &mut *lock(&disk);
+        disk.abandon_syncs(loss);
+        let losses = match loss {
+            DataLoss::Nothing => disk.close_all().map(|()| None),
+            DataLoss::WholeDisk => {
+                let disks = &mut *lock(&self.0);
+                disks.by_node.swap_remove(&node);
+                disks.error = disks.error.take().or(disk.error.as_ref().map(|error| explain(node, error)));
+                return None;
+            }
+            // In the other half of all cases, a crash loses all that was not synced.
+            DataLoss::SomeUnsynced if stream.below(2) == 1 => disk.lose_power(Some(stream)),
+            DataLoss::SomeUnsynced | DataLoss::AllUnsynced => disk.lose_power(None),
+            DataLoss::AllButState(number) => disk.lose_power_in_state(number),
+        };
+        let losses = losses.map_err(|error| _ = disk.error.get_or_insert(error)).ok()??;
+        lock(&self.0).losses.push((now, node, losses.clone()));
+        Some(losses)
+    }
+}
+
+fn explain(node: NodeId, error: &io::Error) -> io::Error {
+    io::Error::other(format!("the files behind the disk of {node} cannot be used: {error}"))
+}

@@ -1,0 +1,75 @@
+//! The layout of a disk, and its real paths as programs and reports name them. The [resolver](super::resolver) translates the other way.
+
+use std::ffi::OsStr;
+use std::fs;
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use rumormill_core::base::text::{printable, truncate_chars};
+
+use super::disk::{Disk, Inode};
+
+/// Where every node sees its own disk.
+pub(super) const MOUNT_POINT: &str = "/simdisk";
+
+// The folders at the mount point. The last three are not listed.
+pub(super) const DATA: &str = "data";
+pub(super) const TEMPORARY: &str = "tmp";
+pub(super) const SHARED_MEMORY: &str = "shm";
+pub(super) const HOST: &str = "host";
+/// It has the names that only the simulator needs.
+pub(super) const HELD: &str = ".held";
+
+pub(super) const UNLISTED: [&str; 3] = [SHARED_MEMORY, HOST, HELD];
+
+pub(super) const SHARED_MEMORY_PATH: &str = "/dev/shm";
+pub(super) const RUN_PATH: &str = "/run";
+
+/// Maximum length of a path in a report, in characters.
+const MAX_DESCRIBED_CHARS: usize = 80;
+
+/// Returns whether a path of a report lies where Linux keeps files only in memory.
+pub(super) fn is_volatile(path: &str) -> bool {
+    [SHARED_MEMORY_PATH, RUN_PATH].iter().any(|folder| Path::new(path).starts_with(folder))
+}
+
+/// Returns the path by which a program reaches the private form of an absolute path of the machine.
+pub(super) fn to_private(path: &Path) -> PathBuf {
+    Path::new(MOUNT_POINT).iter().chain([OsStr::new(HOST)]).chain(path.iter().skip(1)).collect()
+}
+
+impl Disk {
+    /// If the private names of a folder of the machine are kept in a folder of the disk, returns that.
+    pub(crate) fn find_private_part(&mut self, folder: &Path) -> Option<Inode> {
+        let real = fs::metadata(self.root().join(TEMPORARY)).ok().filter(|_| folder == Path::new("/tmp"))?;
+        Some(self.inode(real.ino()))
+    }
+
+    /// If a real path lies on the disk, returns it as the program sees it.
+    pub(crate) fn to_virtual(&self, real: &Path) -> Option<Vec<u8>> {
+        let rest = real.as_os_str().as_bytes().strip_prefix(self.root().as_os_str().as_bytes())?;
+        Some([MOUNT_POINT.as_bytes(), rest].concat())
+    }
+
+    /// Returns the folder in which the node's processes start, as they see it.
+    pub(crate) fn start_folder(&self) -> PathBuf {
+        to_private(&self.working_folder)
+    }
+
+    /// Returns a real path of the disk as a user would write it: `data/log`, `./n0.db` or `/var/lib/x`.
+    pub(super) fn shorten(&self, real: &Path) -> PathBuf {
+        let path = real.strip_prefix(self.root()).unwrap_or(real);
+        if let Ok(rest) = path.strip_prefix(SHARED_MEMORY) {
+            return Path::new(SHARED_MEMORY_PATH).join(rest);
+        }
+        let Ok(rest) = path.strip_prefix(HOST) else { return path.to_owned() };
+        let absolute = Path::new("/").join(rest);
+        absolute.strip_prefix(&self.working_folder).map_or(absolute.clone(), |rest| Path::new(".").join(rest))
+    }
+
+    /// Returns a real path of the disk for a report.
+    pub(super) fn describe(&self, real: &Path) -> String {
+        printable(&truncate_chars(&self.shorten(real).to_string_lossy(), MAX_DESCRIBED_CHARS))
+    }
+}

@@ -1,0 +1,130 @@
+//! Draws which unsynced data of one file survives a power loss, and makes the real file hold the result.
+//!
+//! The kernel may have written any dirty page at any time. In a block that was durable, that is enough; a new block also needs a commit.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+
+use rumormill_core::base::rng::Stream;
+use rumormill_core::internal::DiskModel;
+
+use super::content::{Content, Update, Version, WHOLE_FILE};
+use super::image::{Image, PAGE, read_page, share, to_pages, to_whole_pages, visit_pages};
+
+/// Number of bytes that the strict model writes atomically.
+const SECTOR: usize = 512;
+
+type Versions = BTreeMap<u64, Vec<Version>>;
+
+/// The changes of the journal that a power loss has undone.
+pub(super) struct LostChanges<'a> {
+    /// The step of the first one. The disk has recorded no block and no size that is newer.
+    pub(super) first_step: u64,
+    /// Those of this file, with their steps.
+    pub(super) updates: &'a [(u64, &'a Update)],
+}
+
+impl Content {
+    /// Makes a random part of the unsynced versions of pages durable.
+    pub(super) fn keep_random_writes(
+        &mut self,
+        model: DiskModel,
+        lost: &LostChanges<'_>,
+        stream: &mut Stream,
+    ) {
+        let mut versions = std::mem::take(&mut self.versions);
+        if versions.is_empty() || stream.below(3) == 0 {
+            return;
+        }
+        let steps =
+            Vec::from_iter(BTreeSet::from_iter(versions.values().flatten().map(|version| version.step)));
+        let last_step = if stream.below(2) == 0 { u64::MAX } else { *pick(&steps, stream) };
+        versions.retain(|number, versions| {
+            let limit = if model == DiskModel::Strict { u64::MAX } else { self.find_limit(*number, lost) };
+            versions.retain(|version| version.step <= last_step && version.step < limit);
+            !versions.is_empty()
+        });
+        match model {
+            DiskModel::Ordered => keep_pages(&mut self.durable, &versions, lost.first_step, stream),
+            DiskModel::Strict => keep_sectors(&mut self.durable, &versions, stream),
+        }
+    }
+
+    /// Returns the step from which on the versions of a page cannot have reached its durable block.
+    fn find_limit(&self, number: u64, lost: &LostChanges<'_>) -> u64 {
+        if !self.durable.has_page(number) {
+            return lost.first_step;
+        }
+        let freeing = lost.updates.iter().find(|(_, update)| to_whole_pages(&update.freed).contains(&number));
+        freeing.map_or(u64::MAX, |(step, _)| *step)
+    }
+
+    /// Makes the real file hold what is durable. Returns the number of bytes that are lost, without zeros that only fill up the file.
+    pub(super) fn restore(&mut self, file: &File) -> io::Result<u64> {
+        let (durable, written_size) = (&self.durable, file.metadata()?.len());
+        let mut numbers = BTreeSet::from_iter(durable.list_pages());
+        visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
+            _ = if page == durable.page(number) { numbers.remove(&number) } else { numbers.insert(number) };
+            Ok(())
+        })?;
+        let mut lost_bytes = 0;
+        for number in numbers {
+            let (offset, old, new) = (number * PAGE, durable.page(number), read_page(file, number)?);
+            if *old == *new {
+                continue;
+            }
+            let [written, kept] =
+                [written_size, durable.size].map(|end| end.saturating_sub(offset).min(PAGE) as usize);
+            let compared = written.min(kept);
+            lost_bytes += written.saturating_sub(kept) + (0..compared).filter(|i| old[*i] != new[*i]).count();
+            file.write_all_at(&old[..kept], offset)?;
+        }
+        file.set_len(durable.size)?;
+        self.restart();
+        Ok(lost_bytes as u64)
+    }
+}
+
+fn pick<'a, T>(items: &'a [T], stream: &mut Stream) -> &'a T {
+    &items[stream.below(items.len() as u64) as usize]
+}
+
+/// Keeps whole pages, as ext4 does. The size grows only by versions from before `first_lost_step`, and only with their data.
+fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stream: &mut Stream) {
+    let committed = versions.values().flatten().filter(|version| version.step < first_lost_step);
+    let ends = committed.map(|version| version.end).filter(|end| *end > image.size);
+    let sizes = Vec::from_iter(BTreeSet::from_iter(ends.chain([image.size])));
+    let choices = [image.size, *pick(&sizes, stream), sizes[sizes.len() - 1]];
+    let size = *pick(&choices, stream);
+    let is_torn = stream.below(2) == 0;
+    for (number, versions) in versions {
+        let end = (number + 1) * PAGE;
+        let is_appended = size > image.size && end > image.size;
+        if !is_torn || (is_appended && end < size) {
+            image.set_page(*number, versions[versions.len() - 1].bytes.clone());
+        } else if is_appended || stream.below(2) == 0 {
+            image.set_page(*number, pick(versions, stream).bytes.clone());
+        }
+    }
+    image.resize(size);
+}
+
+/// Keeps any sectors of any versions, and any part of the size.
+fn keep_sectors(image: &mut Image, versions: &Versions, stream: &mut Stream) {
+    let full_size = versions.values().flatten().map(|version| version.end).fold(image.size, u64::max);
+    let size =
+        if stream.below(2) == 0 { full_size } else { image.size + stream.below(full_size - image.size + 1) };
+    let is_torn = stream.below(3) > 0;
+    for (number, versions) in versions {
+        let mut page = *versions[versions.len() - 1].bytes;
+        for (index, sector) in page.chunks_mut(SECTOR).enumerate().filter(|_| is_torn) {
+            let source =
+                if stream.below(2) == 0 { image.page(*number) } else { &pick(versions, stream).bytes };
+            sector.copy_from_slice(&source[index * SECTOR..][..SECTOR]);
+        }
+        image.set_page(*number, share(&page));
+    }
+    image.resize(size);
+}

@@ -1,0 +1,13 @@
+//! What a process learns about its machine: clocks, timers, random numbers, ids, resources and /proc. All of it is the same in every run.
+//!
+//! Nothing here resumes or suspends a thread.
+
+pub(crate) mod clocks;
+pub(crate) mod elf;
+pub(crate) mod file_names;
+pub(crate) mod ids;
+pub(crate) mod proc_files;
+pub(crate) mod process;
+pub(crate) mod python_random;
+pub(crate) mod resources;
+pub(crate) mod timers;

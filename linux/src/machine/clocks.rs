@@ -1,0 +1,203 @@
+//! The virtual clocks of a process. Programs read them without a system call, through the [patched vDSO](vdso).
+//!
+//! Computing takes no time, because a run must not depend on the speed of the machine. Each read of a clock takes
+//! [`NANOS_PER_CLOCK_READ`], so that a loop that waits for the clock ends.
+
+use std::io;
+
+use rumormill_core::scenario::Date;
+
+use crate::machine::elf::ElfImage;
+use crate::ptrace::memory::{Mapping, Memory, read_mappings};
+
+mod vdso;
+
+pub(crate) const NANOS_PER_SECOND: u64 = 1_000_000_000;
+
+/// Unit of times(2) and of the times in /proc, in nanoseconds.
+pub(crate) const NANOS_PER_TICK: u64 = 10_000_000;
+
+/// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so the kernel
+/// sees a deadline that a program computes from this clock as far in the future.
+pub(crate) const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
+
+/// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
+const NANOS_PER_CLOCK_READ: u32 = 2_000;
+
+/// Maximum number of clock reads between two `set` calls. Each read advances the clock, so the thread then sleeps until the node's
+/// time has caught up.
+const MAX_READS_AHEAD: u32 = 1_000;
+
+/// Bit mask of the wall clock ids: CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM and CLOCK_TAI.
+const WALL_CLOCK_IDS: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 11;
+
+/// The highest id of a clock: CLOCK_TAI.
+pub(crate) const MAX_CLOCK_ID: i32 = 11;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum ClockKind {
+    Wall,
+    Monotonic,
+    /// CPU time of a thread or process: the time that the clock reads of the process have taken.
+    Cpu,
+}
+
+impl ClockKind {
+    /// Classifies a `clockid_t`. CPU clocks are 2 (this process), 3 (this thread) and negative ids (other threads and processes).
+    pub(crate) fn from_id(id: u64) -> ClockKind {
+        match id as u32 as i32 {
+            ..0 | 2 | 3 => ClockKind::Cpu,
+            id if id < 32 && WALL_CLOCK_IDS >> id & 1 == 1 => ClockKind::Wall,
+            _ => ClockKind::Monotonic,
+        }
+    }
+}
+
+/// The clocks of a process.
+#[derive(Clone, Debug)]
+pub(crate) struct VdsoClock {
+    /// Address of the readings from which the patched functions count.
+    table_address: u64,
+    /// Address of the counter of clock reads since the last `set`: the top eight bytes of the stack, which are otherwise unused.
+    read_counter_address: u64,
+    start_date: Date,
+    /// Offset of this node's clocks in nanoseconds. It differs between nodes, because some programs seed their random numbers with the time.
+    skew_nanos: u64,
+    /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
+    wall_offset_nanos: Option<i64>,
+    /// The virtual time of the last `set`, in nanoseconds.
+    set_at: u64,
+    cpu_nanos_at_set: u64,
+    /// Number of clock reads since the last `set` that have been counted.
+    charged_reads: u64,
+}
+
+impl VdsoClock {
+    /// Patches the time functions in the vDSO of a process. Call `set` on the result before the process runs.
+    ///
+    /// # Errors
+    /// If the memory of the process cannot be accessed, or its functions that read the clock cannot be patched.
+    pub(crate) fn install(
+        pid: i32,
+        memory: &Memory,
+        start_date: Date,
+        skew_nanos: u64,
+    ) -> io::Result<VdsoClock> {
+        let not_found = |name: &str| io::Error::other(format!("rumormill did not find the program's {name}"));
+        let mappings = read_mappings(pid)?;
+        let find_mapping = |name: &str| mappings.iter().find(|mapping| mapping.name.ends_with(name));
+        let &Mapping { start, end, .. } = find_mapping("[vdso]").ok_or_else(|| not_found("vDSO"))?;
+        let read_counter_address = find_mapping("[stack]").ok_or_else(|| not_found("stack"))?.end - 8;
+        let mut image = ElfImage(memory.read(start, (end - start) as usize)?);
+        let table_offset = vdso::patch(&mut image, read_counter_address)?;
+        memory.patch(start, &image.0)?;
+        Ok(VdsoClock {
+            table_address: start + table_offset,
+            read_counter_address,
+            start_date,
+            skew_nanos,
+            wall_offset_nanos: None,
+            set_at: 0,
+            cpu_nanos_at_set: 0,
+            charged_reads: 0,
+        })
+    }
+
+    /// Patches the new vDSO after exec, keeping the times. Call `set` on the result before the process runs.
+    pub(crate) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
+        Ok(VdsoClock {
+            wall_offset_nanos: self.wall_offset_nanos,
+            set_at: self.now(),
+            cpu_nanos_at_set: self.read(ClockKind::Cpu),
+            ..VdsoClock::install(pid, memory, self.start_date, self.skew_nanos)?
+        })
+    }
+
+    /// Sets the virtual time that the process sees, in nanoseconds, and resets its counter of clock reads.
+    pub(crate) fn set(&mut self, memory: &Memory, now: u64) -> io::Result<()> {
+        (self.set_at, self.cpu_nanos_at_set) = (now, self.read(ClockKind::Cpu));
+        if std::mem::take(&mut self.charged_reads) > 0 {
+            memory.write(self.read_counter_address, &[0; 8])?;
+        }
+        self.write_table(memory)
+    }
+
+    /// Moves the wall clock, and no other.
+    pub(crate) fn set_wall_offset(&mut self, memory: &Memory, nanos: i64) -> io::Result<()> {
+        self.wall_offset_nanos = Some(nanos);
+        self.write_table(memory)
+    }
+
+    pub(crate) fn wall_offset_nanos(&self) -> Option<i64> {
+        self.wall_offset_nanos
+    }
+
+    fn write_table(&self, memory: &Memory) -> io::Result<()> {
+        let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
+        let wall = self.wall_offset_nanos.map_or(0, |_| at_set(ClockKind::Wall));
+        let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
+        memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened())
+    }
+
+    /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.
+    pub(crate) fn throttle_deadline(&self) -> Option<u64> {
+        (self.charged_reads >= MAX_READS_AHEAD.into()).then_some(self.now())
+    }
+
+    /// Advances the clock by [`NANOS_PER_CLOCK_READ`] for each read through the vDSO that has not been charged yet.
+    pub(crate) fn charge_for_vdso_reads(&mut self, memory: &Memory) {
+        let reads = u64::from(memory.read_u32(self.read_counter_address).unwrap_or(0));
+        // The counter goes back if a child of vfork(2), which shares it, has reset it.
+        let forgotten_nanos = self.charged_reads.saturating_sub(reads) * u64::from(NANOS_PER_CLOCK_READ);
+        self.set_at += forgotten_nanos;
+        self.cpu_nanos_at_set += forgotten_nanos;
+        self.charged_reads = reads;
+    }
+
+    /// Counts a clock read that the tracer emulates (a system call or RDTSC), and charges it together with the vDSO reads.
+    pub(crate) fn charge_for_emulated_read(&mut self, memory: &Memory) {
+        self.charge_for_vdso_reads(memory);
+        self.charged_reads += 1;
+        // This fails only if the process has ended.
+        _ = memory.write(self.read_counter_address, &self.charged_reads.to_le_bytes());
+    }
+
+    /// Moves `elapsed` nanoseconds from the virtual time into the skew, so that the process's clocks show the same as before.
+    /// The clock must have been set to `elapsed` or later.
+    pub(crate) fn rebase(&mut self, elapsed: u64) {
+        self.skew_nanos += elapsed;
+        self.set_at -= elapsed;
+    }
+
+    /// Returns the virtual time, in nanoseconds.
+    pub(crate) fn now(&self) -> u64 {
+        self.set_at + self.charged_reads * u64::from(NANOS_PER_CLOCK_READ)
+    }
+
+    /// Returns what a clock would have shown at virtual time 0, if it had always run as it does now.
+    fn origin(&self, kind: ClockKind) -> i64 {
+        match kind {
+            ClockKind::Wall => {
+                let start = self.start_date.as_unix_seconds() * NANOS_PER_SECOND + self.skew_nanos;
+                start.cast_signed().saturating_add(self.wall_offset_nanos.unwrap_or(0))
+            }
+            ClockKind::Monotonic => (MONOTONIC_START + self.skew_nanos).cast_signed(),
+            ClockKind::Cpu => self.cpu_nanos_at_set.cast_signed().saturating_sub_unsigned(self.set_at),
+        }
+    }
+
+    /// Returns what a clock shows, in nanoseconds.
+    pub(crate) fn read(&self, kind: ClockKind) -> u64 {
+        self.read_at(kind, self.now())
+    }
+
+    /// Returns what a clock shows at a virtual time, in nanoseconds.
+    pub(crate) fn read_at(&self, kind: ClockKind, time: u64) -> u64 {
+        time.saturating_add_signed(self.origin(kind))
+    }
+
+    /// Returns the virtual time at which a clock shows `reading` nanoseconds.
+    pub(crate) fn to_virtual_time(&self, kind: ClockKind, reading: u64) -> u64 {
+        reading.saturating_add_signed(self.origin(kind).saturating_neg())
+    }
+}

@@ -1,0 +1,375 @@
+//! The virtual environment of a traced process: the time, random numbers and timers. Their values are the same in every run
+//! with the same seed, and differ from node to node.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+
+use nix::libc;
+use rumormill_core::base::rng::Stream;
+
+use crate::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
+use crate::machine::clocks::{ClockKind, NANOS_PER_SECOND, NANOS_PER_TICK, VdsoClock};
+use crate::machine::elf::{ElfImage, PatchSite};
+use crate::machine::file_names::FileNames;
+use crate::machine::python_random::{Generators, random_bytes};
+use crate::machine::timers::KernelTimers;
+use crate::ptrace::memory::{Memory, read_mappings};
+use crate::ptrace::tracee::Tracee;
+use crate::system::proc::read_proc;
+use crate::{FIRST_CLIENT_HOST, Incarnation};
+
+/// The environment that one process sees.
+#[derive(Debug)]
+pub(crate) struct VirtualEnvironment {
+    pub(crate) pid: i32,
+    /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
+    pub(crate) process_index: u64,
+    /// The name of the program, as in ps(1).
+    pub(crate) name: String,
+    /// Number of exec calls so far.
+    pub(crate) exec_count: u64,
+    /// Number of emulated RDTSC instructions so far.
+    rdtsc_count: u64,
+    pub(crate) incarnation: Incarnation,
+    pub(crate) memory: Memory,
+    pub(crate) file_names: FileNames,
+    pub(crate) clock: VdsoClock,
+    pub(crate) timers: KernelTimers,
+    rng: Stream,
+    /// The stream for AT_RANDOM, and for random bytes that the C library keeps in its own variables, such as the key of its allocator.
+    /// It does not depend on the seed, except in Go, which seeds its runtime from AT_RANDOM.
+    libc_rng: Stream,
+    /// Start and end of the C library in memory, if it is a shared library.
+    libc_image: (u64, u64),
+    /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
+    pub(crate) generators: Option<Generators>,
+    pub(crate) is_go: bool,
+    /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
+    awaits_ruby_salt: bool,
+    /// The signals that the process has sent to itself, and that the tracer has directed to its main thread. One bit for each.
+    pub(crate) redirected_signals: u64,
+}
+
+/// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
+const CLOCK_OFFSET_RANGE_NANOS: u64 = 40_000;
+
+/// Maximum number of random bytes that one system call writes.
+const MAX_RANDOM_BYTES: u64 = 1 << 25;
+
+/// Nanoseconds added to every wait, like Linux's default timer slack (prctl(2)). So even a sleep of length 0 advances virtual time.
+const TIMER_SLACK_NANOS: u64 = 50_000;
+
+/// Subkey of the random stream for the C library and the kernel.
+const LIBC_STREAM: u64 = 1;
+/// Subkey of the random stream for Ruby's hash salt.
+const RUBY_SALT_STREAM: u64 = 2;
+/// Subkey of the random streams of child processes.
+const CHILD_STREAM: u64 = 3;
+
+/// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
+const AT_RANDOM: u64 = 25;
+
+impl VirtualEnvironment {
+    pub(crate) fn new(pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
+        // The offset does not depend on the seed, because the process may be a [template](crate::template) for several seeds.
+        let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
+            + u64::from(incarnation.node.0 % FIRST_CLIENT_HOST) * CLOCK_OFFSET_RANGE_NANOS;
+        let memory = Memory::open(pid)?;
+        let mut clock = VdsoClock::install(pid, &memory, incarnation.start_date, offset)?;
+        // The time of a restart differs between runs. So its template stops at the system call with which it reads the wall clock.
+        if incarnation.restart_count == 0 {
+            clock.set_wall_offset(&memory, 0)?;
+        }
+        let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
+        let mut environment = VirtualEnvironment {
+            pid,
+            process_index: 0,
+            name: String::new(),
+            exec_count: 0,
+            rdtsc_count: 0,
+            incarnation,
+            memory,
+            file_names: FileNames::default(),
+            clock,
+            timers: KernelTimers::default(),
+            rng,
+            libc_rng,
+            libc_image: (0, 0),
+            generators: None,
+            awaits_ruby_salt: false,
+            is_go: false,
+            redirected_signals: 0,
+        };
+        environment.init_program()?;
+        Ok(environment)
+    }
+
+    /// Creates the environment of a process that was forked from this one.
+    pub(crate) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
+        let memory = Memory::open(pid)?;
+        // A fork for another seed repeats the template's draws, which are Python's seeds, on its own stream.
+        let rng = if incarnation == self.incarnation {
+            self.rng.clone()
+        } else {
+            let mut rng = incarnation.key().stream();
+            self.generators.iter().try_for_each(|generators| generators.reseed(&memory, &mut rng))?;
+            rng
+        };
+        Ok(VirtualEnvironment {
+            pid,
+            incarnation,
+            memory,
+            file_names: FileNames::default(),
+            clock: self.clock.clone(),
+            timers: self.timers.clone(),
+            rng,
+            libc_rng: self.libc_rng.clone(),
+            generators: None,
+            name: self.name.clone(),
+            ..*self
+        })
+    }
+
+    /// Creates the environment of a child process that the program has started.
+    pub(crate) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<VirtualEnvironment> {
+        let rng = self.incarnation.key().with(CHILD_STREAM).with(process_index).stream();
+        let inherited = self.for_fork(pid, self.incarnation)?;
+        Ok(VirtualEnvironment { process_index, rng, timers: KernelTimers::default(), ..inherited })
+    }
+
+    /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
+    pub(crate) fn on_exec(&mut self) -> io::Result<()> {
+        self.memory = Memory::open(self.pid)?;
+        self.file_names = FileNames::default();
+        self.clock = self.clock.reinstall(self.pid, &self.memory)?;
+        self.timers.on_exec();
+        self.exec_count += 1;
+        self.libc_image = (0, 0);
+        self.generators.iter_mut().for_each(Generators::on_exec);
+        self.init_program()
+    }
+
+    /// Prepares a newly loaded executable: detects Go and Ruby, sets the clock, and makes the AT_RANDOM bytes deterministic.
+    fn init_program(&mut self) -> io::Result<()> {
+        self.name = read_proc(&format!("{}/comm", self.pid)).trim_end().to_owned();
+        self.is_go = is_go_binary(self.pid)?;
+        let incarnation =
+            if self.is_go { self.incarnation } else { Incarnation { seed: 0, ..self.incarnation } };
+        self.libc_rng =
+            incarnation.key().with(LIBC_STREAM).with(self.process_index).with(self.exec_count).stream();
+        let program = std::fs::read_link(format!("/proc/{}/exe", self.pid))?;
+        self.awaits_ruby_salt =
+            program.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"ruby"));
+        self.clock.set(&self.memory, self.clock.now())?;
+        let auxv = std::fs::read(format!("/proc/{}/auxv", self.pid))?;
+        // The auxiliary vector is a list of (key, value) pairs of 64-bit words.
+        let words: Vec<u64> = auxv.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
+        match words.as_chunks::<2>().0.iter().find(|[key, _]| *key == AT_RANDOM) {
+            Some([_, address]) => self.memory.write(*address, &random_bytes(16, &mut self.libc_rng)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns whether this call requests Ruby's hash salt. Like PYTHONHASHSEED, the salt is the same for every seed of the simulator.
+    fn is_hash_salt_request(&self, call: &Syscall) -> bool {
+        /// Size of `hash_salt` in Ruby's random.c.
+        const SALT_BYTES: u64 = 24;
+        self.awaits_ruby_salt && call.number == libc::SYS_getrandom && call.arguments[1] == SALT_BYTES
+    }
+
+    /// Returns whether a buffer is a variable of the C library. A program has no access to those.
+    fn is_in_libc(&self, address: u64) -> bool {
+        (self.libc_image.0..self.libc_image.1).contains(&address)
+    }
+
+    /// Returns whether the result of a call depends on the seed. The seeds of Python's generators do not count if forks can redo them.
+    pub(crate) fn depends_on_seed(&self, call: &Syscall) -> bool {
+        if call.number == libc::SYS_getrandom {
+            let is_redone = call.seeds_python() && self.generators.is_some();
+            return !(is_redone || self.is_in_libc(call.arguments[0]) || self.is_hash_salt_request(call));
+        }
+        let is_random =
+            |name: &str| name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/");
+        call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name))
+    }
+
+    /// Emulates a call on an interval timer or a POSIX timer, and returns its result. Returns `None` for any other call.
+    pub(crate) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<i64> {
+        let call = call.to_timer_call()?;
+        self.clock.charge_for_vdso_reads(&self.memory);
+        Some(self.timers.emulate(&call, &self.memory, &self.clock).unwrap_or_else(|error| error))
+    }
+
+    /// Advances the clock to `now` (nanoseconds). The clock may already be further ahead, because reading it takes virtual time.
+    pub(crate) fn advance_to(&mut self, now: u64) {
+        self.clock.charge_for_vdso_reads(&self.memory);
+        // This fails only if the process has ended.
+        _ = self.clock.set(&self.memory, now.max(self.clock.now()));
+    }
+
+    /// Returns the deadline of a system call that starts now, in virtual time.
+    pub(crate) fn call_deadline(&mut self, call: &Syscall) -> Option<u64> {
+        let deadline = match call.timeout(&self.memory) {
+            SyscallTimeout::None => return None,
+            SyscallTimeout::After(nanos) => {
+                self.clock.charge_for_vdso_reads(&self.memory);
+                self.clock.now().saturating_add(nanos)
+            }
+            SyscallTimeout::At(clock, nanos) => {
+                self.clock.to_virtual_time(clock, nanos).max(self.clock.now())
+            }
+        };
+        Some(deadline.saturating_add(TIMER_SLACK_NANOS))
+    }
+
+    /// Returns the nanoseconds until `deadline`, without the timer slack.
+    pub(crate) fn time_until(&self, deadline: u64) -> u64 {
+        deadline.saturating_sub(self.clock.now() + TIMER_SLACK_NANOS)
+    }
+
+    /// Returns the path of an open file, or a name such as `pipe:[7]`.
+    pub(crate) fn file_name(&self, fd: u64) -> Option<String> {
+        self.file_names.get(self.pid, fd as u32)
+    }
+
+    /// Returns the path of the folder with this descriptor, or of the working directory for AT_FDCWD.
+    pub(crate) fn folder_name(&self, fd: i32) -> Option<String> {
+        if fd != libc::AT_FDCWD {
+            return self.file_name(fd as u64);
+        }
+        std::fs::read_link(format!("/proc/{}/cwd", self.pid)).ok()?.into_os_string().into_string().ok()
+    }
+
+    /// Returns the address of a `syscall` instruction, with which calls can be injected wherever a thread is stopped.
+    pub(crate) fn find_syscall_instruction(&self) -> io::Result<u64> {
+        let mappings = read_mappings(self.pid)?;
+        let vdso = mappings.iter().find(|mapping| mapping.name == "[vdso]").ok_or(io::ErrorKind::NotFound)?;
+        let code = self.memory.read(vdso.start, (vdso.end - vdso.start) as usize)?;
+        Ok(vdso.start + memchr::memmem::find(&code, b"\x0f\x05").ok_or(io::ErrorKind::NotFound)? as u64)
+    }
+
+    /// Emulates a read of /dev/urandom or /dev/random. Returns the number of bytes, or a negated errno.
+    pub(crate) fn read_random(&mut self, call: &Syscall) -> i64 {
+        let mut total_bytes = 0;
+        for [address, length] in call.read_buffers(&self.memory) {
+            let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), &mut self.rng);
+            if self.memory.write(address, &bytes).is_err() {
+                return (-libc::EFAULT).into();
+            }
+            total_bytes += bytes.len() as i64;
+        }
+        total_bytes
+    }
+
+    /// Handles an mmap(2) call that has mapped code at `address`. Notes where the C library is, and patches `std::random_device` of
+    /// libstdc++ to call getrandom(2) instead of RDRAND.
+    pub(crate) fn on_code_mapped(&mut self, call: &Syscall, address: i64) {
+        const HEADER_BYTES: usize = 4_096;
+        // push rax; mov rdi, rsp; mov esi, 4; xor edx, edx; mov eax, SYS_getrandom; syscall; pop rax; ret
+        const GETRANDOM_STUB: &[u8] =
+            b"\x50\x48\x89\xe7\xbe\x04\0\0\0\x31\xd2\xb8\x3e\x01\0\0\x0f\x05\x58\xc3";
+        let [_, length, _, _, fd, file_offset] = call.arguments;
+        let (Ok(address), Some(path)) = (u64::try_from(address), self.file_name(fd)) else { return };
+        let start = address.wrapping_sub(file_offset);
+        if (path.ends_with("/libc.so.6") || path.contains("/libc-2."))
+            && let Ok(headers) = self.memory.read(start, HEADER_BYTES)
+            && let Some(size) = ElfImage(headers).loaded_size()
+        {
+            self.libc_image = (start, start.saturating_add(size));
+        }
+        if path.contains("/libstdc++.so")
+            && let Ok(library) = std::fs::read(path)
+            && let Some(PatchSite { offset, length: room }) =
+                ElfImage(library).find_function("_ZNSt13random_device9_M_getvalEv")
+            && room >= GETRANDOM_STUB.len() as u64
+            && (file_offset..file_offset + length).contains(&offset)
+        {
+            _ = self.memory.patch(address + offset - file_offset, GETRANDOM_STUB);
+        }
+    }
+
+    /// Emulates RDTSC or RDTSCP with a 1 GHz counter of virtual time. Returns false if the thread is at another instruction.
+    pub(crate) fn emulate_rdtsc(&mut self, tracee: Tracee) -> bool {
+        let Some(mut registers) = tracee.registers() else { return false };
+        match self.memory.read(registers.rip, 3).as_deref() {
+            // RDTSC
+            Ok([0x0f, 0x31, _]) => registers.rip += 2,
+            // RDTSCP, which also returns a processor id in rcx.
+            Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
+            _ => return false,
+        }
+        self.rdtsc_count += 1;
+        self.clock.charge_for_emulated_read(&self.memory);
+        // Adding the count makes the ticks strictly increasing. The instruction returns them in edx:eax.
+        let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
+        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        tracee.set_registers(registers);
+        true
+    }
+
+    /// Returns the bytes for a getrandom(2) call.
+    fn draw_random(&mut self, call: &Syscall, length: u64) -> Vec<u8> {
+        if self.is_in_libc(call.arguments[0]) {
+            return random_bytes(length, &mut self.libc_rng);
+        }
+        let is_hash_salt = self.is_hash_salt_request(call);
+        self.awaits_ruby_salt = false;
+        if is_hash_salt {
+            let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
+            return random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream());
+        }
+        let bytes = random_bytes(length, &mut self.rng);
+        if let Some(generators) = self.generators.as_mut().filter(|_| call.seeds_python()) {
+            generators.record_seeding(&bytes, self.pid, &self.memory);
+        }
+        bytes
+    }
+
+    /// Emulates a query for the time, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
+    pub(crate) fn emulate(&mut self, call: &Syscall) -> Option<i64> {
+        let request = call.environment_request()?;
+        let reads_clock = !matches!(request, EnvironmentRequest::Random { .. });
+        if reads_clock {
+            self.clock.charge_for_emulated_read(&self.memory);
+        }
+        let result = match request {
+            EnvironmentRequest::Random { address, length } => {
+                let bytes = self.draw_random(call, length.min(MAX_RANDOM_BYTES));
+                self.memory.write(address, &bytes).map(|()| bytes.len() as i64)
+            }
+            EnvironmentRequest::Time { address: 0, .. } => Ok(0),
+            EnvironmentRequest::Time { clock, address, unit_nanos } => {
+                self.memory.write_nanos(address, self.clock.read(clock), unit_nanos).map(|()| 0)
+            }
+            EnvironmentRequest::Seconds { address } => {
+                let seconds = self.clock.read(ClockKind::Wall) / NANOS_PER_SECOND;
+                let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &[seconds]) };
+                result.map(|()| seconds.cast_signed())
+            }
+            EnvironmentRequest::CpuTime { address } => {
+                let cpu_time = [self.clock.read(ClockKind::Cpu) / NANOS_PER_TICK, 0, 0, 0];
+                let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &cpu_time) };
+                result.map(|()| (self.clock.read(ClockKind::Monotonic) / NANOS_PER_TICK).cast_signed())
+            }
+            EnvironmentRequest::Rusage { address, is_for_children } => {
+                const RUSAGE_WORDS: usize = 18;
+                let cpu_time = if is_for_children { 0 } else { self.clock.read(ClockKind::Cpu) };
+                // Memory, page faults and context switches are reported as 0, because their real values differ from run to run.
+                let mut rusage = [0; RUSAGE_WORDS];
+                (rusage[0], rusage[1]) = (cpu_time / NANOS_PER_SECOND, cpu_time % NANOS_PER_SECOND / 1_000);
+                self.memory.write_words(address, &rusage).map(|()| 0)
+            }
+        };
+        Some(result.unwrap_or((-libc::EFAULT).into()))
+    }
+}
+
+/// Returns whether the executable of a process was built by Go: its first 64 KiB contain the ELF note with Go's build id.
+fn is_go_binary(pid: i32) -> io::Result<bool> {
+    let mut header = vec![0; 1 << 16];
+    let length = File::open(format!("/proc/{pid}/exe"))?.read_at(&mut header, 0)?;
+    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name.
+    let is_go_note = |note: &[u8]| note[..4] == [4, 0, 0, 0] && note[8..] == *b"\x04\0\0\0Go\0\0";
+    Ok(header[..length].windows(16).any(is_go_note))
+}

@@ -1,0 +1,352 @@
+//! The UDP and TCP sockets of one node. Their packets are messages of the simulated network.
+//!
+//! Each socket of the program is really one end of a Unix socket pair, and the simulator holds the other end. So `epoll`, `close`, `dup`,
+//! `fork` and stream I/O need no emulation; only calls that concern addresses, options or errors do (`calls`). Datagrams and new
+//! connections wait in queues here. For each of them, one marker byte is written to the pair, which makes the socket readable.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+use nix::libc;
+use rumormill_core::base::hash::IndexMap;
+use rumormill_core::base::id::NodeId;
+use rumormill_core::node::wire::JsonBody as Body;
+
+use crate::{Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, message_bytes, node_address};
+
+mod activity;
+mod caller;
+mod calls;
+mod connections;
+mod content;
+mod datagrams;
+mod interfaces;
+mod names;
+mod netlink;
+mod options;
+mod orphans;
+mod packet;
+mod ports;
+mod socket;
+mod streams;
+mod tcp;
+
+pub(crate) use caller::{Caller, duplicate_file};
+pub(crate) use calls::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS, SocketOutcome, may_concern_sockets};
+pub use orphans::OrphanedSockets;
+
+use activity::{SocketActivity, Written};
+use connections::{Connections, Transition};
+use packet::{Packet, PacketType};
+use socket::{Socket, SocketState};
+use tcp::{Connection, Phase};
+
+/// Distance between a node's first ephemeral ports before and after a restart.
+const PORTS_PER_INCARNATION: u32 = 2_003;
+
+/// Distance between the initial sequence numbers of two connections. It keeps their packets apart if they have the same endpoints.
+const SEQS_PER_CONNECTION: u64 = 1_000_000;
+const SEQS_PER_INCARNATION: u64 = 1_000_000 * SEQS_PER_CONNECTION;
+
+/// Maximum number of datagrams or connections that wait at one socket. Further ones are dropped.
+const MAX_QUEUED_PACKETS: usize = 4_096;
+
+/// Maximum number of bytes in the datagrams that wait at all sockets of a node. Further ones are dropped.
+const MAX_QUEUED_BYTES: usize = 64 << 20;
+
+/// Maximum length of a datagram, and of a segment of a connection, in bytes.
+const MAX_PAYLOAD_BYTES: usize = 65_507;
+
+const UNBOUND: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
+
+/// The index of a socket in [`SocketTable::sockets`].
+type SocketId = usize;
+
+/// The local and the remote address of a connection.
+type Endpoints = (SocketAddrV4, SocketAddrV4);
+
+/// The sockets of all processes of a node.
+#[derive(Debug)]
+pub(crate) struct SocketTable {
+    node: NodeId,
+    /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
+    sockets: Vec<Socket>,
+    /// Sockets by the name of their file, such as `socket:[7]`.
+    ids_by_name: IndexMap<String, SocketId>,
+    /// The bound sockets that are open and have no TCP connection, each after its port.
+    ports: BTreeSet<(u16, SocketId)>,
+    connections: Connections,
+    activity: SocketActivity,
+    /// The processes, by their index, whose short writes are trapped.
+    trapped_writers: BTreeSet<u64>,
+    /// Number of bytes in the queues of all sockets.
+    queued_bytes: usize,
+    /// Counter from which ephemeral ports are taken.
+    next_port: u32,
+    next_initial_seq: u64,
+    /// Packets that `route` has yet to handle, both outgoing and incoming.
+    routing_queue: VecDeque<Packet>,
+    /// Number of bytes that the program has added to `routing_queue` as datagrams.
+    unrouted_bytes: usize,
+    /// Messages to other nodes.
+    outgoing: Vec<(NodeId, Body)>,
+    outgoing_bytes: usize,
+    /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`]. Further ones are discarded, and the node must be stopped.
+    pub(crate) is_flooded: bool,
+    /// What the program has used without effect. The tracer takes them.
+    pub(crate) gaps: Vec<Gap>,
+}
+
+impl SocketTable {
+    pub(crate) fn new(incarnation: Incarnation) -> SocketTable {
+        SocketTable {
+            node: incarnation.node,
+            sockets: Vec::new(),
+            ids_by_name: IndexMap::default(),
+            ports: BTreeSet::new(),
+            connections: Connections::default(),
+            activity: SocketActivity::default(),
+            trapped_writers: BTreeSet::new(),
+            queued_bytes: 0,
+            next_port: incarnation.restart_count.wrapping_mul(PORTS_PER_INCARNATION),
+            next_initial_seq: u64::from(incarnation.restart_count % 1_000_000) * SEQS_PER_INCARNATION,
+            routing_queue: VecDeque::new(),
+            unrouted_bytes: 0,
+            outgoing: Vec::new(),
+            outgoing_bytes: 0,
+            is_flooded: false,
+            gaps: Vec::new(),
+        }
+    }
+
+    /// Queues a packet from the network. The program sees the packet after the next [`exchange`](SocketTable::exchange).
+    pub(crate) fn receive(&mut self, body: &str) {
+        self.routing_queue.extend(Packet::parse(body));
+    }
+
+    /// Moves data between the program's sockets and the network, and sends what is due. Returns whether the program may see a change.
+    pub(crate) fn exchange(&mut self, now: u64) -> bool {
+        let mut has_changed = self.follow_program();
+        self.unrouted_bytes = 0;
+        self.connections.expire_time_waits(now);
+        loop {
+            while let Some(packet) = self.routing_queue.pop_front() {
+                has_changed |= self.route(packet, now);
+            }
+            let mut transitions = Vec::new();
+            has_changed |= self.connections.exchange(now, &mut self.routing_queue, &mut transitions);
+            for transition in transitions {
+                match transition {
+                    Transition::Established(id) => self.sockets[id].state = SocketState::Connected,
+                    Transition::Ended(id, connection) => self.sockets[id].end_connection(*connection),
+                }
+            }
+            if self.routing_queue.is_empty() {
+                return has_changed;
+            }
+        }
+    }
+
+    /// Returns the time of the next retransmission or keepalive probe.
+    pub(crate) fn first_deadline(&self) -> Option<u64> {
+        self.connections.first_deadline()
+    }
+
+    /// Restarts all timers, after virtual time has been reset to 0.
+    pub(crate) fn reset_time(&mut self) {
+        self.connections.reset_time();
+    }
+
+    /// Returns the addresses at which the program waits for connections or for the datagrams of any peer.
+    pub(crate) fn listeners(&self) -> Vec<SocketAddrV4> {
+        let is_listening = |socket: &&Socket| match socket.state {
+            SocketState::Udp => socket.remote.is_none() && socket.bound.port() != 0,
+            state => state == SocketState::Listening,
+        };
+        self.ports
+            .iter()
+            .map(|(_, id)| &self.sockets[*id])
+            .filter(is_listening)
+            .map(|socket| socket.local)
+            .collect()
+    }
+
+    pub(crate) fn has_outgoing(&self) -> bool {
+        !self.outgoing.is_empty()
+    }
+
+    /// Removes and returns the messages to other nodes.
+    pub(crate) fn take_outgoing(&mut self) -> Vec<(NodeId, Body)> {
+        self.outgoing_bytes = 0;
+        std::mem::take(&mut self.outgoing)
+    }
+
+    /// Queues a datagram of the program for routing.
+    fn send_datagram(&mut self, packet: Packet) {
+        self.unrouted_bytes += packet.data.len() + MESSAGE_OVERHEAD_BYTES;
+        self.is_flooded |= self.unrouted_bytes + self.outgoing_bytes > MAX_BYTES_IN_FLIGHT;
+        if !self.is_flooded {
+            self.routing_queue.push_back(packet);
+        }
+    }
+
+    /// Catches up with what the program has done without a trapped call: writes, reads and closes. Returns whether it may see a change.
+    fn follow_program(&mut self) -> bool {
+        let mut has_changed = false;
+        for (id, events) in self.activity.take() {
+            let Some(simulator_end) = &mut self.sockets[id].simulator_end else {
+                if let Some(simulator_end) =
+                    self.connection_of(id).and_then(|each| each.simulator_end.as_mut())
+                {
+                    simulator_end.record(events);
+                }
+                continue;
+            };
+            simulator_end.record(events);
+            let has_hung_up = simulator_end.has_hung_up();
+            while self.sockets[id].has_datagrams()
+                && let Some(Written::Bytes(data)) =
+                    self.sockets[id].simulator_end.as_mut().map(|end| end.read())
+            {
+                if self.submit_datagram(id, None, data).is_err() {
+                    self.gaps.push(Gap::Named("the error of a write to an unconnected socket"));
+                }
+                has_changed = true;
+            }
+            if has_hung_up {
+                self.close_socket(id);
+            }
+        }
+        has_changed
+    }
+
+    /// Releases a socket that has no connection. Resets the connections that a listener has not accepted.
+    fn close_socket(&mut self, id: SocketId) {
+        self.release_port(id);
+        self.sockets[id].simulator_end = None;
+        for packet in std::mem::take(&mut self.sockets[id].queue) {
+            self.queued_bytes -= packet.data.len();
+            if self.is_in_backlog(&packet)
+                && let Some(connection) = self.connections.activate((packet.to, packet.from))
+            {
+                connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+            }
+        }
+    }
+
+    /// Returns the TCP connection of a socket, and includes it in the next exchange.
+    fn connection_of(&mut self, id: SocketId) -> Option<&mut Connection> {
+        let Socket { local, remote, .. } = self.sockets[id];
+        self.connections.activate((local, remote?)).filter(|connection| connection.socket == Some(id))
+    }
+
+    /// Returns whether an entry in the queue of a listener still has its connection.
+    fn is_in_backlog(&self, entry: &Packet) -> bool {
+        let connection =
+            self.connections.get((entry.to, entry.from)).filter(|_| entry.kind == PacketType::Ack);
+        connection.is_some_and(|connection| connection.initial_seq == entry.seq)
+    }
+
+    /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
+    fn route(&mut self, packet: Packet, now: u64) -> bool {
+        if packet.is_datagram() && packet.to.port() == names::DNS_PORT {
+            let answer = names::answer_query(&packet.data);
+            self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
+            return false;
+        }
+        if !self.is_local(*packet.to.ip()) {
+            if let Some(node) = names::address_to_node(*packet.to.ip()).filter(|_| !self.is_flooded) {
+                let body = packet.to_body();
+                self.outgoing_bytes += message_bytes(&body);
+                self.is_flooded = self.outgoing_bytes > MAX_BYTES_IN_FLIGHT;
+                self.outgoing.push((node, body));
+            }
+            return false;
+        }
+        if packet.is_datagram() || packet.kind == PacketType::Unreachable {
+            self.receive_datagram(packet)
+        } else {
+            self.receive_segment(packet, now)
+        }
+    }
+
+    fn receive_datagram(&mut self, packet: Packet) -> bool {
+        match (packet.kind, self.find_receiver(SocketState::Udp, (packet.to, packet.from))) {
+            (PacketType::Unreachable, Some(id)) if self.sockets[id].remote.is_some() => {
+                self.sockets[id].error = Some(libc::ECONNREFUSED);
+                self.sockets[id].make_readable();
+                true
+            }
+            (PacketType::Udp | PacketType::ConnectedUdp, Some(id)) => self.enqueue(id, packet),
+            (PacketType::ConnectedUdp, None) => {
+                let error = Packet::datagram(packet.to, packet.from, Vec::new());
+                self.routing_queue.push_back(Packet { kind: PacketType::Unreachable, ..error });
+                false
+            }
+            _ => false,
+        }
+    }
+
+    fn receive_segment(&mut self, packet: Packet, now: u64) -> bool {
+        let endpoints = (packet.to, packet.from);
+        if let Some(connection) = self.connections.activate(endpoints) {
+            let is_passive = connection.phase == Phase::Accepting && connection.socket.is_none();
+            connection.receive(packet, now, &mut self.routing_queue);
+            let has_completed_handshake = is_passive && connection.phase == Phase::Established;
+            let initial_seq = connection.initial_seq;
+            return has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
+        }
+        if self.connections.receive_in_time_wait(&packet, &mut self.routing_queue) {
+            return false;
+        }
+        match (packet.kind, self.find_receiver(SocketState::Listening, endpoints)) {
+            (PacketType::Reset, _) => {}
+            // The peer will try again.
+            (PacketType::Open, Some(id)) if self.sockets[id].queue.len() > self.sockets[id].backlog => {}
+            (PacketType::Open, Some(id)) => {
+                let connection = self.open_connection(id, endpoints, Some(&packet));
+                self.connections.insert(connection);
+            }
+            _ => self.routing_queue.push_back(packet.to_reset()),
+        }
+        false
+    }
+
+    /// Begins a handshake with the options of a socket, or answers `peer_open`.
+    fn open_connection(
+        &mut self,
+        id: SocketId,
+        endpoints: Endpoints,
+        peer_open: Option<&Packet>,
+    ) -> Connection {
+        let (settings, initial_seq) = (self.sockets[id].options.to_tcp_settings(), self.next_initial_seq);
+        self.next_initial_seq += SEQS_PER_CONNECTION;
+        Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
+    }
+
+    /// Lets a new connection wait for accept(2), or resets it if its listener is gone. Returns whether it waits.
+    fn add_to_backlog(&mut self, endpoints: Endpoints, initial_seq: u64) -> bool {
+        let (to, from) = endpoints;
+        let entry = Packet { kind: PacketType::Ack, from, to, seq: initial_seq, ack: 0, data: Vec::new() };
+        let is_queued =
+            self.find_receiver(SocketState::Listening, endpoints).is_some_and(|id| self.enqueue(id, entry));
+        if !is_queued && let Some(connection) = self.connections.activate(endpoints) {
+            connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+        }
+        is_queued
+    }
+
+    /// Queues a packet at a socket, and makes the socket readable. Returns false if there is no room.
+    fn enqueue(&mut self, id: SocketId, packet: Packet) -> bool {
+        let socket = &mut self.sockets[id];
+        if socket.queue.len() >= MAX_QUEUED_PACKETS
+            || self.queued_bytes + packet.data.len() > MAX_QUEUED_BYTES
+        {
+            return false;
+        }
+        self.queued_bytes += packet.data.len();
+        socket.queue.push_back(packet);
+        socket.make_readable();
+        true
+    }
+}

@@ -1,0 +1,301 @@
+//! Emulates the socket system calls of a traced program, with the results and errors of Linux.
+//!
+//! This file has the calls that are the same for all kinds of sockets. The others are in `streams` and `datagrams`.
+
+use std::io;
+use std::ops::RangeInclusive;
+
+use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
+
+use super::activity::SimulatorEnd;
+use super::caller::{Caller, Direction, direction_of, fail};
+use super::interfaces::interface_for;
+use super::socket::{Descriptor, Socket, SocketState};
+use super::{SocketId, SocketTable, UNBOUND};
+use crate::Gap;
+use crate::calls::Syscall;
+
+/// The system calls that are trapped only if sockets are simulated. Reads and writes are not listed, because the first filter traps them.
+#[rustfmt::skip]
+pub(crate) const SOCKET_CALLS: &[i64] = &[
+    libc::SYS_socket, libc::SYS_bind, libc::SYS_listen, libc::SYS_connect, libc::SYS_accept, libc::SYS_accept4,
+    libc::SYS_getsockname, libc::SYS_getpeername, libc::SYS_getsockopt, libc::SYS_setsockopt, libc::SYS_sendto,
+    libc::SYS_sendmsg, libc::SYS_sendmmsg, libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg,
+    libc::SYS_shutdown, libc::SYS_uname, libc::SYS_io_uring_setup,
+];
+
+/// The requests of ioctl(2) that concern time stamps, routes and interfaces. They are trapped if sockets are simulated.
+pub(crate) const INTERFACE_IOCTLS: RangeInclusive<u64> = 0x8906..=0x89ff;
+/// The requests of ioctl(2) for the lengths of queues. They are trapped, too.
+pub(crate) const QUEUE_IOCTLS: [u64; 2] = [libc::FIONREAD, libc::TIOCOUTQ];
+
+pub(super) const SOCKET_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
+
+/// Maximum number of bytes that are read of an option's value.
+const MAX_OPTION_BYTES: usize = 256;
+
+/// What happens to a socket call that does not fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SocketOutcome {
+    Returns(i64),
+    /// The call is passed through to the kernel, with an optional timeout in nanoseconds.
+    PassThrough(Option<u64>),
+    /// The thread blocks and retries the call later, with an optional timeout in nanoseconds.
+    Blocks(Option<u64>),
+}
+
+use SocketOutcome::{PassThrough, Returns};
+
+/// Returns whether [`SocketTable::handle_call`] has to see a trapped call.
+pub(crate) fn may_concern_sockets(call: &Syscall) -> bool {
+    direction_of(call).is_some() || SOCKET_CALLS.contains(&call.number) || call.number == libc::SYS_ioctl
+}
+
+impl SocketTable {
+    /// Handles a call for which [`may_concern_sockets`] holds.
+    ///
+    /// # Errors
+    /// The error that the program gets.
+    pub(crate) fn handle_call(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [fd, address, length, ..] = caller.call.arguments;
+        let number = caller.call.number;
+        match number {
+            libc::SYS_socket => return self.create_socket(caller),
+            libc::SYS_uname => return self.uname(caller),
+            // io_uring could open real sockets without a trapped system call.
+            libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
+            _ => {}
+        }
+        let Some(name) = caller.environment.file_name(fd) else { return Ok(PassThrough(None)) };
+        let Some(&id) = self.ids_by_name.get(&name) else { return self.handle_other_file(&name, caller) };
+        let socket = &mut self.sockets[id];
+        (socket.last_use.pid, socket.last_use.fd) = (caller.environment.pid, fd);
+        match (direction_of(&caller.call), socket.has_datagrams()) {
+            (Some(Direction::Send), true) => return self.send_datagrams(id, caller),
+            (Some(Direction::Receive), true) => return self.receive_datagrams(id, caller),
+            (Some(Direction::Send), false) => return self.send_to_stream(id, caller),
+            (Some(Direction::Receive), false) => return self.receive_from_stream(id, caller),
+            (None, _) => {}
+        }
+        match (number, socket.state) {
+            (libc::SYS_ioctl, _) => return self.ioctl(id, caller),
+            (libc::SYS_getsockopt, _) => self.getsockopt(id, caller)?,
+            (libc::SYS_setsockopt, _) => self.setsockopt(id, caller)?,
+            (libc::SYS_bind | libc::SYS_connect, SocketState::Netlink) => {}
+            (libc::SYS_getsockname, SocketState::Netlink) => {
+                caller.write_sized(address, length, &encode_netlink_address(netlink_port(id)))?;
+            }
+            (libc::SYS_bind, _) => {
+                self.bind(id, caller.read_address(address, length)?.unwrap_or(UNBOUND), caller.now)?;
+            }
+            (libc::SYS_getsockname, _) => caller.write_address(address, length, socket.local)?,
+            (libc::SYS_getpeername, state) => {
+                let is_connected = matches!(state, SocketState::Udp | SocketState::Connected);
+                let Some(remote) = socket.remote.filter(|_| is_connected) else {
+                    return fail(libc::ENOTCONN);
+                };
+                caller.write_address(address, length, remote)?;
+            }
+            (libc::SYS_connect, SocketState::Udp) => self.connect_datagrams(id, caller)?,
+            (libc::SYS_shutdown, SocketState::Udp) => self.shut_down_datagrams(id, caller)?,
+            (_, SocketState::Udp | SocketState::Netlink) => return fail(libc::EOPNOTSUPP),
+            (libc::SYS_connect, _) => return self.connect(id, caller),
+            (libc::SYS_shutdown, _) => self.shut_down_stream(id, caller)?,
+            (libc::SYS_listen, _) => self.listen(id, caller)?,
+            // Only accept(2) and accept4(2) are left.
+            _ => return self.accept(id, caller),
+        }
+        Ok(Returns(0))
+    }
+
+    /// Handles a call on a file that is not a simulated socket. Most are left to the kernel.
+    fn handle_other_file(&mut self, name: &str, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        match caller.call.number {
+            libc::SYS_ioctl
+                if name.starts_with("socket:") && INTERFACE_IOCTLS.contains(&ioctl_request(caller)) =>
+            {
+                self.query_interfaces(caller).map(|()| Returns(0))
+            }
+            _ if caller.call.is_read() && name.contains("/net/") => self.read_network_file(name, caller),
+            _ => Ok(PassThrough(None)),
+        }
+    }
+
+    /// Handles a SIGPIPE that `caller` has got for a write. If its socket has a pending error, returns it: Linux reports that instead.
+    ///
+    /// This saves trapping every short write.
+    pub(crate) fn take_write_error(&mut self, caller: &Caller<'_>) -> Option<i32> {
+        direction_of(&caller.call).filter(|direction| *direction == Direction::Send)?;
+        let id = *self.ids_by_name.get(&caller.environment.file_name(caller.call.arguments[0])?)?;
+        self.sockets[id].take_error(caller).ok()?.filter(|errno| *errno != libc::EPIPE)
+    }
+
+    /// Makes a process stop at short writes, too. Only processes pay for this that have a socket whose writes the pair cannot imitate.
+    pub(super) fn trap_short_writes(&mut self, caller: &Caller<'_>) {
+        if self.trapped_writers.insert(caller.environment.process_index) && caller.trap_all_writes().is_err()
+        {
+            self.gaps.push(Gap::Named("timeouts and errors of short writes to sockets"));
+        }
+    }
+
+    /// Emulates socket(2). AF_UNIX is left to the kernel.
+    fn create_socket(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let [family, type_and_flags, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
+        let state = match (family, type_and_flags & !SOCKET_FLAGS, protocol) {
+            (libc::AF_UNIX, ..) => return Ok(PassThrough(None)),
+            (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => SocketState::Unconnected,
+            (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => SocketState::Udp,
+            (libc::AF_NETLINK, libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_ROUTE) => {
+                SocketState::Netlink
+            }
+            (libc::AF_INET, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return fail(libc::EPERM),
+            (libc::AF_INET | libc::AF_NETLINK, ..) => return fail(libc::EPROTONOSUPPORT),
+            _ => return fail(libc::EAFNOSUPPORT),
+        };
+        let (fd, _) = self.add_socket(caller, state, type_and_flags & SOCKET_FLAGS)?;
+        Ok(Returns(fd))
+    }
+
+    /// Creates a simulated socket. Returns the program's file descriptor and the socket's id.
+    pub(super) fn add_socket(
+        &mut self,
+        caller: &Caller<'_>,
+        state: SocketState,
+        flags: i32,
+    ) -> io::Result<(i64, SocketId)> {
+        // Unlike SOCK_DGRAM, SOCK_SEQPACKET reports POLLHUP when the other end is closed.
+        let has_datagrams = matches!(state, SocketState::Udp | SocketState::Netlink);
+        let (fd, stream) =
+            caller.open_pair(flags | if has_datagrams { libc::SOCK_SEQPACKET } else { libc::SOCK_STREAM })?;
+        let id = self.sockets.len();
+        let (simulator_end, descriptor) = (self.activity.watch(id, stream)?, self.register(id, caller, fd)?);
+        self.sockets.push(Socket::new(state, simulator_end, descriptor));
+        Ok((fd.cast_signed(), id))
+    }
+
+    /// Takes the simulator's end from a socket. If an earlier use has closed its pair, the socket gets a new one.
+    pub(super) fn take_or_reopen_end(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+    ) -> io::Result<SimulatorEnd> {
+        if let Some(simulator_end) = self.sockets[id].simulator_end.take() {
+            return Ok(simulator_end);
+        }
+        let simulator_end = self.activity.watch(id, caller.replace_socket()?)?;
+        self.sockets[id].last_use = self.register(id, caller, caller.call.arguments[0])?;
+        Ok(simulator_end)
+    }
+
+    /// Records that a new file of the calling process is this socket.
+    fn register(&mut self, id: SocketId, caller: &Caller<'_>, fd: u64) -> io::Result<Descriptor> {
+        let file_name = caller.environment.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
+        self.ids_by_name.insert(file_name.clone(), id);
+        Ok(Descriptor { pid: caller.environment.pid, fd, file_name })
+    }
+
+    /// Emulates uname(2): runs the real call, then overwrites `nodename` with the node's name, padded with NULs to the field's 65 bytes.
+    fn uname(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        caller.tracee.inject(&caller.call)?;
+        let address = caller.call.arguments[0] + std::mem::offset_of!(libc::utsname, nodename) as u64;
+        caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
+    }
+
+    fn ioctl(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        /// SIOCGSTAMP and SIOCGSTAMPNS, whose ENOENT means that no packet has a time stamp.
+        const TIME_STAMP_REQUESTS: RangeInclusive<u64> = 0x8906..=0x8907;
+        let socket = &self.sockets[id];
+        let byte_count = match (ioctl_request(caller), socket.state) {
+            (libc::FIONREAD | libc::TIOCOUTQ, SocketState::Listening) => return fail(libc::EINVAL),
+            (libc::FIONREAD, _) if socket.has_datagrams() => {
+                socket.queue.front().map_or(0, |packet| packet.data.len())
+            }
+            (libc::TIOCOUTQ, _) => {
+                self.connection_of(id).map_or(0, |connection| connection.outstanding_bytes())
+            }
+            (libc::SIOCOUTQNSD, _) => 0,
+            (request, _) if TIME_STAMP_REQUESTS.contains(&request) => return fail(libc::ENOENT),
+            (request, _) if INTERFACE_IOCTLS.contains(&request) => {
+                return self.query_interfaces(caller).map(|()| Returns(0));
+            }
+            _ => return Ok(PassThrough(None)),
+        };
+        caller.write(caller.call.arguments[2], &(byte_count as u32).to_le_bytes()).map(|()| Returns(0))
+    }
+
+    fn setsockopt(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let [_, level, name, address, length, _] = caller.call.arguments;
+        let (level, name, socket) = (level as i32, name as i32, &mut self.sockets[id]);
+        let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
+        match (level, name, socket.state) {
+            (libc::SOL_NETLINK, _, SocketState::Netlink) => return Ok(()),
+            (IPPROTO_TCP, _, SocketState::Udp | SocketState::Netlink)
+            | (SOL_SOCKET, libc::SO_TYPE | libc::SO_ERROR | libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT, _) => {
+                return fail(libc::ENOPROTOOPT);
+            }
+            _ => {}
+        }
+        let gap = socket.options.set(level, name, &caller.read(address, length.min(MAX_OPTION_BYTES))?)?;
+        self.gaps.extend(gap.filter(|_| socket.state != SocketState::Netlink));
+        let (settings, send_timeout) =
+            (socket.options.to_tcp_settings(), socket.options.timeout(libc::SO_SNDTIMEO));
+        if let Some(connection) = self.connection_of(id) {
+            connection.settings = settings;
+        }
+        if send_timeout.is_some() {
+            self.trap_short_writes(caller);
+        }
+        Ok(())
+    }
+
+    fn getsockopt(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let [_, level, name, buffer, length, _] = caller.call.arguments;
+        let (level, name, socket) = (level as i32, name as i32, &mut self.sockets[id]);
+        let (family, kind, protocol) = match socket.state {
+            SocketState::Udp => (libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
+            SocketState::Netlink => (libc::AF_NETLINK, libc::SOCK_RAW, libc::NETLINK_ROUTE),
+            _ => (libc::AF_INET, libc::SOCK_STREAM, IPPROTO_TCP),
+        };
+        let numbers: &[i32] = match (level, name) {
+            (SOL_SOCKET, libc::SO_ERROR) => &[socket.take_error(caller)?.unwrap_or(0)],
+            (SOL_SOCKET, libc::SO_DOMAIN) => &[family],
+            (SOL_SOCKET, libc::SO_TYPE) => &[kind],
+            (SOL_SOCKET, libc::SO_PROTOCOL) => &[protocol],
+            (SOL_SOCKET, libc::SO_ACCEPTCONN) => &[(socket.state == SocketState::Listening).into()],
+            (SOL_SOCKET, libc::SO_SNDLOWAT) => &[1],
+            // No process, no user and no group.
+            (SOL_SOCKET, libc::SO_PEERCRED) => &[0, -1, -1],
+            (IPPROTO_IP, libc::IP_MTU) => match socket.remote {
+                Some(remote) => {
+                    &[interface_for(self.node, *remote.ip()).mtu.min(u16::MAX.into()).cast_signed()]
+                }
+                None => return fail(libc::ENOTCONN),
+            },
+            _ if ![SOL_SOCKET, IPPROTO_IP, protocol].contains(&level) => return fail(libc::EOPNOTSUPP),
+            (IPPROTO_TCP, libc::TCP_INFO) => {
+                return caller.write_option(buffer, length, &self.describe_connection(id));
+            }
+            _ => {
+                let (value, gap) = socket.options.get(level, name)?;
+                self.gaps.extend(gap);
+                return caller.write_option(buffer, length, &value);
+            }
+        };
+        let value: Vec<u8> = numbers.iter().flat_map(|number| number.to_le_bytes()).collect();
+        caller.write_option(buffer, length, &value)
+    }
+}
+
+fn ioctl_request(caller: &Caller<'_>) -> u64 {
+    (caller.call.arguments[1] as u32).into()
+}
+
+/// Returns the address of a netlink socket. The kernel's own is 0.
+pub(super) fn netlink_port(id: SocketId) -> u32 {
+    id as u32 + 1
+}
+
+/// Returns a `struct sockaddr_nl`.
+pub(super) fn encode_netlink_address(port: u32) -> Vec<u8> {
+    [libc::AF_NETLINK.cast_unsigned(), port, 0].map(u32::to_le_bytes).concat()
+}

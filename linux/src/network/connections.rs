@@ -1,0 +1,217 @@
+//! The TCP connections of a node, indexed so that an exchange visits only those that may have work.
+//!
+//! The plain version visits every connection whenever the program is idle, which is quadratic in the number of connections.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::ops::RangeInclusive;
+
+use super::packet::{Packet, PacketType};
+use super::ports::Reuse;
+use super::tcp::{Connection, Phase};
+use super::{Endpoints, SocketId, UNBOUND};
+use crate::machine::clocks::NANOS_PER_SECOND;
+
+/// How long a closed connection is remembered, as in Linux's TIME-WAIT and FIN-WAIT-2.
+const TIME_WAIT_NANOS: u64 = 60 * NANOS_PER_SECOND;
+
+/// The endpoints of a connection after its local port, so that the connections of a port are adjacent.
+type Key = (u16, Endpoints);
+
+#[derive(Debug, Default)]
+pub(super) struct Connections {
+    open: BTreeMap<Key, Connection>,
+    /// The connections that the next exchange visits.
+    active: BTreeSet<Key>,
+    /// The deadlines of all open connections.
+    deadlines: BTreeSet<(u64, Key)>,
+    time_waits: BTreeMap<Key, TimeWait>,
+    /// The keys of `time_waits`, each after the time at which it expires, the earliest first. They need no timer.
+    expiries: VecDeque<(u64, Key)>,
+}
+
+/// What remains of a connection that this side has closed first.
+#[derive(Debug)]
+struct TimeWait {
+    expires_at: u64,
+    last_ack: Packet,
+    reuse: Reuse,
+}
+
+/// A change of a connection that its socket has to follow.
+#[derive(Debug)]
+pub(super) enum Transition {
+    Established(SocketId),
+    Ended(SocketId, Box<Connection>),
+}
+
+fn to_key(endpoints: Endpoints) -> Key {
+    (endpoints.0.port(), endpoints)
+}
+
+fn keys_of_port(port: u16) -> RangeInclusive<Key> {
+    let highest = SocketAddrV4::new(Ipv4Addr::BROADCAST, u16::MAX);
+    (port, (UNBOUND, UNBOUND))..=(port, (highest, highest))
+}
+
+impl Connections {
+    /// Adds a connection in place of any other with its endpoints.
+    pub(super) fn insert(&mut self, connection: Connection) {
+        let key = to_key(connection.endpoints);
+        self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
+        if let Some(deadline) = self.open.insert(key, connection).and_then(|old| old.deadline) {
+            self.deadlines.remove(&(deadline, key));
+        }
+        self.time_waits.remove(&key);
+        self.active.insert(key);
+    }
+
+    pub(super) fn get(&self, endpoints: Endpoints) -> Option<&Connection> {
+        self.open.get(&to_key(endpoints))
+    }
+
+    /// Returns a connection for a change, and includes it in the next exchange.
+    pub(super) fn activate(&mut self, endpoints: Endpoints) -> Option<&mut Connection> {
+        let connection = self.open.get_mut(&to_key(endpoints))?;
+        self.active.insert(to_key(endpoints));
+        Some(connection)
+    }
+
+    pub(super) fn has_local_port(&self, port: u16) -> bool {
+        self.open.range(keys_of_port(port)).next().is_some()
+    }
+
+    /// Returns the local addresses with this port of all connections, also of those in TIME-WAIT.
+    pub(super) fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddrV4, Reuse)> {
+        let open =
+            self.open.range(keys_of_port(port)).map(|(key, connection)| (key, connection.settings.reuse));
+        let time_waits =
+            self.time_waits.range(keys_of_port(port)).filter(move |(_, wait)| wait.expires_at > now);
+        open.chain(time_waits.map(|(key, wait)| (key, wait.reuse)))
+            .map(|((_, (local, _)), reuse)| (*local, reuse))
+    }
+
+    /// Lets a connection in TIME-WAIT handle a packet. Returns false if there is none, or the packet has ended it.
+    pub(super) fn receive_in_time_wait(&mut self, packet: &Packet, outbox: &mut VecDeque<Packet>) -> bool {
+        let key = to_key((packet.to, packet.from));
+        let Some(TimeWait { last_ack, .. }) = self.time_waits.get_mut(&key) else { return false };
+        let is_new = packet.seq >= last_ack.ack;
+        match packet.kind {
+            PacketType::Open | PacketType::Data | PacketType::Reset if is_new => {
+                self.time_waits.remove(&key);
+                return false;
+            }
+            PacketType::Open | PacketType::Ack | PacketType::Reset => {}
+            kind => {
+                last_ack.ack += u64::from(kind == PacketType::Close && packet.seq == last_ack.ack);
+                outbox.push_back(last_ack.clone());
+            }
+        }
+        true
+    }
+
+    /// Forgets the connections whose TIME-WAIT is over.
+    pub(super) fn expire_time_waits(&mut self, now: u64) {
+        while let Some(&(expires_at, key)) = self.expiries.front()
+            && expires_at <= now
+        {
+            self.expiries.pop_front();
+            if self.time_waits.get(&key).is_some_and(|wait| wait.expires_at == expires_at) {
+                self.time_waits.remove(&key);
+            }
+        }
+    }
+
+    /// Calls [`Connection::exchange`] for the active connections and those whose deadline has passed, and removes those that have ended.
+    /// Returns whether the program may see a change.
+    pub(super) fn exchange(
+        &mut self,
+        now: u64,
+        outbox: &mut VecDeque<Packet>,
+        transitions: &mut Vec<Transition>,
+    ) -> bool {
+        let due = self.deadlines.iter().take_while(|(deadline, _)| *deadline <= now);
+        self.active.extend(due.map(|(_, key)| *key));
+        let mut has_changed = false;
+        for key in std::mem::take(&mut self.active) {
+            let connection = self.open.get_mut(&key).expect("an active connection exists");
+            if let Some(deadline) = connection.deadline {
+                self.deadlines.remove(&(deadline, key));
+            }
+            has_changed |= connection.exchange(now, outbox);
+            self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
+            if connection.phase == Phase::Established {
+                transitions.extend(connection.socket.map(Transition::Established));
+            }
+            if connection.phase == Phase::Finished && connection.has_closed_first {
+                let (expires_at, last_ack) =
+                    (now + TIME_WAIT_NANOS, connection.build_packet(PacketType::Ack));
+                self.time_waits
+                    .insert(key, TimeWait { expires_at, last_ack, reuse: connection.settings.reuse });
+                self.expiries.push_back((expires_at, key));
+            }
+            if connection.has_ended()
+                && let Some(connection) = self.open.remove(&key)
+                && let Some(id) = connection.socket
+            {
+                transitions.push(Transition::Ended(id, Box::new(connection)));
+            }
+        }
+        has_changed
+    }
+
+    /// Returns the time of the next retransmission or probe.
+    pub(super) fn first_deadline(&self) -> Option<u64> {
+        self.deadlines.first().map(|(deadline, _)| *deadline)
+    }
+
+    /// Restarts all timers at time 0.
+    pub(super) fn reset_time(&mut self) {
+        self.deadlines.clear();
+        for (key, connection) in &mut self.open {
+            connection.reset_time();
+            self.deadlines.extend(connection.deadline.map(|deadline| (deadline, *key)));
+        }
+    }
+
+    /// Takes over the orphans of the node's previous process, so that they still deliver their data and their close.
+    ///
+    /// They do not keep the new process from binding their ports.
+    pub(super) fn adopt(&mut self, previous: Connections) {
+        for (key, mut connection) in previous.open {
+            if !self.open.contains_key(&key) {
+                (connection.socket, connection.settings.reuse) = (None, Reuse::Always);
+                self.insert(connection);
+            }
+        }
+        for (key, wait) in previous.time_waits {
+            self.expiries.push_back((wait.expires_at, key));
+            self.time_waits.insert(key, TimeWait { reuse: Reuse::Always, ..wait });
+        }
+        self.expiries.make_contiguous().sort_unstable();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::options::Options;
+
+    #[test]
+    fn an_exchange_skips_idle_connections_until_their_retransmission() {
+        let (mut connections, mut outbox) = (Connections::default(), VecDeque::new());
+        for port in 1..=100 {
+            let endpoints = (SocketAddrV4::new(Ipv4Addr::LOCALHOST, port), UNBOUND);
+            let settings = Options::default().to_tcp_settings();
+            connections.insert(Connection::new(endpoints, settings, 0, None, &mut outbox));
+            assert_eq!(connections.active.len(), 1);
+            connections.exchange(port.into(), &mut outbox, &mut Vec::new());
+        }
+        assert!(connections.has_local_port(100) && !connections.has_local_port(101));
+        outbox.clear();
+        let deadline = connections.first_deadline().unwrap();
+        connections.exchange(deadline + 1, &mut outbox, &mut Vec::new());
+        assert_eq!(outbox.iter().map(|packet| packet.from.port()).collect::<Vec<_>>(), [1, 2]);
+        assert_eq!(connections.first_deadline(), Some(deadline + 2));
+    }
+}

@@ -1,0 +1,238 @@
+//! The calls on UDP and netlink sockets. The simulator copies the datagrams from and to the program's memory.
+
+use std::io;
+use std::mem::offset_of;
+use std::net::{Shutdown, SocketAddrV4};
+
+use nix::libc::{self, mmsghdr, msghdr};
+
+use super::caller::{Caller, MessageLayout, encode_address, fail};
+use super::calls::{encode_netlink_address, netlink_port};
+use super::interfaces::interface_for;
+use super::names::DNS_PORT;
+use super::netlink::answer_requests;
+use super::packet::{Packet, PacketType};
+use super::socket::SocketState;
+use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};
+use crate::Gap;
+
+/// Maximum number of datagrams in one call, as on Linux.
+const MAX_BATCH_DATAGRAMS: u32 = 1_024;
+
+impl SocketTable {
+    /// Emulates connect(2) on a UDP socket, which only stores the peer.
+    pub(super) fn connect_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let [_, address, length, ..] = caller.call.arguments;
+        let remote = caller.read_address(address, length)?;
+        // What the program has written so far goes to the previous peer.
+        self.follow_program();
+        let Some(remote) = remote else {
+            self.set_local_address(id, self.sockets[id].bound);
+            self.sockets[id].remote = None;
+            return Ok(());
+        };
+        self.set_local_address(
+            id,
+            SocketAddrV4::new(*self.sockets[id].bound.ip(), self.sockets[id].local.port()),
+        );
+        let (local, remote) = self.find_route(id, remote)?;
+        (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
+        // The pair would lose empty datagrams, limit bursts and hide errors. None of that matters to the name server.
+        if remote.port() != DNS_PORT {
+            self.trap_short_writes(caller);
+        }
+        Ok(())
+    }
+
+    /// Emulates shutdown(2) on a UDP socket. It takes effect even if it fails because the socket is not connected.
+    pub(super) fn shut_down_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+        let (how, socket) = (caller.shutdown_direction()?, &mut self.sockets[id]);
+        socket.has_shut_down_writing |= how != Shutdown::Read;
+        if how != Shutdown::Write {
+            socket.has_shut_down_reading = true;
+            caller.program_end()?.shutdown(Shutdown::Read)?;
+        }
+        if socket.remote.is_some() { Ok(()) } else { fail(libc::ENOTCONN) }
+    }
+
+    /// Emulates the calls that write to a UDP or netlink socket.
+    pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        if caller.call.number == libc::SYS_sendfile {
+            return Ok(SocketOutcome::PassThrough(None));
+        }
+        if caller.message_flags() & libc::MSG_OOB != 0 {
+            return fail(libc::EOPNOTSUPP);
+        }
+        if caller.message_flags() & libc::MSG_MORE != 0 {
+            self.gaps.push(Gap::Named("MSG_MORE on UDP"));
+        }
+        let mut result = 0;
+        for index in 0..caller.batch_size() {
+            match self.send_message(id, caller, index) {
+                Ok(count) => result = count,
+                Err(error) if index == 0 => return Err(error),
+                Err(_) => break,
+            }
+        }
+        Ok(SocketOutcome::Returns(result))
+    }
+
+    /// Sends the datagram at position `index` of a call. Returns the call's result so far.
+    fn send_message(&mut self, id: SocketId, caller: &Caller<'_>, index: u64) -> io::Result<i64> {
+        let layout = caller.decode_message(index)?;
+        let has_peer = layout.peer != 0 && self.sockets[id].state == SocketState::Udp;
+        let peer = if has_peer { caller.read_address(layout.peer, layout.peer_bytes)? } else { None };
+        if layout.capacity() > MAX_PAYLOAD_BYTES as u64 {
+            return fail(libc::EMSGSIZE);
+        }
+        if layout.control_bytes > 0 {
+            self.gaps.push(Gap::Named("control messages in sendmsg"));
+        }
+        self.sockets[id].check_error(caller)?;
+        let mut data = Vec::new();
+        for [address, length] in &layout.buffers {
+            data.extend(caller.read(*address, *length as usize)?);
+        }
+        let length = data.len();
+        self.submit_datagram(id, peer, data)?;
+        caller.record_length(index, &layout, length)
+    }
+
+    /// Sends a datagram to `peer`, or else to the peer that the socket is connected to.
+    pub(super) fn submit_datagram(
+        &mut self,
+        id: SocketId,
+        peer: Option<SocketAddrV4>,
+        data: Vec<u8>,
+    ) -> io::Result<()> {
+        let socket = &self.sockets[id];
+        if socket.state == SocketState::Netlink {
+            for answer in answer_requests(self.node, netlink_port(id), &data) {
+                self.enqueue(id, Packet::datagram(UNBOUND, UNBOUND, answer));
+            }
+            return Ok(());
+        }
+        let Some(remote) = peer.or(socket.remote) else { return fail(libc::EDESTADDRREQ) };
+        if peer.is_some_and(|peer| peer.port() == 0) {
+            return fail(libc::EINVAL);
+        }
+        if socket.has_shut_down_writing {
+            return fail(libc::EPIPE);
+        }
+        if remote.port() != DNS_PORT && socket.options.is_set(libc::IPPROTO_IP, libc::IP_RECVERR) {
+            self.gaps.push(Gap::Named("IP_RECVERR"));
+        }
+        let kind = if socket.remote == Some(remote) { PacketType::ConnectedUdp } else { PacketType::Udp };
+        let (from, to) = self.find_route(id, remote)?;
+        self.send_datagram(Packet { kind, ..Packet::datagram(from, to, data) });
+        Ok(())
+    }
+
+    /// Emulates the calls that read from a UDP or netlink socket.
+    pub(super) fn receive_datagrams(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+    ) -> io::Result<SocketOutcome> {
+        let flags = caller.message_flags();
+        if flags & libc::MSG_ERRQUEUE != 0 {
+            return fail(libc::EAGAIN);
+        }
+        if self.sockets[id].state == SocketState::Netlink {
+            // The kernel answers during the request, which may have been a short write.
+            self.follow_program();
+        }
+        let socket = &mut self.sockets[id];
+        socket.check_error(caller)?;
+        if socket.queue.is_empty() {
+            let is_at_end = socket.has_shut_down_reading && caller.may_wait();
+            return if is_at_end {
+                Ok(SocketOutcome::Returns(0))
+            } else {
+                socket.wait(libc::SO_RCVTIMEO, caller)
+            };
+        }
+        if (socket.queue.len() as u64) < caller.batch_size()
+            && flags & libc::MSG_WAITFORONE == 0
+            && caller.may_wait()
+        {
+            self.gaps.push(Gap::Named("the wait of recvmmsg for a full batch"));
+        }
+        let mut result = 0;
+        for index in 0..caller.batch_size() {
+            let (layout, socket) = (caller.decode_message(index)?, &mut self.sockets[id]);
+            let is_consuming = flags & libc::MSG_PEEK == 0;
+            let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
+            let Some(packet) = packet else { break };
+            if is_consuming {
+                self.queued_bytes -= packet.data.len();
+            }
+            let copied_length = self.copy_datagram(id, &packet, &layout, caller)?;
+            let length = if flags & libc::MSG_TRUNC == 0 { copied_length } else { packet.data.len() };
+            result = caller.record_length(index, &layout, length)?;
+        }
+        Ok(SocketOutcome::Returns(result))
+    }
+
+    /// Writes a datagram to the program's memory, with its sender, its control messages and its flags. Returns the bytes that fit.
+    fn copy_datagram(
+        &self,
+        id: SocketId,
+        packet: &Packet,
+        layout: &MessageLayout,
+        caller: &Caller<'_>,
+    ) -> io::Result<usize> {
+        let socket = &self.sockets[id];
+        let copied_length = caller.scatter(&layout.buffers, &packet.data)?;
+        let sender = if socket.state == SocketState::Udp {
+            encode_address(packet.from)
+        } else {
+            encode_netlink_address(0)
+        };
+        caller.write_sized(layout.peer, layout.peer_length, &sender)?;
+        if layout.header == 0 {
+            return Ok(copied_length);
+        }
+        let mut flags = if copied_length < packet.data.len() { libc::MSG_TRUNC } else { 0 };
+        let mut control_bytes = 0;
+        if socket.options.is_set(libc::IPPROTO_IP, libc::IP_PKTINFO) {
+            // A `struct cmsghdr`, then a `struct in_pktinfo`.
+            let length = size_of::<libc::cmsghdr>() + size_of::<libc::in_pktinfo>();
+            let (index, ip) = (interface_for(self.node, *packet.to.ip()).index, packet.to.ip().octets());
+            let kind = [libc::IPPROTO_IP, libc::IP_PKTINFO].map(i32::to_le_bytes).concat();
+            let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
+            if room < length {
+                flags |= libc::MSG_CTRUNC;
+            }
+            if room >= size_of::<libc::cmsghdr>() {
+                let length = length.min(room);
+                let control = [&length.to_le_bytes()[..], &kind, &index.to_le_bytes(), &ip, &ip].concat();
+                caller.write(layout.control, &control[..length])?;
+                control_bytes = length.next_multiple_of(8).min(room);
+            }
+        }
+        caller
+            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control_bytes.to_le_bytes())?;
+        caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
+        Ok(copied_length)
+    }
+}
+
+impl Caller<'_> {
+    fn is_batch(&self) -> bool {
+        matches!(self.call.number, libc::SYS_sendmmsg | libc::SYS_recvmmsg)
+    }
+
+    fn batch_size(&self) -> u64 {
+        if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH_DATAGRAMS).into() } else { 1 }
+    }
+
+    /// Returns the call's result so far: `length`, or for a batch call the number of datagrams. A batch stores `length` in `msg_len`.
+    fn record_length(&self, index: u64, layout: &MessageLayout, length: usize) -> io::Result<i64> {
+        if !self.is_batch() {
+            return Ok(length as i64);
+        }
+        self.write(layout.header + offset_of!(mmsghdr, msg_len) as u64, &(length as u32).to_le_bytes())?;
+        Ok(index.cast_signed() + 1)
+    }
+}

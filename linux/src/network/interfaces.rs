@@ -1,0 +1,168 @@
+//! The network interfaces of a node, `lo` and `eth0`, as ioctl(2) and /proc show them (netdevice(7)). `netlink` shows the same two.
+
+use std::fs::File;
+use std::io::{self, Seek as _, SeekFrom};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::fd::OwnedFd;
+
+use nix::libc::{self, IFNAMSIZ};
+use rumormill_core::base::id::NodeId;
+
+use super::caller::{Caller, encode_address, fail};
+use super::{SocketOutcome, SocketTable, node_address};
+use crate::Gap;
+
+/// Length of the network prefix of both interfaces, in bits.
+pub(super) const PREFIX_BITS: u8 = 8;
+const NETMASK: Ipv4Addr = Ipv4Addr::new(255, 0, 0, 0);
+
+/// Length of the transmit queue that both interfaces report, in packets.
+pub(super) const QUEUE_LENGTH: u32 = 1_000;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Interface {
+    pub(super) index: u32,
+    pub(super) name: &'static str,
+    pub(super) address: Ipv4Addr,
+    pub(super) flags: i32,
+    pub(super) mtu: u32,
+    pub(super) hardware_type: u16,
+    pub(super) hardware_address: [u8; 6],
+}
+
+impl Interface {
+    pub(super) fn network(&self) -> Ipv4Addr {
+        self.address & NETMASK
+    }
+}
+
+/// Returns the loopback interface, and the one that leads to the other nodes. Neither offers broadcast or multicast.
+pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
+    let (flags, address) = (libc::IFF_UP | libc::IFF_RUNNING | libc::IFF_LOWER_UP, node_address(node));
+    let [a, b, c, d] = address.octets();
+    let loopback = Interface {
+        index: 1,
+        name: "lo",
+        address: Ipv4Addr::LOCALHOST,
+        flags: flags | libc::IFF_LOOPBACK,
+        mtu: 65_536,
+        hardware_type: libc::ARPHRD_LOOPBACK,
+        hardware_address: [0; 6],
+    };
+    // The first byte 2 marks a hardware address that no manufacturer has assigned.
+    let (hardware_type, hardware_address) = (libc::ARPHRD_ETHER, [2, 0, a, b, c, d]);
+    [
+        loopback,
+        Interface { index: 2, name: "eth0", address, flags, mtu: 1_500, hardware_type, hardware_address },
+    ]
+}
+
+/// Returns the interface through which packets to `ip` leave, or at which they arrive.
+pub(super) fn interface_for(node: NodeId, ip: Ipv4Addr) -> Interface {
+    list_interfaces(node)[usize::from(!ip.is_loopback())]
+}
+
+/// Returns a `struct ifreq`.
+fn encode_request(interface: &Interface, value: &[u8]) -> Vec<u8> {
+    let mut request = interface.name.as_bytes().to_vec();
+    request.resize(IFNAMSIZ, 0);
+    request.extend(value);
+    request.resize(size_of::<libc::ifreq>(), 0);
+    request
+}
+
+fn encode_ip(ip: Ipv4Addr) -> Vec<u8> {
+    encode_address(SocketAddrV4::new(ip, 0))
+}
+
+impl SocketTable {
+    /// Emulates the ioctls of netdevice(7), which work on any socket. Those that change an interface fail.
+    pub(super) fn query_interfaces(&mut self, caller: &Caller<'_>) -> io::Result<()> {
+        let [_, request, argument, ..] = caller.call.arguments;
+        let (request, interfaces) = (u64::from(request as u32), list_interfaces(self.node));
+        if request == libc::SIOCGIFCONF {
+            // A `struct ifconf`: the length of a buffer, and its address. Without a buffer the call only reports the length.
+            let [capacity, buffer] = caller.read_words(argument)?;
+            let mut list = interfaces.map(|each| encode_request(&each, &encode_ip(each.address))).concat();
+            if buffer != 0 {
+                let capacity = usize::try_from(capacity as i32).unwrap_or(0);
+                list.truncate(capacity - capacity % size_of::<libc::ifreq>());
+                caller.write(buffer, &list)?;
+            }
+            return caller.write(argument, &(list.len() as u32).to_le_bytes());
+        }
+        let query = caller.read(argument, IFNAMSIZ + size_of::<u32>())?;
+        let (name, index) = query.split_at(IFNAMSIZ);
+        let is_wanted = |interface: &Interface| match request {
+            libc::SIOCGIFNAME => index == interface.index.to_le_bytes(),
+            _ => name.split(|byte| *byte == 0).next() == Some(interface.name.as_bytes()),
+        };
+        let Some(interface) = interfaces.into_iter().find(is_wanted) else { return fail(libc::ENODEV) };
+        let value = match request {
+            libc::SIOCGIFNAME | libc::SIOCGIFINDEX => interface.index.to_le_bytes().to_vec(),
+            libc::SIOCGIFFLAGS => (interface.flags as u16).to_le_bytes().to_vec(),
+            libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR => encode_ip(interface.address),
+            libc::SIOCGIFNETMASK => encode_ip(NETMASK),
+            libc::SIOCGIFBRDADDR => encode_ip(Ipv4Addr::UNSPECIFIED),
+            libc::SIOCGIFMTU => interface.mtu.to_le_bytes().to_vec(),
+            libc::SIOCGIFTXQLEN => QUEUE_LENGTH.to_le_bytes().to_vec(),
+            libc::SIOCGIFHWADDR => {
+                [&interface.hardware_type.to_le_bytes()[..], &interface.hardware_address].concat()
+            }
+            libc::SIOCGIFMETRIC => vec![0; size_of::<i32>()],
+            libc::SIOCGIFMAP => vec![0; size_of::<libc::ifreq>() - IFNAMSIZ],
+            _ => return fail(libc::EOPNOTSUPP),
+        };
+        if request == libc::SIOCGIFNAME {
+            caller.write(argument, format!("{}\0", interface.name).as_bytes())?;
+        }
+        caller.write(argument + IFNAMSIZ as u64, &value)
+    }
+
+    /// Emulates a read of the files in /proc that list interfaces and routes. Leaves all other files to the kernel.
+    pub(super) fn read_network_file(&mut self, path: &str, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+        let in_proc = path.strip_prefix("/proc/").and_then(|rest| rest.split_once("/net/"));
+        let [loopback, ethernet] = list_interfaces(self.node);
+        let content = match in_proc {
+            Some((_, "if_inet6" | "ipv6_route")) => String::new(),
+            Some((_, "dev")) => format!(
+                "Inter-|   Receive                                                |  Transmit\n \
+                 face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n{}",
+                [loopback, ethernet]
+                    .map(|each| format!("{:>6}:{}\n", each.name, "       0".repeat(16)))
+                    .concat()
+            ),
+            Some((_, "route")) => format!(
+                "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n\
+                 {}\t{:08X}\t00000000\t0001\t0\t0\t0\t{:08X}\t0\t0\t0\n",
+                ethernet.name,
+                u32::from_le_bytes(ethernet.network().octets()),
+                u32::from_le_bytes(NETMASK.octets())
+            ),
+            _ => {
+                // The settings in /proc/sys/net are not state, and most servers read one of them.
+                if in_proc.is_some_and(|(folder, _)| folder != "sys") {
+                    self.gaps.push(Gap::Named("the statistics in /proc/net"));
+                } else if path.starts_with("/sys/devices/") && path.contains("/net/") {
+                    self.gaps.push(Gap::Named("/sys/class/net"));
+                }
+                return Ok(SocketOutcome::PassThrough(None));
+            }
+        };
+        // The position stays in the kernel's open file, so that lseek(2) and dup(2) work.
+        let mut file = File::from(OwnedFd::from(caller.program_end()?));
+        let has_offset = !matches!(caller.call.number, libc::SYS_read | libc::SYS_readv);
+        let position = if has_offset { caller.call.arguments[3] } else { file.stream_position()? };
+        let [_, address, length, ..] = caller.call.arguments;
+        let buffers = match caller.call.number {
+            libc::SYS_read | libc::SYS_pread64 => vec![[address, length]],
+            _ => caller.read_buffers(address, length)?,
+        };
+        let count =
+            caller.scatter(&buffers, content.as_bytes().get(position as usize..).unwrap_or_default())?;
+        if !has_offset {
+            file.seek(SeekFrom::Start(position + count as u64))?;
+        }
+        Ok(SocketOutcome::Returns(count as i64))
+    }
+}

@@ -1,0 +1,146 @@
+//! Packets, and their form as messages between nodes.
+
+use std::net::SocketAddrV4;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use rumormill_core::node::wire::JsonBody as Body;
+use serde::{Deserialize, Serialize};
+
+use super::content;
+use crate::PACKET_SENDER;
+
+/// A datagram, or a segment of a connection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Packet {
+    pub(super) kind: PacketType,
+    pub(super) from: SocketAddrV4,
+    pub(super) to: SocketAddrV4,
+    /// Sequence and acknowledgement numbers as in TCP, except that they count segments, not bytes.
+    pub(super) seq: u64,
+    pub(super) ack: u64,
+    pub(super) data: Vec<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PacketType {
+    Udp,
+    /// A datagram from a connected socket. Only such a socket notices `Unreachable`, so only this type is answered with it.
+    ConnectedUdp,
+    /// ICMP's "port unreachable".
+    Unreachable,
+    Open,
+    Accept,
+    Data,
+    Ack,
+    Keepalive,
+    Close,
+    Reset,
+}
+
+/// The name of each type, in the order of the variants.
+const TYPE_NAMES: [(PacketType, &str); 10] = [
+    (PacketType::Udp, "udp"),
+    (PacketType::ConnectedUdp, "udp"),
+    (PacketType::Unreachable, "udp_refused"),
+    (PacketType::Open, "tcp_open"),
+    (PacketType::Accept, "tcp_accept"),
+    (PacketType::Data, "tcp"),
+    (PacketType::Ack, "tcp_ack"),
+    (PacketType::Keepalive, "tcp_keepalive"),
+    (PacketType::Close, "tcp_close"),
+    (PacketType::Reset, "tcp_reset"),
+];
+
+/// Ends the header of a [`PacketType::ConnectedUdp`].
+const CONNECTED_SUFFIX: &str = " connected";
+
+/// Combined length of the IPv4 and UDP headers.
+const UDP_HEADER_BYTES: u32 = 28;
+/// Combined length of the IPv4 and TCP headers.
+const TCP_HEADER_BYTES: u32 = 40;
+
+/// A packet as the JSON body of a message between nodes. Its data is in `text` if it is short, readable text, and otherwise in `base64`.
+#[derive(Serialize, Deserialize)]
+struct PacketBody {
+    /// The packet type and the lower of the two ports, such as `udp:7946`. The lower port usually identifies the service.
+    #[serde(rename = "type")]
+    name: String,
+    /// The decoded data, in which reports look for values.
+    #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
+    content: Option<serde_json::Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    base64: Option<String>,
+    /// Addresses, `seq` and `ack`, in one string so that reports do not mistake these numbers for workload values.
+    packet_header: String,
+}
+
+impl Packet {
+    pub(super) fn datagram(from: SocketAddrV4, to: SocketAddrV4, data: Vec<u8>) -> Packet {
+        Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
+    }
+
+    pub(super) fn is_datagram(&self) -> bool {
+        matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp)
+    }
+
+    /// Returns the reset that answers a segment which belongs to no connection.
+    pub(super) fn to_reset(&self) -> Packet {
+        let (from, to) = (self.to, self.from);
+        Packet { kind: PacketType::Reset, from, to, seq: self.ack, ack: self.seq + 1, data: Vec::new() }
+    }
+
+    pub(super) fn to_body(&self) -> Body {
+        let Packet { kind, from, to, seq, ack, data } = self;
+        let (packet_header, header_bytes) = match kind {
+            PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
+            PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
+            _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
+        };
+        let text = content::as_text(data);
+        let body = PacketBody {
+            name: format!("{}:{}", TYPE_NAMES[*kind as usize].1, from.port().min(to.port())),
+            content: content::decode(data),
+            base64: (text.is_none() && !data.is_empty()).then(|| STANDARD.encode(data)),
+            text: text.map(str::to_owned),
+            packet_header,
+        };
+        let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
+        let line_length = Some(header_bytes + data.len() as u32);
+        Body { text, sender: Some(PACKET_SENDER.to_owned()), line_length }
+    }
+
+    /// Reads what [`to_body`](Packet::to_body) has written.
+    pub(super) fn parse(body: &str) -> Option<Packet> {
+        let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
+        let (name, _) = name.split_once(':')?;
+        let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
+        let kind = if packet_header.ends_with(CONNECTED_SUFFIX) { PacketType::ConnectedUdp } else { kind };
+        // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
+        let mut fields = packet_header.split(' ').step_by(2);
+        let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
+        let mut next_number = || fields.next().and_then(|number| number.parse().ok()).unwrap_or(0);
+        let (seq, ack) = (next_number(), next_number());
+        let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
+        Some(Packet { kind, from, to, seq, ack, data })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_packet_round_trips_through_its_message_body() {
+        let (from, to) = ("10.0.0.1:40000".parse().unwrap(), "10.0.1.1:80".parse().unwrap());
+        for (kind, name) in TYPE_NAMES {
+            for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
+                let (seq, ack) = if name.starts_with("udp") { (0, 0) } else { (3, 5) };
+                let packet = Packet { kind, from, to, seq, ack, data: data.to_vec() };
+                assert_eq!(Packet::parse(&packet.to_body().text), Some(packet));
+            }
+        }
+    }
+}

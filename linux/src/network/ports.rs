@@ -1,0 +1,184 @@
+//! Local addresses: which socket may bind one, which one a packet is sent from, and which socket receives a packet (ip(7), socket(7)).
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+use nix::libc;
+use rumormill_core::base::hash::stable_hash;
+
+use super::caller::fail;
+use super::{Endpoints, SocketId, SocketState, SocketTable, names, node_address};
+use crate::Gap;
+
+/// Linux's default range of ephemeral ports.
+const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
+
+/// With which other sockets a socket shares its address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reuse {
+    /// With those that also have SO_REUSEADDR (`address`), unless they listen, or also have SO_REUSEPORT (`port`).
+    ByOptions {
+        address: bool,
+        port: bool,
+    },
+    Always,
+}
+
+impl Reuse {
+    fn allows(self, other: Reuse) -> bool {
+        match (self, other) {
+            (
+                Reuse::ByOptions { address, port },
+                Reuse::ByOptions { address: other_address, port: other_port },
+            ) => (address && other_address) || (port && other_port),
+            (Reuse::Always, _) | (_, Reuse::Always) => true,
+        }
+    }
+
+    fn shares_load(self) -> bool {
+        matches!(self, Reuse::ByOptions { port: true, .. })
+    }
+}
+
+impl SocketTable {
+    /// Emulates bind(2). Port 0 selects the next free ephemeral port.
+    pub(super) fn bind(&mut self, id: SocketId, address: SocketAddrV4, now: u64) -> io::Result<()> {
+        let (socket, ip) = (&self.sockets[id], *address.ip());
+        if socket.local.port() != 0 {
+            return fail(libc::EINVAL);
+        }
+        let is_usable = ip.is_unspecified() || self.is_local(ip) || is_group_address(ip);
+        if !is_usable && !socket.options.is_set(libc::IPPROTO_IP, libc::IP_FREEBIND) {
+            return fail(libc::EADDRNOTAVAIL);
+        }
+        if address.port() == 0 {
+            self.bind_ephemeral_port(id, ip)?;
+        } else {
+            // First release the ports of sockets that the program has closed.
+            self.follow_program();
+            let (is_tcp, reuse) =
+                (self.sockets[id].state != SocketState::Udp, self.sockets[id].options.reuse());
+            let is_taken =
+                |(local, other): (_, Reuse)| addresses_overlap(local, address) && !reuse.allows(other);
+            if self.has_rival(id, address)
+                || (is_tcp && self.connections.bindings(address.port(), now).any(is_taken))
+            {
+                return fail(libc::EADDRINUSE);
+            }
+            self.set_local_address(id, address);
+        }
+        self.sockets[id].bound = self.sockets[id].local;
+        Ok(())
+    }
+
+    fn bind_ephemeral_port(&mut self, id: SocketId, ip: Ipv4Addr) -> io::Result<()> {
+        for _ in EPHEMERAL_PORTS {
+            let port = (EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32) as u16;
+            self.next_port = self.next_port.wrapping_add(1);
+            if !self.connections.has_local_port(port) && self.sockets_at(port).next().is_none() {
+                self.set_local_address(id, SocketAddrV4::new(ip, port));
+                return Ok(());
+            }
+        }
+        fail(libc::EADDRINUSE)
+    }
+
+    pub(super) fn ensure_bound(&mut self, id: SocketId) -> io::Result<()> {
+        let local = self.sockets[id].local;
+        if local.port() == 0 { self.bind_ephemeral_port(id, *local.ip()) } else { Ok(()) }
+    }
+
+    pub(super) fn set_local_address(&mut self, id: SocketId, address: SocketAddrV4) {
+        self.release_port(id);
+        self.sockets[id].local = address;
+        if address.port() != 0 {
+            self.ports.insert((address.port(), id));
+        }
+    }
+
+    pub(super) fn release_port(&mut self, id: SocketId) {
+        self.ports.remove(&(self.sockets[id].local.port(), id));
+    }
+
+    /// Returns the sockets without a TCP connection that are bound to a port, the oldest first.
+    fn sockets_at(&self, port: u16) -> impl Iterator<Item = SocketId> {
+        self.ports.range((port, 0)..=(port, SocketId::MAX)).map(|(_, id)| *id)
+    }
+
+    /// Returns whether another socket of the same protocol keeps this one from binding `address`, or from listening there.
+    pub(super) fn has_rival(&self, id: SocketId, address: SocketAddrV4) -> bool {
+        let (socket, reuse) = (&self.sockets[id], self.sockets[id].options.reuse());
+        let others = self.sockets_at(address.port()).filter(|other_id| *other_id != id);
+        others.map(|other_id| &self.sockets[other_id]).any(|other| {
+            let is_shared = match other.state {
+                SocketState::Listening => reuse.shares_load() && other.options.reuse().shares_load(),
+                _ => reuse.allows(other.options.reuse()),
+            };
+            let is_same_protocol = (other.state == SocketState::Udp) == (socket.state == SocketState::Udp);
+            is_same_protocol && addresses_overlap(other.local, address) && !is_shared
+        })
+    }
+
+    /// Returns the socket in this state that receives packets for these endpoints.
+    ///
+    /// A connected socket comes first, then one with a specific address. Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
+    pub(super) fn find_receiver(&self, state: SocketState, (local, remote): Endpoints) -> Option<SocketId> {
+        let matches = |id: &SocketId| {
+            let socket = &self.sockets[*id];
+            socket.state == state
+                && addresses_overlap(socket.local, local)
+                && socket.remote.is_none_or(|peer| peer == remote)
+        };
+        let rank = |id: &SocketId| {
+            let socket = &self.sockets[*id];
+            let shares_load = socket.options.reuse().shares_load();
+            let draw =
+                if shares_load { stable_hash(&(remote.ip().octets(), remote.port(), *id as u64)) } else { 0 };
+            (socket.remote.is_some(), !socket.local.ip().is_unspecified(), draw)
+        };
+        self.sockets_at(local.port()).filter(matches).max_by_key(rank)
+    }
+
+    /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH. Binds the socket if it is unbound.
+    pub(super) fn find_route(&mut self, id: SocketId, mut remote: SocketAddrV4) -> io::Result<Endpoints> {
+        if remote.ip().is_unspecified() {
+            remote.set_ip(Ipv4Addr::LOCALHOST);
+        }
+        let socket = &self.sockets[id];
+        let is_dns_query = socket.state == SocketState::Udp && remote.port() == names::DNS_PORT;
+        let reaches_node = names::address_to_node(*remote.ip()).is_some() && !socket.local.ip().is_loopback();
+        if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
+            if is_group_address(*remote.ip()) {
+                self.gaps.push(Gap::Named(if remote.ip().is_multicast() {
+                    "multicast"
+                } else {
+                    "broadcast"
+                }));
+            }
+            return fail(libc::ENETUNREACH);
+        }
+        self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
+        let mut local = self.sockets[id].local;
+        if !self.is_local(*local.ip()) {
+            local.set_ip(if remote.ip().is_loopback() {
+                Ipv4Addr::LOCALHOST
+            } else {
+                node_address(self.node)
+            });
+        }
+        Ok((local, remote))
+    }
+
+    pub(super) fn is_local(&self, ip: Ipv4Addr) -> bool {
+        ip.is_loopback() || ip == node_address(self.node)
+    }
+}
+
+fn is_group_address(ip: Ipv4Addr) -> bool {
+    ip.is_multicast() || ip.is_broadcast() || ip == Ipv4Addr::new(10, 255, 255, 255)
+}
+
+/// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
+fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
+    a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
+}

@@ -1,0 +1,365 @@
+//! One side of a TCP connection, after RFC 9293: the handshake, acknowledgements, retransmissions, resets and the close.
+//!
+//! Sequence numbers count segments, not bytes. There is no congestion control and no window: a segment is acknowledged once there is room
+//! for it, so a peer that does not read slows the sender down.
+
+use std::collections::VecDeque;
+
+use nix::libc::{ECONNREFUSED, ECONNRESET, EPIPE, ETIMEDOUT};
+use rumormill_core::base::hash::IndexMap;
+
+use super::activity::{SimulatorEnd, Written};
+use super::packet::{Packet, PacketType};
+use super::ports::Reuse;
+use super::{Endpoints, SocketId};
+
+mod timers;
+
+use timers::{Awaited, Expiry, Timers};
+pub(super) use timers::{Keepalive, Timeouts};
+
+const MAX_UNACKED_BYTES: usize = 1 << 20;
+const MAX_UNACKED_SEGMENTS: u64 = 1_024;
+
+/// Number of received bytes outside the program's socket from which on no further segment is acknowledged.
+const MAX_UNDELIVERED_BYTES: usize = 1 << 16;
+
+/// What the options of a socket mean for its connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Settings {
+    pub(super) timeouts: Timeouts,
+    /// Whether close(2) resets the connection: SO_LINGER with a time of 0.
+    pub(super) resets_on_close: bool,
+    pub(super) reuse: Reuse,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    /// `Open` has been sent (SYN-SENT).
+    Opening,
+    /// The peer's `Open` has been answered (SYN-RECEIVED).
+    Accepting,
+    Established,
+    /// All data has been sent and acknowledged, and the program reads no more.
+    Finished,
+    /// The connection was reset or has timed out, with this errno for the program.
+    Failed(i32),
+}
+
+#[derive(Debug)]
+pub(super) struct Connection {
+    pub(super) endpoints: Endpoints,
+    pub(super) phase: Phase,
+    pub(super) settings: Settings,
+    /// The program's socket. `None` until the program accepts the connection, and after the program has ended.
+    pub(super) socket: Option<SocketId>,
+    /// `None` until the program accepts the connection, and after it has closed its socket.
+    pub(super) simulator_end: Option<SimulatorEnd>,
+    /// Whether the connection is an orphan: the program has closed its socket, or has shut down both directions.
+    pub(super) is_orphan: bool,
+    timers: Timers,
+    /// When [`exchange`](Connection::exchange) has to be called at the latest.
+    pub(super) deadline: Option<u64>,
+
+    pub(super) initial_seq: u64,
+    next_seq: u64,
+    /// The data that was still in the socket when the program closed it.
+    unsent: VecDeque<Vec<u8>>,
+    unacked: VecDeque<Packet>,
+    unacked_bytes: usize,
+    pub(super) has_sent_close: bool,
+    /// Whether this side sent its `Close` before the peer's had arrived. That side remembers the connection (TIME-WAIT).
+    pub(super) has_closed_first: bool,
+
+    /// Sequence number of the peer's next segment.
+    expected_seq: u64,
+    reorder_buffer: IndexMap<u64, Packet>,
+    /// Acknowledged data that the program's socket has not taken.
+    undelivered: Vec<u8>,
+    pub(super) has_received_close: bool,
+    has_delivered_close: bool,
+    is_ack_pending: bool,
+}
+
+impl Connection {
+    /// Creates a connection, and sends the first segment of its handshake: the answer to `peer_open`, or without one an `Open`.
+    pub(super) fn new(
+        endpoints: Endpoints,
+        settings: Settings,
+        initial_seq: u64,
+        peer_open: Option<&Packet>,
+        outbox: &mut VecDeque<Packet>,
+    ) -> Connection {
+        let (phase, handshake, expected_seq) = match peer_open {
+            Some(open) => (Phase::Accepting, PacketType::Accept, open.seq + 1),
+            None => (Phase::Opening, PacketType::Open, 0),
+        };
+        let mut connection = Connection {
+            endpoints,
+            phase,
+            settings,
+            socket: None,
+            simulator_end: None,
+            is_orphan: false,
+            timers: Timers::default(),
+            deadline: None,
+            initial_seq,
+            next_seq: initial_seq,
+            unsent: VecDeque::new(),
+            unacked: VecDeque::new(),
+            unacked_bytes: 0,
+            has_sent_close: false,
+            has_closed_first: false,
+            expected_seq,
+            reorder_buffer: IndexMap::default(),
+            undelivered: Vec::new(),
+            has_received_close: false,
+            has_delivered_close: false,
+            is_ack_pending: false,
+        };
+        connection.send(handshake, Vec::new(), outbox);
+        connection
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        matches!(self.phase, Phase::Finished | Phase::Failed(_))
+    }
+
+    /// Returns the number of bytes that the program has written, and that the peer has not acknowledged.
+    pub(super) fn outstanding_bytes(&self) -> usize {
+        self.unacked_bytes + self.simulator_end.as_ref().map_or(0, SimulatorEnd::unread_bytes)
+    }
+
+    /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
+    pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
+        // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one with the same endpoints.
+        let is_ack_valid = (self.initial_seq + 1..=self.next_seq).contains(&packet.ack);
+        let is_in_window =
+            (self.expected_seq..=self.expected_seq + MAX_UNACKED_SEGMENTS).contains(&packet.seq);
+        match (self.phase, packet.kind) {
+            (Phase::Finished | Phase::Failed(_), _) => {}
+            (Phase::Opening, PacketType::Reset) if is_ack_valid => self.phase = Phase::Failed(ECONNREFUSED),
+            (Phase::Opening, PacketType::Reset) => {}
+            // A simultaneous open.
+            (Phase::Opening, PacketType::Open) => {
+                (self.phase, self.expected_seq) = (Phase::Accepting, packet.seq + 1);
+                self.unacked[0].kind = PacketType::Accept;
+                self.retransmit(1, outbox);
+            }
+            (_, PacketType::Reset) if packet.seq == self.expected_seq => {
+                self.phase = Phase::Failed(match self.phase {
+                    Phase::Accepting => ECONNREFUSED,
+                    _ if self.has_received_close => EPIPE,
+                    _ => ECONNRESET,
+                });
+            }
+            // The reset may have overtaken data. The peer answers the acknowledgement with another one (RFC 5961, 3.2).
+            (_, PacketType::Reset) => self.is_ack_pending |= is_in_window,
+            (Phase::Accepting, PacketType::Open) if packet.seq + 1 == self.expected_seq => {
+                self.retransmit(1, outbox)
+            }
+            // If the peer has forgotten this connection, it answers the acknowledgement with a reset (RFC 9293, 3.5.1).
+            (_, PacketType::Open) => self.is_ack_pending = true,
+            (Phase::Opening | Phase::Accepting, _) if !is_ack_valid => outbox.push_back(packet.to_reset()),
+            (Phase::Opening, PacketType::Accept) => {
+                (self.expected_seq, self.is_ack_pending) = (packet.seq + 1, true);
+                self.acknowledge(packet.ack, now, outbox);
+            }
+            (Phase::Opening, _) => {}
+            (_, _) if !is_ack_valid => {}
+            (_, kind) => {
+                self.acknowledge(packet.ack, now, outbox);
+                self.is_ack_pending |= kind != PacketType::Ack;
+                if is_in_window && matches!(kind, PacketType::Data | PacketType::Close) {
+                    self.reorder_buffer.entry(packet.seq).or_insert(packet);
+                }
+            }
+        }
+    }
+
+    /// Forgets the segments before `ack`.
+    fn acknowledge(&mut self, ack: u64, now: u64, outbox: &mut VecDeque<Packet>) {
+        self.phase = Phase::Established;
+        self.timers.on_packet(now);
+        let count = self.unacked.partition_point(|segment| segment.seq < ack);
+        self.unacked_bytes -= self.unacked.drain(..count).map(|segment| segment.data.len()).sum::<usize>();
+        if count > 0 && self.timers.on_progress() {
+            // The link works again, and the later segments were probably lost as well.
+            self.retransmit(usize::MAX, outbox);
+        }
+    }
+
+    /// Moves data from and to the program, and sends what is due. Returns whether the program may see a change.
+    pub(super) fn exchange(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
+        let mut has_changed = false;
+        if self.phase == Phase::Established {
+            has_changed = self.simulator_end.as_mut().is_some_and(SimulatorEnd::discard_padding);
+        }
+        if !self.has_ended()
+            && let Some(simulator_end) = self.simulator_end.take_if(|end| end.has_hung_up())
+        {
+            self.close(simulator_end, outbox);
+        }
+        if self.phase == Phase::Established {
+            has_changed |= self.deliver(outbox);
+        }
+        if self.phase == Phase::Established {
+            has_changed |= self.send_new_data(outbox);
+            if self.has_sent_close && self.unacked.is_empty() && (self.is_orphan || self.has_delivered_close)
+            {
+                self.phase = Phase::Finished;
+            }
+        }
+        if std::mem::take(&mut self.is_ack_pending) && !matches!(self.phase, Phase::Failed(_)) {
+            outbox.push_back(self.build_packet(PacketType::Ack));
+        }
+        match self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
+            Some(Expiry::Retransmit) => self.retransmit(1, outbox),
+            Some(Expiry::Probe) => outbox.push_back(self.build_packet(PacketType::Keepalive)),
+            Some(Expiry::GiveUp) if self.unacked.is_empty() => self.reset(ETIMEDOUT, outbox),
+            Some(Expiry::GiveUp) => self.phase = Phase::Failed(ETIMEDOUT),
+            None => {}
+        }
+        self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, now);
+        has_changed || (self.has_ended() && self.simulator_end.is_some())
+    }
+
+    fn awaited(&self) -> Awaited {
+        let (local, remote) = self.endpoints;
+        let is_within_node = local.ip() == remote.ip() || remote.ip().is_loopback();
+        match self.phase {
+            Phase::Accepting if self.socket.is_none() => Awaited::Accept,
+            Phase::Opening | Phase::Accepting => Awaited::Connect,
+            Phase::Established if !self.unacked.is_empty() && self.is_orphan => Awaited::OrphanAck,
+            Phase::Established if !self.unacked.is_empty() => Awaited::Ack,
+            Phase::Established if !is_within_node => Awaited::Peer,
+            Phase::Established | Phase::Finished | Phase::Failed(_) => Awaited::Nothing,
+        }
+    }
+
+    /// Handles the program's close(2). If data is lost, the peer gets a reset (RFC 9293, 3.6.1).
+    fn close(&mut self, mut simulator_end: SimulatorEnd, outbox: &mut VecDeque<Packet>) {
+        self.is_orphan = true;
+        if self.phase != Phase::Established {
+            self.phase = Phase::Failed(ECONNRESET);
+            return;
+        }
+        while let Written::Bytes(data) = simulator_end.read() {
+            self.unsent.push_back(data);
+        }
+        if simulator_end.has_left_data_unread()
+            || !self.undelivered.is_empty()
+            || self.settings.resets_on_close
+        {
+            // Linux would have sent this data when the program wrote it.
+            while !self.is_window_full()
+                && let Some(data) = self.unsent.pop_front()
+            {
+                self.send(PacketType::Data, data, outbox);
+            }
+            self.reset(ECONNRESET, outbox);
+        }
+    }
+
+    /// Acknowledges segments in order while there is room, and writes their data to the program's socket. Returns whether it has changed.
+    fn deliver(&mut self, outbox: &mut VecDeque<Packet>) -> bool {
+        let mut has_changed = self.flush_undelivered();
+        while self.has_room_for_next_segment()
+            && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
+        {
+            if self.is_orphan && !segment.data.is_empty() {
+                self.reset(ECONNRESET, outbox);
+                break;
+            }
+            (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
+            self.has_received_close |= segment.kind == PacketType::Close;
+            self.undelivered.extend_from_slice(&segment.data);
+            has_changed |= self.flush_undelivered();
+        }
+        has_changed
+    }
+
+    fn has_room_for_next_segment(&self) -> bool {
+        // Once its `Close` is acknowledged the peer may forget the connection, and reset it. By then the socket must have all data.
+        let is_close = self
+            .reorder_buffer
+            .get(&self.expected_seq)
+            .is_some_and(|segment| segment.kind == PacketType::Close);
+        let limit = if is_close && self.simulator_end.is_some() { 1 } else { MAX_UNDELIVERED_BYTES };
+        self.undelivered.len() < limit
+    }
+
+    /// Writes to the program's socket what fits. Returns whether the socket has changed.
+    pub(super) fn flush_undelivered(&mut self) -> bool {
+        let Some(simulator_end) = &mut self.simulator_end else { return false };
+        let count = if self.undelivered.is_empty() { 0 } else { simulator_end.write(&self.undelivered) };
+        self.undelivered.drain(..count);
+        let delivers_close =
+            self.undelivered.is_empty() && self.has_received_close && !self.has_delivered_close;
+        if delivers_close {
+            simulator_end.finish_writing();
+            self.has_delivered_close = true;
+        }
+        count > 0 || delivers_close
+    }
+
+    /// Sends what the program has written, until the window is full. Returns whether that has made room in the program's socket.
+    fn send_new_data(&mut self, outbox: &mut VecDeque<Packet>) -> bool {
+        let mut has_read = false;
+        while !self.has_sent_close && !self.is_window_full() {
+            let written = match &mut self.simulator_end {
+                Some(simulator_end) => simulator_end.read(),
+                None if self.is_orphan => self.unsent.pop_front().map_or(Written::End, Written::Bytes),
+                None => Written::Nothing,
+            };
+            match written {
+                Written::Bytes(data) => {
+                    self.send(PacketType::Data, data, outbox);
+                    has_read = !self.is_orphan;
+                }
+                Written::End => {
+                    (self.has_sent_close, self.has_closed_first) = (true, !self.has_received_close);
+                    self.send(PacketType::Close, Vec::new(), outbox);
+                }
+                Written::Nothing => break,
+            }
+        }
+        has_read
+    }
+
+    fn is_window_full(&self) -> bool {
+        self.unacked.len() as u64 >= MAX_UNACKED_SEGMENTS || self.unacked_bytes >= MAX_UNACKED_BYTES
+    }
+
+    /// Sends the oldest `count` unacknowledged segments again.
+    fn retransmit(&self, count: usize, outbox: &mut VecDeque<Packet>) {
+        let segments = self.unacked.iter().take(count);
+        outbox.extend(segments.map(|segment| Packet { ack: self.expected_seq, ..segment.clone() }));
+    }
+
+    /// Restarts the timers, after virtual time has been reset to 0.
+    pub(super) fn reset_time(&mut self) {
+        self.timers = Timers::default();
+        self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, 0);
+    }
+
+    /// Aborts the connection with this errno, and sends the peer a reset.
+    pub(super) fn reset(&mut self, errno: i32, outbox: &mut VecDeque<Packet>) {
+        outbox.push_back(self.build_packet(PacketType::Reset));
+        self.phase = Phase::Failed(errno);
+    }
+
+    /// Sends a new segment, and keeps it for retransmission until it is acknowledged.
+    fn send(&mut self, kind: PacketType, data: Vec<u8>, outbox: &mut VecDeque<Packet>) {
+        self.unacked_bytes += data.len();
+        let segment = Packet { data, ..self.build_packet(kind) };
+        (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);
+        self.unacked.push_back(segment.clone());
+        outbox.push_back(segment);
+    }
+
+    pub(super) fn build_packet(&self, kind: PacketType) -> Packet {
+        let (from, to) = self.endpoints;
+        Packet { kind, from, to, seq: self.next_seq, ack: self.expected_seq, data: Vec::new() }
+    }
+}
