@@ -16,11 +16,7 @@ pub mod system;
 pub use interface::*;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod calls;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod files;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod filter;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -30,18 +26,17 @@ mod ptrace;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod scheduler;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod template;
+mod table;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tracer;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub use self::{
-    calls::ATOMIC_WRITE_BYTES,
+    files::Mount,
     files::disks::{Disks, KeptDisks},
     files::host::SharedHost,
-    filter::{trap_environment_calls, trap_file_calls, trap_socket_calls},
     network::OrphanedSockets,
     ptrace::memory::{Mapping, read_mappings},
-    template::{Fork, ForkPoint, Template},
-    tracer::{Mount, Progress, Ptracer as Tracer, StepEvents},
+    table::{ATOMIC_WRITE_BYTES, trap_environment_calls, trap_file_calls, trap_socket_calls},
+    tracer::{Fork, ForkPoint, Progress, StepEvents, Template, Tracer},
 };

@@ -9,5 +9,7 @@ pub(crate) mod ids;
 pub(crate) mod proc_files;
 pub(crate) mod process;
 pub(crate) mod python_random;
+pub(crate) mod queries;
+pub(crate) mod random;
 pub(crate) mod resources;
 pub(crate) mod timers;

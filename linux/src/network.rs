@@ -31,8 +31,8 @@ mod socket;
 mod streams;
 mod tcp;
 
-pub(crate) use caller::{Caller, duplicate_file};
-pub(crate) use calls::{INTERFACE_IOCTLS, QUEUE_IOCTLS, SOCKET_CALLS, SocketOutcome, may_concern_sockets};
+pub(crate) use caller::Caller;
+pub(crate) use calls::SocketOutcome;
 pub use orphans::OrphanedSockets;
 
 use activity::{SocketActivity, Written};

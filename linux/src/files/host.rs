@@ -7,14 +7,14 @@ use rumormill_core::base::hash::IndexSet;
 use rumormill_core::base::id::NodeId;
 use rumormill_core::base::text::printable;
 
-use crate::files::disks::Disks;
+use super::disks::Disks;
 use crate::system::lock;
 
 mod files;
 mod leftovers;
 
 pub(crate) use files::{FileId, FileRecord, Files, Origin, changed_at};
-pub(crate) use leftovers::{IpcKind, Leftovers};
+pub(crate) use leftovers::Leftovers;
 
 /// A handle to the state of a run. When the last one is dropped, the [`Leftovers`] are removed.
 #[derive(Clone, Debug, Default)]

@@ -7,12 +7,11 @@ use std::io;
 
 use rumormill_core::scenario::Date;
 
-use crate::machine::elf::ElfImage;
-use crate::ptrace::memory::{Mapping, Memory, read_mappings};
+use super::elf::ElfImage;
+use crate::ptrace::memory::{Mapping, Memory, NANOS_PER_SECOND, read_mappings};
+use crate::table::ClockKind;
 
 mod vdso;
-
-pub(crate) const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// Unit of times(2) and of the times in /proc, in nanoseconds.
 pub(crate) const NANOS_PER_TICK: u64 = 10_000_000;
@@ -27,31 +26,6 @@ const NANOS_PER_CLOCK_READ: u32 = 2_000;
 /// Maximum number of clock reads between two `set` calls. Each read advances the clock, so the thread then sleeps until the node's
 /// time has caught up.
 const MAX_READS_AHEAD: u32 = 1_000;
-
-/// Bit mask of the wall clock ids: CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_REALTIME_ALARM and CLOCK_TAI.
-const WALL_CLOCK_IDS: u32 = 1 | 1 << 5 | 1 << 8 | 1 << 11;
-
-/// The highest id of a clock: CLOCK_TAI.
-pub(crate) const MAX_CLOCK_ID: i32 = 11;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum ClockKind {
-    Wall,
-    Monotonic,
-    /// CPU time of a thread or process: the time that the clock reads of the process have taken.
-    Cpu,
-}
-
-impl ClockKind {
-    /// Classifies a `clockid_t`. CPU clocks are 2 (this process), 3 (this thread) and negative ids (other threads and processes).
-    pub(crate) fn from_id(id: u64) -> ClockKind {
-        match id as u32 as i32 {
-            ..0 | 2 | 3 => ClockKind::Cpu,
-            id if id < 32 && WALL_CLOCK_IDS >> id & 1 == 1 => ClockKind::Wall,
-            _ => ClockKind::Monotonic,
-        }
-    }
-}
 
 /// The clocks of a process.
 #[derive(Clone, Debug)]

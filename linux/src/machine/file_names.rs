@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 
-use crate::calls::MAX_WATCHED_FD;
 use crate::system::lock;
+use crate::table::MAX_WATCHED_FD;
 
 /// The known names, by descriptor. The tracer must report each close, also one that it injects.
 #[derive(Debug, Default)]

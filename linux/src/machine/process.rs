@@ -8,20 +8,21 @@ use std::os::unix::fs::FileExt as _;
 use nix::libc;
 use rumormill_core::base::rng::Stream;
 
-use crate::calls::{EnvironmentRequest, Syscall, SyscallTimeout};
-use crate::machine::clocks::{ClockKind, NANOS_PER_SECOND, NANOS_PER_TICK, VdsoClock};
-use crate::machine::elf::{ElfImage, PatchSite};
-use crate::machine::file_names::FileNames;
-use crate::machine::python_random::{Generators, random_bytes};
-use crate::machine::timers::KernelTimers;
+use super::clocks::VdsoClock;
+use super::elf::{ElfImage, PatchSite};
+use super::file_names::FileNames;
+use super::python_random::{Generators, random_bytes};
+use super::timers::KernelTimers;
+use crate::ptrace::arguments::SyscallTimeout;
 use crate::ptrace::memory::{Memory, read_mappings};
 use crate::ptrace::tracee::Tracee;
 use crate::system::proc::read_proc;
+use crate::table::{ClockKind, Syscall, TimerCall};
 use crate::{FIRST_CLIENT_HOST, Incarnation};
 
-/// The environment that one process sees.
+/// A traced process, with what it sees of its machine.
 #[derive(Debug)]
-pub(crate) struct VirtualEnvironment {
+pub(crate) struct Process {
     pub(crate) pid: i32,
     /// 0 for the first process of a node. Child processes are numbered in the order of their creation.
     pub(crate) process_index: u64,
@@ -36,17 +37,17 @@ pub(crate) struct VirtualEnvironment {
     pub(crate) file_names: FileNames,
     pub(crate) clock: VdsoClock,
     pub(crate) timers: KernelTimers,
-    rng: Stream,
+    pub(super) rng: Stream,
     /// The stream for AT_RANDOM, and for random bytes that the C library keeps in its own variables, such as the key of its allocator.
     /// It does not depend on the seed, except in Go, which seeds its runtime from AT_RANDOM.
-    libc_rng: Stream,
+    pub(super) libc_rng: Stream,
     /// Start and end of the C library in memory, if it is a shared library.
-    libc_image: (u64, u64),
+    pub(super) libc_image: (u64, u64),
     /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
     pub(crate) generators: Option<Generators>,
     pub(crate) is_go: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
-    awaits_ruby_salt: bool,
+    pub(super) awaits_ruby_salt: bool,
     /// The signals that the process has sent to itself, and that the tracer has directed to its main thread. One bit for each.
     pub(crate) redirected_signals: u64,
 }
@@ -54,25 +55,20 @@ pub(crate) struct VirtualEnvironment {
 /// Width of the range from which a node's clock offset is drawn, in nanoseconds. Each node has a range of its own, so no two clocks agree.
 const CLOCK_OFFSET_RANGE_NANOS: u64 = 40_000;
 
-/// Maximum number of random bytes that one system call writes.
-const MAX_RANDOM_BYTES: u64 = 1 << 25;
-
 /// Nanoseconds added to every wait, like Linux's default timer slack (prctl(2)). So even a sleep of length 0 advances virtual time.
 const TIMER_SLACK_NANOS: u64 = 50_000;
 
 /// Subkey of the random stream for the C library and the kernel.
 const LIBC_STREAM: u64 = 1;
-/// Subkey of the random stream for Ruby's hash salt.
-const RUBY_SALT_STREAM: u64 = 2;
 /// Subkey of the random streams of child processes.
 const CHILD_STREAM: u64 = 3;
 
 /// Key in the auxiliary vector for the address of 16 random bytes, which the kernel gives every program (AT_RANDOM).
 const AT_RANDOM: u64 = 25;
 
-impl VirtualEnvironment {
-    pub(crate) fn new(pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
-        // The offset does not depend on the seed, because the process may be a [template](crate::template) for several seeds.
+impl Process {
+    pub(crate) fn new(pid: i32, incarnation: Incarnation) -> io::Result<Process> {
+        // The offset does not depend on the seed, because the process may be a template for several seeds.
         let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
             + u64::from(incarnation.node.0 % FIRST_CLIENT_HOST) * CLOCK_OFFSET_RANGE_NANOS;
         let memory = Memory::open(pid)?;
@@ -82,7 +78,7 @@ impl VirtualEnvironment {
             clock.set_wall_offset(&memory, 0)?;
         }
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
-        let mut environment = VirtualEnvironment {
+        let mut environment = Process {
             pid,
             process_index: 0,
             name: String::new(),
@@ -106,7 +102,7 @@ impl VirtualEnvironment {
     }
 
     /// Creates the environment of a process that was forked from this one.
-    pub(crate) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<VirtualEnvironment> {
+    pub(crate) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<Process> {
         let memory = Memory::open(pid)?;
         // A fork for another seed repeats the template's draws, which are Python's seeds, on its own stream.
         let rng = if incarnation == self.incarnation {
@@ -116,7 +112,7 @@ impl VirtualEnvironment {
             self.generators.iter().try_for_each(|generators| generators.reseed(&memory, &mut rng))?;
             rng
         };
-        Ok(VirtualEnvironment {
+        Ok(Process {
             pid,
             incarnation,
             memory,
@@ -132,10 +128,10 @@ impl VirtualEnvironment {
     }
 
     /// Creates the environment of a child process that the program has started.
-    pub(crate) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<VirtualEnvironment> {
+    pub(crate) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<Process> {
         let rng = self.incarnation.key().with(CHILD_STREAM).with(process_index).stream();
         let inherited = self.for_fork(pid, self.incarnation)?;
-        Ok(VirtualEnvironment { process_index, rng, timers: KernelTimers::default(), ..inherited })
+        Ok(Process { process_index, rng, timers: KernelTimers::default(), ..inherited })
     }
 
     /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
@@ -171,34 +167,10 @@ impl VirtualEnvironment {
         }
     }
 
-    /// Returns whether this call requests Ruby's hash salt. Like PYTHONHASHSEED, the salt is the same for every seed of the simulator.
-    fn is_hash_salt_request(&self, call: &Syscall) -> bool {
-        /// Size of `hash_salt` in Ruby's random.c.
-        const SALT_BYTES: u64 = 24;
-        self.awaits_ruby_salt && call.number == libc::SYS_getrandom && call.arguments[1] == SALT_BYTES
-    }
-
-    /// Returns whether a buffer is a variable of the C library. A program has no access to those.
-    fn is_in_libc(&self, address: u64) -> bool {
-        (self.libc_image.0..self.libc_image.1).contains(&address)
-    }
-
-    /// Returns whether the result of a call depends on the seed. The seeds of Python's generators do not count if forks can redo them.
-    pub(crate) fn depends_on_seed(&self, call: &Syscall) -> bool {
-        if call.number == libc::SYS_getrandom {
-            let is_redone = call.seeds_python() && self.generators.is_some();
-            return !(is_redone || self.is_in_libc(call.arguments[0]) || self.is_hash_salt_request(call));
-        }
-        let is_random =
-            |name: &str| name.starts_with("/dev/") || name.starts_with("/proc/sys/kernel/random/");
-        call.is_read() && self.file_name(call.arguments[0]).is_some_and(|name| is_random(&name))
-    }
-
-    /// Emulates a call on an interval timer or a POSIX timer, and returns its result. Returns `None` for any other call.
-    pub(crate) fn emulate_timer_call(&mut self, call: &Syscall) -> Option<i64> {
-        let call = call.to_timer_call()?;
+    /// Emulates a call on an interval timer or a POSIX timer, and returns its result.
+    pub(crate) fn emulate_timer_call(&mut self, call: &TimerCall) -> i64 {
         self.clock.charge_for_vdso_reads(&self.memory);
-        Some(self.timers.emulate(&call, &self.memory, &self.clock).unwrap_or_else(|error| error))
+        self.timers.emulate(call, &self.memory, &self.clock).unwrap_or_else(|error| error)
     }
 
     /// Advances the clock to `now` (nanoseconds). The clock may already be further ahead, because reading it takes virtual time.
@@ -249,19 +221,6 @@ impl VirtualEnvironment {
         Ok(vdso.start + memchr::memmem::find(&code, b"\x0f\x05").ok_or(io::ErrorKind::NotFound)? as u64)
     }
 
-    /// Emulates a read of /dev/urandom or /dev/random. Returns the number of bytes, or a negated errno.
-    pub(crate) fn read_random(&mut self, call: &Syscall) -> i64 {
-        let mut total_bytes = 0;
-        for [address, length] in call.read_buffers(&self.memory) {
-            let bytes = random_bytes(length.min(MAX_RANDOM_BYTES), &mut self.rng);
-            if self.memory.write(address, &bytes).is_err() {
-                return (-libc::EFAULT).into();
-            }
-            total_bytes += bytes.len() as i64;
-        }
-        total_bytes
-    }
-
     /// Handles an mmap(2) call that has mapped code at `address`. Notes where the C library is, and patches `std::random_device` of
     /// libstdc++ to call getrandom(2) instead of RDRAND.
     pub(crate) fn on_code_mapped(&mut self, call: &Syscall, address: i64) {
@@ -306,62 +265,6 @@ impl VirtualEnvironment {
         (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
         tracee.set_registers(registers);
         true
-    }
-
-    /// Returns the bytes for a getrandom(2) call.
-    fn draw_random(&mut self, call: &Syscall, length: u64) -> Vec<u8> {
-        if self.is_in_libc(call.arguments[0]) {
-            return random_bytes(length, &mut self.libc_rng);
-        }
-        let is_hash_salt = self.is_hash_salt_request(call);
-        self.awaits_ruby_salt = false;
-        if is_hash_salt {
-            let seedless_incarnation = Incarnation { seed: 0, ..self.incarnation };
-            return random_bytes(length, &mut seedless_incarnation.key().with(RUBY_SALT_STREAM).stream());
-        }
-        let bytes = random_bytes(length, &mut self.rng);
-        if let Some(generators) = self.generators.as_mut().filter(|_| call.seeds_python()) {
-            generators.record_seeding(&bytes, self.pid, &self.memory);
-        }
-        bytes
-    }
-
-    /// Emulates a query for the time, random bytes or resource usage. Returns its result, or `None` to leave it to the kernel.
-    pub(crate) fn emulate(&mut self, call: &Syscall) -> Option<i64> {
-        let request = call.environment_request()?;
-        let reads_clock = !matches!(request, EnvironmentRequest::Random { .. });
-        if reads_clock {
-            self.clock.charge_for_emulated_read(&self.memory);
-        }
-        let result = match request {
-            EnvironmentRequest::Random { address, length } => {
-                let bytes = self.draw_random(call, length.min(MAX_RANDOM_BYTES));
-                self.memory.write(address, &bytes).map(|()| bytes.len() as i64)
-            }
-            EnvironmentRequest::Time { address: 0, .. } => Ok(0),
-            EnvironmentRequest::Time { clock, address, unit_nanos } => {
-                self.memory.write_nanos(address, self.clock.read(clock), unit_nanos).map(|()| 0)
-            }
-            EnvironmentRequest::Seconds { address } => {
-                let seconds = self.clock.read(ClockKind::Wall) / NANOS_PER_SECOND;
-                let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &[seconds]) };
-                result.map(|()| seconds.cast_signed())
-            }
-            EnvironmentRequest::CpuTime { address } => {
-                let cpu_time = [self.clock.read(ClockKind::Cpu) / NANOS_PER_TICK, 0, 0, 0];
-                let result = if address == 0 { Ok(()) } else { self.memory.write_words(address, &cpu_time) };
-                result.map(|()| (self.clock.read(ClockKind::Monotonic) / NANOS_PER_TICK).cast_signed())
-            }
-            EnvironmentRequest::Rusage { address, is_for_children } => {
-                const RUSAGE_WORDS: usize = 18;
-                let cpu_time = if is_for_children { 0 } else { self.clock.read(ClockKind::Cpu) };
-                // Memory, page faults and context switches are reported as 0, because their real values differ from run to run.
-                let mut rusage = [0; RUSAGE_WORDS];
-                (rusage[0], rusage[1]) = (cpu_time / NANOS_PER_SECOND, cpu_time % NANOS_PER_SECOND / 1_000);
-                self.memory.write_words(address, &rusage).map(|()| 0)
-            }
-        };
-        Some(result.unwrap_or((-libc::EFAULT).into()))
     }
 }
 

@@ -3,8 +3,8 @@
 
 use rumormill_core::scenario::Date;
 
-use crate::machine::clocks::{MONOTONIC_START, NANOS_PER_SECOND, NANOS_PER_TICK};
-use crate::ptrace::memory::Memory;
+use super::clocks::{MONOTONIC_START, NANOS_PER_TICK};
+use crate::ptrace::memory::{Memory, NANOS_PER_SECOND};
 
 const MEMORY_BYTES: u64 = 8 << 30;
 const DISK_BYTES: u64 = 256 << 30;

@@ -1,14 +1,15 @@
 //! Emulates the kernel timers of a process: alarm(2), setitimer(2), POSIX timers (timer_create(2)) and timerfds.
 //!
 //! These timers expire in virtual time, so none of them is ever armed in the kernel. Nothing in this module stops a thread or makes a
-//! system call: the [tracer](crate::tracer) carries out each [Expiry].
+//! system call: the scheduler carries out each [Expiry].
 
 use nix::libc;
 use rumormill_core::base::hash::IndexMap;
 
-use crate::machine::clocks::{ClockKind, NANOS_PER_SECOND, VdsoClock};
-use crate::ptrace::memory::Memory;
+use super::clocks::VdsoClock;
+use crate::ptrace::memory::{Memory, NANOS_PER_SECOND};
 use crate::ptrace::signals::{Recipient, SignalInfo};
+use crate::table::{ClockKind, KernelTimer, TimerCall, Timerfd};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KernelTimers {
@@ -16,23 +17,6 @@ pub(crate) struct KernelTimers {
     /// POSIX timers (timer_create(2)) by id, whether armed or not.
     posix_timers: IndexMap<i32, PosixTimer>,
     next_posix_id: i32,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum KernelTimer {
-    /// An interval timer of setitimer(2): ITIMER_REAL (0), ITIMER_VIRTUAL (1) or ITIMER_PROF (2).
-    Itimer(u64),
-    /// A timer of timer_create(2), by id.
-    Posix(i32),
-    /// A timer of timerfd_create(2).
-    File(Timerfd),
-}
-
-/// The file of a timer, whatever its descriptors are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Timerfd {
-    pub(crate) tag: u64,
-    pub(crate) clock: ClockKind,
 }
 
 /// A running timer: its next deadline on its clock and its period, in nanoseconds. A one-shot timer has an `interval` of 0.
@@ -54,24 +38,6 @@ struct PosixTimer {
     recipient: Option<Recipient>,
     /// Number of periods that the last expiry has skipped.
     overruns: u64,
-}
-
-/// A decoded timer system call. The fields `new_spec`, `old_spec`, `address`, `event` and `id` are addresses in the traced process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum TimerCall {
-    /// alarm(2): arms ITIMER_REAL to expire in this many seconds.
-    Alarm(u64),
-    /// setitimer(2), timer_settime(2) or timerfd_settime(2). `new_spec` points to the new setting, and `old_spec` receives the previous
-    /// setting. Both may be null. `unit_nanos` is 1 for a `timespec` and 1,000 for a `timeval`.
-    Set { timer: KernelTimer, is_absolute: bool, new_spec: u64, old_spec: u64, unit_nanos: u64 },
-    /// Writes the remaining time of a timer to `address`.
-    Get { timer: KernelTimer, address: u64, unit_nanos: u64 },
-    /// Creates a timer from the `struct sigevent` at `event`, and writes its id to `id`.
-    Create { clock: ClockKind, event: u64, id: u64 },
-    /// timer_delete(2) for the POSIX timer with this id.
-    Delete(i32),
-    /// timer_getoverrun(2) for the POSIX timer with this id.
-    GetOverrun(i32),
 }
 
 /// Effect of a timer that expires.

@@ -3,31 +3,18 @@
 //! This file has the calls that are the same for all kinds of sockets. The others are in `streams` and `datagrams`.
 
 use std::io;
+use std::net::Shutdown;
 use std::ops::RangeInclusive;
 
 use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
 
 use super::activity::SimulatorEnd;
-use super::caller::{Caller, Direction, direction_of, fail};
+use super::caller::{Caller, fail};
 use super::interfaces::interface_for;
 use super::socket::{Descriptor, Socket, SocketState};
 use super::{SocketId, SocketTable, UNBOUND};
 use crate::Gap;
-use crate::calls::Syscall;
-
-/// The system calls that are trapped only if sockets are simulated. Reads and writes are not listed, because the first filter traps them.
-#[rustfmt::skip]
-pub(crate) const SOCKET_CALLS: &[i64] = &[
-    libc::SYS_socket, libc::SYS_bind, libc::SYS_listen, libc::SYS_connect, libc::SYS_accept, libc::SYS_accept4,
-    libc::SYS_getsockname, libc::SYS_getpeername, libc::SYS_getsockopt, libc::SYS_setsockopt, libc::SYS_sendto,
-    libc::SYS_sendmsg, libc::SYS_sendmmsg, libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg,
-    libc::SYS_shutdown, libc::SYS_uname, libc::SYS_io_uring_setup,
-];
-
-/// The requests of ioctl(2) that concern time stamps, routes and interfaces. They are trapped if sockets are simulated.
-pub(crate) const INTERFACE_IOCTLS: RangeInclusive<u64> = 0x8906..=0x89ff;
-/// The requests of ioctl(2) for the lengths of queues. They are trapped, too.
-pub(crate) const QUEUE_IOCTLS: [u64; 2] = [libc::FIONREAD, libc::TIOCOUTQ];
+use crate::table::{Direction, End, INTERFACE_IOCTLS, SocketCall, SocketOption};
 
 pub(super) const SOCKET_FLAGS: i32 = libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC;
 
@@ -46,101 +33,125 @@ pub(crate) enum SocketOutcome {
 
 use SocketOutcome::{PassThrough, Returns};
 
-/// Returns whether [`SocketTable::handle_call`] has to see a trapped call.
-pub(crate) fn may_concern_sockets(call: &Syscall) -> bool {
-    direction_of(call).is_some() || SOCKET_CALLS.contains(&call.number) || call.number == libc::SYS_ioctl
-}
-
 impl SocketTable {
-    /// Handles a call for which [`may_concern_sockets`] holds.
+    /// Handles a call that may concern a simulated socket.
     ///
     /// # Errors
     /// The error that the program gets.
-    pub(crate) fn handle_call(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        let [fd, address, length, ..] = caller.call.arguments;
-        let number = caller.call.number;
-        match number {
-            libc::SYS_socket => return self.create_socket(caller),
-            libc::SYS_uname => return self.uname(caller),
-            // io_uring could open real sockets without a trapped system call.
-            libc::SYS_io_uring_setup => return fail(libc::ENOSYS),
+    pub(crate) fn handle_call(
+        &mut self,
+        caller: &Caller<'_>,
+        request: SocketCall,
+    ) -> io::Result<SocketOutcome> {
+        match request {
+            SocketCall::Create { family, kind, protocol } => {
+                return self.create_socket(caller, family, kind, protocol);
+            }
+            SocketCall::HostName(address) => return self.uname(caller, address),
+            SocketCall::IoUring => return fail(libc::ENOSYS),
             _ => {}
         }
-        let Some(name) = caller.environment.file_name(fd) else { return Ok(PassThrough(None)) };
-        let Some(&id) = self.ids_by_name.get(&name) else { return self.handle_other_file(&name, caller) };
+        let fd = caller.call.arguments[0];
+        let Some(name) = caller.process.file_name(fd) else { return Ok(PassThrough(None)) };
+        let Some(&id) = self.ids_by_name.get(&name) else {
+            return self.handle_other_file(&name, caller, request);
+        };
         let socket = &mut self.sockets[id];
-        (socket.last_use.pid, socket.last_use.fd) = (caller.environment.pid, fd);
-        match (direction_of(&caller.call), socket.has_datagrams()) {
-            (Some(Direction::Send), true) => return self.send_datagrams(id, caller),
-            (Some(Direction::Receive), true) => return self.receive_datagrams(id, caller),
-            (Some(Direction::Send), false) => return self.send_to_stream(id, caller),
-            (Some(Direction::Receive), false) => return self.receive_from_stream(id, caller),
-            (None, _) => {}
-        }
-        match (number, socket.state) {
-            (libc::SYS_ioctl, _) => return self.ioctl(id, caller),
-            (libc::SYS_getsockopt, _) => self.getsockopt(id, caller)?,
-            (libc::SYS_setsockopt, _) => self.setsockopt(id, caller)?,
-            (libc::SYS_bind | libc::SYS_connect, SocketState::Netlink) => {}
-            (libc::SYS_getsockname, SocketState::Netlink) => {
+        (socket.last_use.pid, socket.last_use.fd) = (caller.process.pid, fd);
+        match (request, socket.state) {
+            (SocketCall::Transfer(transfer), _) => {
+                return match (transfer.direction, socket.has_datagrams()) {
+                    (Direction::Write, true) => self.send_datagrams(id, caller),
+                    (Direction::Read, true) => self.receive_datagrams(id, caller),
+                    (Direction::Write, false) => self.send_to_stream(id, caller),
+                    (Direction::Read, false) => self.receive_from_stream(id, caller),
+                };
+            }
+            (SocketCall::SendFile, _) if socket.has_datagrams() => return Ok(PassThrough(None)),
+            (SocketCall::SendFile, _) => return self.send_to_stream(id, caller),
+            (SocketCall::Control { request, argument }, _) => {
+                return self.ioctl(id, caller, request, argument);
+            }
+            (SocketCall::GetOption(option), _) => self.getsockopt(id, caller, option)?,
+            (SocketCall::SetOption(option), _) => self.setsockopt(id, caller, option)?,
+            (SocketCall::Bind(_) | SocketCall::Connect(_), SocketState::Netlink) => {}
+            (SocketCall::Name(End::Own, [address, length]), SocketState::Netlink) => {
                 caller.write_sized(address, length, &encode_netlink_address(netlink_port(id)))?;
             }
-            (libc::SYS_bind, _) => {
-                self.bind(id, caller.read_address(address, length)?.unwrap_or(UNBOUND), caller.now)?;
+            (SocketCall::Bind(address), _) => {
+                self.bind(id, caller.read_address(address)?.unwrap_or(UNBOUND), caller.now)?
             }
-            (libc::SYS_getsockname, _) => caller.write_address(address, length, socket.local)?,
-            (libc::SYS_getpeername, state) => {
+            (SocketCall::Name(End::Own, address), _) => caller.write_address(address, socket.local)?,
+            (SocketCall::Name(End::Peer, address), state) => {
                 let is_connected = matches!(state, SocketState::Udp | SocketState::Connected);
                 let Some(remote) = socket.remote.filter(|_| is_connected) else {
                     return fail(libc::ENOTCONN);
                 };
-                caller.write_address(address, length, remote)?;
+                caller.write_address(address, remote)?;
             }
-            (libc::SYS_connect, SocketState::Udp) => self.connect_datagrams(id, caller)?,
-            (libc::SYS_shutdown, SocketState::Udp) => self.shut_down_datagrams(id, caller)?,
+            (SocketCall::Connect(address), SocketState::Udp) => {
+                self.connect_datagrams(id, caller, caller.read_address(address)?)?
+            }
+            (SocketCall::ShutDown(how), SocketState::Udp) => {
+                self.shut_down_datagrams(id, caller, to_shutdown(how)?)?
+            }
             (_, SocketState::Udp | SocketState::Netlink) => return fail(libc::EOPNOTSUPP),
-            (libc::SYS_connect, _) => return self.connect(id, caller),
-            (libc::SYS_shutdown, _) => self.shut_down_stream(id, caller)?,
-            (libc::SYS_listen, _) => self.listen(id, caller)?,
-            // Only accept(2) and accept4(2) are left.
-            _ => return self.accept(id, caller),
+            (SocketCall::Connect(address), _) => {
+                return self.connect(id, caller, caller.read_address(address)?);
+            }
+            (SocketCall::ShutDown(how), _) => self.shut_down_stream(id, caller, to_shutdown(how)?)?,
+            (SocketCall::Listen(backlog), _) => self.listen(id, caller, backlog)?,
+            (SocketCall::Accept { peer, flags }, _) => return self.accept(id, caller, peer, flags),
+            (SocketCall::Create { .. } | SocketCall::HostName(_) | SocketCall::IoUring, _) => {
+                unreachable!("calls without a socket have returned")
+            }
         }
         Ok(Returns(0))
     }
 
     /// Handles a call on a file that is not a simulated socket. Most are left to the kernel.
-    fn handle_other_file(&mut self, name: &str, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        match caller.call.number {
-            libc::SYS_ioctl
-                if name.starts_with("socket:") && INTERFACE_IOCTLS.contains(&ioctl_request(caller)) =>
+    fn handle_other_file(
+        &mut self,
+        name: &str,
+        caller: &Caller<'_>,
+        request: SocketCall,
+    ) -> io::Result<SocketOutcome> {
+        match request {
+            SocketCall::Control { request, argument }
+                if name.starts_with("socket:") && INTERFACE_IOCTLS.contains(&(request as u32)) =>
             {
-                self.query_interfaces(caller).map(|()| Returns(0))
+                self.query_interfaces(caller, request, argument).map(|()| Returns(0))
             }
-            _ if caller.call.is_read() && name.contains("/net/") => self.read_network_file(name, caller),
+            SocketCall::Transfer(transfer) if transfer.is_file_read() && name.contains("/net/") => {
+                self.read_network_file(name, caller, transfer)
+            }
             _ => Ok(PassThrough(None)),
         }
     }
 
-    /// Handles a SIGPIPE that `caller` has got for a write. If its socket has a pending error, returns it: Linux reports that instead.
+    /// Handles a SIGPIPE that `caller` has got for a write to its first argument. If its socket has a pending error, returns it: Linux reports that instead.
     ///
     /// This saves trapping every short write.
     pub(crate) fn take_write_error(&mut self, caller: &Caller<'_>) -> Option<i32> {
-        direction_of(&caller.call).filter(|direction| *direction == Direction::Send)?;
-        let id = *self.ids_by_name.get(&caller.environment.file_name(caller.call.arguments[0])?)?;
+        let id = *self.ids_by_name.get(&caller.process.file_name(caller.call.arguments[0])?)?;
         self.sockets[id].take_error(caller).ok()?.filter(|errno| *errno != libc::EPIPE)
     }
 
     /// Makes a process stop at short writes, too. Only processes pay for this that have a socket whose writes the pair cannot imitate.
     pub(super) fn trap_short_writes(&mut self, caller: &Caller<'_>) {
-        if self.trapped_writers.insert(caller.environment.process_index) && caller.trap_all_writes().is_err()
-        {
+        if self.trapped_writers.insert(caller.process.process_index) && caller.trap_all_writes().is_err() {
             self.gaps.push(Gap::Named("timeouts and errors of short writes to sockets"));
         }
     }
 
     /// Emulates socket(2). AF_UNIX is left to the kernel.
-    fn create_socket(&mut self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        let [family, type_and_flags, protocol, ..] = caller.call.arguments.map(|argument| argument as i32);
+    fn create_socket(
+        &mut self,
+        caller: &Caller<'_>,
+        family: i32,
+        type_and_flags: i32,
+        protocol: i32,
+    ) -> io::Result<SocketOutcome> {
         let state = match (family, type_and_flags & !SOCKET_FLAGS, protocol) {
             (libc::AF_UNIX, ..) => return Ok(PassThrough(None)),
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => SocketState::Unconnected,
@@ -189,23 +200,29 @@ impl SocketTable {
 
     /// Records that a new file of the calling process is this socket.
     fn register(&mut self, id: SocketId, caller: &Caller<'_>, fd: u64) -> io::Result<Descriptor> {
-        let file_name = caller.environment.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
+        let file_name = caller.process.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
         self.ids_by_name.insert(file_name.clone(), id);
-        Ok(Descriptor { pid: caller.environment.pid, fd, file_name })
+        Ok(Descriptor { pid: caller.process.pid, fd, file_name })
     }
 
     /// Emulates uname(2): runs the real call, then overwrites `nodename` with the node's name, padded with NULs to the field's 65 bytes.
-    fn uname(&self, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    fn uname(&self, caller: &Caller<'_>, address: u64) -> io::Result<SocketOutcome> {
         caller.tracee.inject(&caller.call)?;
-        let address = caller.call.arguments[0] + std::mem::offset_of!(libc::utsname, nodename) as u64;
+        let address = address + std::mem::offset_of!(libc::utsname, nodename) as u64;
         caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
     }
 
-    fn ioctl(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    fn ioctl(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+        request: u64,
+        argument: u64,
+    ) -> io::Result<SocketOutcome> {
         /// SIOCGSTAMP and SIOCGSTAMPNS, whose ENOENT means that no packet has a time stamp.
         const TIME_STAMP_REQUESTS: RangeInclusive<u64> = 0x8906..=0x8907;
         let socket = &self.sockets[id];
-        let byte_count = match (ioctl_request(caller), socket.state) {
+        let byte_count = match (request, socket.state) {
             (libc::FIONREAD | libc::TIOCOUTQ, SocketState::Listening) => return fail(libc::EINVAL),
             (libc::FIONREAD, _) if socket.has_datagrams() => {
                 socket.queue.front().map_or(0, |packet| packet.data.len())
@@ -215,17 +232,16 @@ impl SocketTable {
             }
             (libc::SIOCOUTQNSD, _) => 0,
             (request, _) if TIME_STAMP_REQUESTS.contains(&request) => return fail(libc::ENOENT),
-            (request, _) if INTERFACE_IOCTLS.contains(&request) => {
-                return self.query_interfaces(caller).map(|()| Returns(0));
+            (request, _) if INTERFACE_IOCTLS.contains(&(request as u32)) => {
+                return self.query_interfaces(caller, request, argument).map(|()| Returns(0));
             }
             _ => return Ok(PassThrough(None)),
         };
-        caller.write(caller.call.arguments[2], &(byte_count as u32).to_le_bytes()).map(|()| Returns(0))
+        caller.write(argument, &(byte_count as u32).to_le_bytes()).map(|()| Returns(0))
     }
 
-    fn setsockopt(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
-        let [_, level, name, address, length, _] = caller.call.arguments;
-        let (level, name, socket) = (level as i32, name as i32, &mut self.sockets[id]);
+    fn setsockopt(&mut self, id: SocketId, caller: &Caller<'_>, option: SocketOption) -> io::Result<()> {
+        let (SocketOption { level, name, address, length }, socket) = (option, &mut self.sockets[id]);
         let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
         match (level, name, socket.state) {
             (libc::SOL_NETLINK, _, SocketState::Netlink) => return Ok(()),
@@ -248,9 +264,8 @@ impl SocketTable {
         Ok(())
     }
 
-    fn getsockopt(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
-        let [_, level, name, buffer, length, _] = caller.call.arguments;
-        let (level, name, socket) = (level as i32, name as i32, &mut self.sockets[id]);
+    fn getsockopt(&mut self, id: SocketId, caller: &Caller<'_>, option: SocketOption) -> io::Result<()> {
+        let (SocketOption { level, name, address: buffer, length }, socket) = (option, &mut self.sockets[id]);
         let (family, kind, protocol) = match socket.state {
             SocketState::Udp => (libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
             SocketState::Netlink => (libc::AF_NETLINK, libc::SOCK_RAW, libc::NETLINK_ROUTE),
@@ -286,8 +301,13 @@ impl SocketTable {
     }
 }
 
-fn ioctl_request(caller: &Caller<'_>) -> u64 {
-    (caller.call.arguments[1] as u32).into()
+fn to_shutdown(how: i32) -> io::Result<Shutdown> {
+    match how {
+        libc::SHUT_RD => Ok(Shutdown::Read),
+        libc::SHUT_WR => Ok(Shutdown::Write),
+        libc::SHUT_RDWR => Ok(Shutdown::Both),
+        _ => fail(libc::EINVAL),
+    }
 }
 
 /// Returns the address of a netlink socket. The kernel's own is 0.

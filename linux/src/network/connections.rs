@@ -10,7 +10,7 @@ use super::packet::{Packet, PacketType};
 use super::ports::Reuse;
 use super::tcp::{Connection, Phase};
 use super::{Endpoints, SocketId, UNBOUND};
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// How long a closed connection is remembered, as in Linux's TIME-WAIT and FIN-WAIT-2.
 const TIME_WAIT_NANOS: u64 = 60 * NANOS_PER_SECOND;

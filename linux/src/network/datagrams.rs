@@ -6,7 +6,7 @@ use std::net::{Shutdown, SocketAddrV4};
 
 use nix::libc::{self, mmsghdr, msghdr};
 
-use super::caller::{Caller, MessageLayout, encode_address, fail};
+use super::caller::{Caller, encode_address, fail};
 use super::calls::{encode_netlink_address, netlink_port};
 use super::interfaces::interface_for;
 use super::names::DNS_PORT;
@@ -15,15 +15,20 @@ use super::packet::{Packet, PacketType};
 use super::socket::SocketState;
 use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};
 use crate::Gap;
+use crate::ptrace::arguments::Message;
+use crate::table::Data;
 
 /// Maximum number of datagrams in one call, as on Linux.
 const MAX_BATCH_DATAGRAMS: u32 = 1_024;
 
 impl SocketTable {
     /// Emulates connect(2) on a UDP socket, which only stores the peer.
-    pub(super) fn connect_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
-        let [_, address, length, ..] = caller.call.arguments;
-        let remote = caller.read_address(address, length)?;
+    pub(super) fn connect_datagrams(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+        remote: Option<SocketAddrV4>,
+    ) -> io::Result<()> {
         // What the program has written so far goes to the previous peer.
         self.follow_program();
         let Some(remote) = remote else {
@@ -45,8 +50,13 @@ impl SocketTable {
     }
 
     /// Emulates shutdown(2) on a UDP socket. It takes effect even if it fails because the socket is not connected.
-    pub(super) fn shut_down_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
-        let (how, socket) = (caller.shutdown_direction()?, &mut self.sockets[id]);
+    pub(super) fn shut_down_datagrams(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+        how: Shutdown,
+    ) -> io::Result<()> {
+        let socket = &mut self.sockets[id];
         socket.has_shut_down_writing |= how != Shutdown::Read;
         if how != Shutdown::Write {
             socket.has_shut_down_reading = true;
@@ -57,9 +67,6 @@ impl SocketTable {
 
     /// Emulates the calls that write to a UDP or netlink socket.
     pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        if caller.call.number == libc::SYS_sendfile {
-            return Ok(SocketOutcome::PassThrough(None));
-        }
         if caller.message_flags() & libc::MSG_OOB != 0 {
             return fail(libc::EOPNOTSUPP);
         }
@@ -79,10 +86,10 @@ impl SocketTable {
 
     /// Sends the datagram at position `index` of a call. Returns the call's result so far.
     fn send_message(&mut self, id: SocketId, caller: &Caller<'_>, index: u64) -> io::Result<i64> {
-        let layout = caller.decode_message(index)?;
+        let layout = caller.read_message(index)?;
         let has_peer = layout.peer != 0 && self.sockets[id].state == SocketState::Udp;
-        let peer = if has_peer { caller.read_address(layout.peer, layout.peer_bytes)? } else { None };
-        if layout.capacity() > MAX_PAYLOAD_BYTES as u64 {
+        let peer = if has_peer { caller.read_address([layout.peer, layout.peer_bytes])? } else { None };
+        if layout.byte_count() > MAX_PAYLOAD_BYTES as u64 {
             return fail(libc::EMSGSIZE);
         }
         if layout.control_bytes > 0 {
@@ -160,7 +167,7 @@ impl SocketTable {
         }
         let mut result = 0;
         for index in 0..caller.batch_size() {
-            let (layout, socket) = (caller.decode_message(index)?, &mut self.sockets[id]);
+            let (layout, socket) = (caller.read_message(index)?, &mut self.sockets[id]);
             let is_consuming = flags & libc::MSG_PEEK == 0;
             let packet = if is_consuming { socket.dequeue(caller)? } else { socket.queue.front().cloned() };
             let Some(packet) = packet else { break };
@@ -179,7 +186,7 @@ impl SocketTable {
         &self,
         id: SocketId,
         packet: &Packet,
-        layout: &MessageLayout,
+        layout: &Message,
         caller: &Caller<'_>,
     ) -> io::Result<usize> {
         let socket = &self.sockets[id];
@@ -219,17 +226,18 @@ impl SocketTable {
 }
 
 impl Caller<'_> {
-    fn is_batch(&self) -> bool {
-        matches!(self.call.number, libc::SYS_sendmmsg | libc::SYS_recvmmsg)
+    /// Returns the number of messages that a sendmmsg(2) or recvmmsg(2) asks for.
+    fn batch_count(&self) -> Option<u32> {
+        if let Data::Messages(_, count) = self.call.transfer()?.data { Some(count) } else { None }
     }
 
     fn batch_size(&self) -> u64 {
-        if self.is_batch() { (self.call.arguments[2] as u32).min(MAX_BATCH_DATAGRAMS).into() } else { 1 }
+        self.batch_count().map_or(1, |count| count.min(MAX_BATCH_DATAGRAMS).into())
     }
 
     /// Returns the call's result so far: `length`, or for a batch call the number of datagrams. A batch stores `length` in `msg_len`.
-    fn record_length(&self, index: u64, layout: &MessageLayout, length: usize) -> io::Result<i64> {
-        if !self.is_batch() {
+    fn record_length(&self, index: u64, layout: &Message, length: usize) -> io::Result<i64> {
+        if self.batch_count().is_none() {
             return Ok(length as i64);
         }
         self.write(layout.header + offset_of!(mmsghdr, msg_len) as u64, &(length as u32).to_le_bytes())?;

@@ -11,6 +11,8 @@ use rumormill_core::base::id::NodeId;
 use super::caller::{Caller, encode_address, fail};
 use super::{SocketOutcome, SocketTable, node_address};
 use crate::Gap;
+use crate::ptrace::arguments::Message;
+use crate::table::Transfer;
 
 /// Length of the network prefix of both interfaces, in bits.
 pub(super) const PREFIX_BITS: u8 = 8;
@@ -77,9 +79,13 @@ fn encode_ip(ip: Ipv4Addr) -> Vec<u8> {
 
 impl SocketTable {
     /// Emulates the ioctls of netdevice(7), which work on any socket. Those that change an interface fail.
-    pub(super) fn query_interfaces(&mut self, caller: &Caller<'_>) -> io::Result<()> {
-        let [_, request, argument, ..] = caller.call.arguments;
-        let (request, interfaces) = (u64::from(request as u32), list_interfaces(self.node));
+    pub(super) fn query_interfaces(
+        &mut self,
+        caller: &Caller<'_>,
+        request: u64,
+        argument: u64,
+    ) -> io::Result<()> {
+        let interfaces = list_interfaces(self.node);
         if request == libc::SIOCGIFCONF {
             // A `struct ifconf`: the length of a buffer, and its address. Without a buffer the call only reports the length.
             let [capacity, buffer] = caller.read_words(argument)?;
@@ -120,7 +126,12 @@ impl SocketTable {
     }
 
     /// Emulates a read of the files in /proc that list interfaces and routes. Leaves all other files to the kernel.
-    pub(super) fn read_network_file(&mut self, path: &str, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    pub(super) fn read_network_file(
+        &mut self,
+        path: &str,
+        caller: &Caller<'_>,
+        transfer: Transfer,
+    ) -> io::Result<SocketOutcome> {
         let in_proc = path.strip_prefix("/proc/").and_then(|rest| rest.split_once("/net/"));
         let [loopback, ethernet] = list_interfaces(self.node);
         let content = match in_proc {
@@ -151,16 +162,11 @@ impl SocketTable {
         };
         // The position stays in the kernel's open file, so that lseek(2) and dup(2) work.
         let mut file = File::from(OwnedFd::from(caller.program_end()?));
-        let has_offset = !matches!(caller.call.number, libc::SYS_read | libc::SYS_readv);
-        let position = if has_offset { caller.call.arguments[3] } else { file.stream_position()? };
-        let [_, address, length, ..] = caller.call.arguments;
-        let buffers = match caller.call.number {
-            libc::SYS_read | libc::SYS_pread64 => vec![[address, length]],
-            _ => caller.read_buffers(address, length)?,
-        };
+        let position = transfer.offset.map_or_else(|| file.stream_position(), Ok)?;
+        let buffers = Message::read(transfer, 0, &caller.process.memory).or(fail(libc::EFAULT))?.buffers;
         let count =
             caller.scatter(&buffers, content.as_bytes().get(position as usize..).unwrap_or_default())?;
-        if !has_offset {
+        if transfer.offset.is_none() {
             file.seek(SeekFrom::Start(position + count as u64))?;
         }
         Ok(SocketOutcome::Returns(count as i64))

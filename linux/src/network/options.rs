@@ -11,7 +11,7 @@ use super::caller::fail;
 use super::ports::Reuse;
 use super::tcp::{Keepalive, Settings, Timeouts};
 use crate::Gap;
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// Linux's default limit on SO_SNDBUF and SO_RCVBUF (`wmem_max`, `rmem_max`), in bytes.
 const MAX_BUFFER_BYTES: u32 = 212_992;

@@ -9,11 +9,12 @@ use nix::libc;
 use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;
-use super::caller::{Caller, duplicate_file, fail};
+use super::caller::{Caller, fail};
 use super::options::Options;
 use super::packet::Packet;
 use super::tcp::{Connection, Phase};
 use super::{SocketOutcome, UNBOUND};
+use crate::ptrace::tracee::duplicate_file;
 
 #[derive(Debug)]
 pub(super) struct Socket {

@@ -16,9 +16,10 @@ use super::socket::SocketState;
 use super::tcp::{Connection, Phase};
 use super::{MAX_QUEUED_PACKETS, SocketId, SocketTable};
 use crate::Gap;
+use crate::table::SocketAddress;
 
 impl SocketTable {
-    pub(super) fn listen(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
+    pub(super) fn listen(&mut self, id: SocketId, caller: &Caller<'_>, backlog: u32) -> io::Result<()> {
         match self.sockets[id].state {
             SocketState::Listening => {}
             SocketState::Unconnected => {
@@ -34,7 +35,7 @@ impl SocketTable {
             }
             _ => return fail(libc::EINVAL),
         }
-        self.sockets[id].backlog = (caller.call.arguments[1] as u32 as usize).min(MAX_QUEUED_PACKETS - 1);
+        self.sockets[id].backlog = (backlog as usize).min(MAX_QUEUED_PACKETS - 1);
         Ok(())
     }
 
@@ -51,9 +52,13 @@ impl SocketTable {
     }
 
     /// Emulates accept(2) and accept4(2): creates a socket for the oldest connection in the listener's backlog.
-    pub(super) fn accept(&mut self, listener: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        let [_, address, length, flags, ..] = caller.call.arguments;
-        let flags = if caller.call.number == libc::SYS_accept4 { flags as i32 } else { 0 };
+    pub(super) fn accept(
+        &mut self,
+        listener: SocketId,
+        caller: &Caller<'_>,
+        peer: SocketAddress,
+        flags: i32,
+    ) -> io::Result<SocketOutcome> {
         if self.sockets[listener].state != SocketState::Listening || flags & !SOCKET_FLAGS != 0 {
             return fail(libc::EINVAL);
         }
@@ -78,13 +83,17 @@ impl SocketTable {
                     (SocketState::Ended { has_end_of_stream: false }, Some(libc::ECONNRESET))
             }
         }
-        caller.write_address(address, length, entry.from).map(|()| Returns(fd))
+        caller.write_address(peer, entry.from).map(|()| Returns(fd))
     }
 
     /// Emulates connect(2). The first call begins the handshake, and a retry or a later call reports its result.
-    pub(super) fn connect(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
-        let [_, address, length, ..] = caller.call.arguments;
-        let Some(remote) = caller.read_address(address, length)? else {
+    pub(super) fn connect(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+        remote: Option<SocketAddrV4>,
+    ) -> io::Result<SocketOutcome> {
+        let Some(remote) = remote else {
             self.disconnect(id);
             return Ok(Returns(0));
         };
@@ -157,8 +166,12 @@ impl SocketTable {
         socket.is_connect_pending = false;
     }
 
-    pub(super) fn shut_down_stream(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<()> {
-        let how = caller.shutdown_direction()?;
+    pub(super) fn shut_down_stream(
+        &mut self,
+        id: SocketId,
+        caller: &Caller<'_>,
+        how: Shutdown,
+    ) -> io::Result<()> {
         match self.sockets[id].state {
             SocketState::Listening if how == Shutdown::Write => {}
             SocketState::Listening | SocketState::Connecting => self.disconnect(id),
@@ -257,5 +270,5 @@ fn awaits_more_data(caller: &Caller<'_>) -> io::Result<bool> {
     let program_end = caller.program_end()?;
     let mut files = [PollFd::new(&program_end, PollFlags::RDHUP)];
     poll(&mut files, Some(&Timespec::default()))?;
-    Ok(files[0].revents().is_empty() && ioctl_fionread(&program_end)? < caller.decode_message(0)?.capacity())
+    Ok(files[0].revents().is_empty() && ioctl_fionread(&program_end)? < caller.read_message(0)?.byte_count())
 }

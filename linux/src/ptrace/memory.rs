@@ -9,8 +9,9 @@ use nix::errno::Errno;
 use nix::sys::uio::{RemoteIoVec, process_vm_writev};
 use nix::unistd::Pid;
 
-use crate::machine::clocks::NANOS_PER_SECOND;
 use crate::system::proc::{find_field, read_proc};
+
+pub(crate) const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// A range of a process's address space: a line of /proc/PID/maps.
 pub struct Mapping {

@@ -6,6 +6,7 @@ use nix::libc::{self, SIGCHLD, SIGCONT, SIGSTOP, SIGURG, SIGWINCH};
 
 use crate::ptrace::memory::Memory;
 use crate::system::proc::read_proc;
+use crate::table::Syscall;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Recipient {
@@ -184,6 +185,23 @@ impl SignalAction {
     pub(crate) fn has_flag(self, flag: i32) -> bool {
         self.flags & u64::from(flag.cast_unsigned()) != 0
     }
+}
+
+/// Builds a call that queues a signal for the process or one of its threads. `info_address` is the address of its `siginfo_t`.
+pub(crate) fn queue_signal(pid: i32, recipient: Recipient, signal: i32, info_address: u64) -> Syscall {
+    let [pid, signal] = [pid, signal].map(|number| u64::from(number.cast_unsigned()));
+    match recipient {
+        Recipient::Process => Syscall::new(libc::SYS_rt_sigqueueinfo, &[pid, signal, info_address]),
+        Recipient::Thread(thread) => {
+            let thread = u64::from(thread.cast_unsigned());
+            Syscall::new(libc::SYS_rt_tgsigqueueinfo, &[pid, thread, signal, info_address])
+        }
+    }
+}
+
+/// Builds a call that sets and gets the action of a signal. Either address may be null.
+pub(crate) fn signal_action(signal: i32, new_address: u64, old_address: u64) -> Syscall {
+    Syscall::new(libc::SYS_rt_sigaction, &[signal as u64, new_address, old_address, 8])
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 
 use std::io;
 use std::mem::offset_of;
+use std::os::unix::net::UnixStream;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::ExitStatus;
 use std::sync::atomic::Ordering;
@@ -13,16 +14,16 @@ use nix::sys::ptrace::{self, Options};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rustix::io::retry_on_intr;
-use rustix::process::{WaitOptions, waitpid};
+use rustix::process::{PidfdFlags, PidfdGetfdFlags, WaitOptions, pidfd_getfd, pidfd_open, waitpid};
 
 mod injection;
 
 pub(crate) use injection::Injection;
 
+use super::memory::{BorrowedBytes, Memory};
+use super::signals::SignalInfo;
 use crate::STOP_COUNTS;
-use crate::calls::{Awaited, Syscall};
-use crate::ptrace::memory::{BorrowedBytes, Memory};
-use crate::ptrace::signals::SignalInfo;
+use crate::table::Syscall;
 
 /// A traced thread, by the kernel's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +32,7 @@ pub(crate) struct Tracee(pub(crate) i32);
 /// Why a thread has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TraceStop {
-    /// At the entry of a system call that the [filter](crate::filter) traps.
+    /// At the entry of a system call that the filter traps.
     Trapped,
     /// At the entry or the exit of any system call, after [`Tracee::resume_until_call`].
     Syscall,
@@ -85,8 +86,7 @@ pub(crate) fn would_block(registers: &user_regs_struct) -> bool {
 
 /// Returns the result with which the kernel marks a call that a signal has interrupted (signal(7)).
 pub(crate) fn restart_code(call: &Syscall) -> i64 {
-    let is_poll = matches!(call.awaited(), Awaited::Epoll | Awaited::Poll | Awaited::Select);
-    if is_poll || call.has_timeout() { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }
+    if call.is_file_poll() || call.has_timeout() { RESTART_WITHOUT_HANDLER } else { RESTART_AFTER_HANDLER }
 }
 
 impl Tracee {
@@ -285,4 +285,11 @@ impl StoppedBeforeCall {
         kill(self.tracee.pid(), Signal::SIGSTOP)?;
         Ok(ptrace::detach(self.tracee.pid(), None)?)
     }
+}
+
+/// Returns a copy of a file descriptor of another process.
+pub(crate) fn duplicate_file(pid: i32, fd: u64) -> io::Result<UnixStream> {
+    let process =
+        pidfd_open(rustix::process::Pid::from_raw(pid).ok_or(io::ErrorKind::NotFound)?, PidfdFlags::empty())?;
+    Ok(pidfd_getfd(process, fd as i32, PidfdGetfdFlags::empty())?.into())
 }

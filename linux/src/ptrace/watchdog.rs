@@ -11,7 +11,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::ptrace::tracee::{TraceStop, Tracee, would_block};
+use super::tracee::{TraceStop, Tracee, would_block};
 use crate::system::lock;
 use crate::system::proc::{list_threads, read_thread_state};
 

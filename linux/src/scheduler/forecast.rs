@@ -10,9 +10,10 @@ use rustix::event::{EventfdFlags, PollFlags, epoll, eventfd};
 use rustix::fs::{FileType, OFlags, fcntl_getfl, fstat, fstatfs};
 use rustix::io::Errno;
 
-use crate::calls::{ATOMIC_WRITE_BYTES, Awaited, Syscall};
+use super::watches::{AwaitedFiles, SpareFile, poll_files};
+use crate::ptrace::arguments::Message;
 use crate::ptrace::memory::Memory;
-use crate::scheduler::watches::{AwaitedFiles, SpareFile, poll_files};
+use crate::table::{ATOMIC_WRITE_BYTES, Awaited, Syscall};
 
 /// The type of the file system of pipes that have no name.
 const PIPEFS_MAGIC: i64 = 0x5049_5045;
@@ -62,16 +63,16 @@ impl FileKind {
 }
 
 /// Returns what a call would do, or `None` if only an attempt can tell. `files` are the copies of the call's files.
-pub(crate) fn forecast(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
+pub(super) fn forecast(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
     match call.awaited() {
         Awaited::Data | Awaited::Room => forecast_transfer(call, memory, files),
         Awaited::Epoll | Awaited::Poll | Awaited::Select => forecast_poll(call, memory, files),
-        Awaited::Connection | Awaited::Signal | Awaited::Unknown => None,
+        _ => None,
     }
 }
 
 /// Returns whether a call that has blocked will block again for as long as none of its files is ready.
-pub(crate) fn blocks_until_ready(call: &Syscall, files: &AwaitedFiles) -> bool {
+pub(super) fn blocks_until_ready(call: &Syscall, files: &AwaitedFiles) -> bool {
     let mut kinds = files.iter().map(|(_, file)| FileKind::of(file));
     match call.awaited() {
         Awaited::Data => {
@@ -80,12 +81,12 @@ pub(crate) fn blocks_until_ready(call: &Syscall, files: &AwaitedFiles) -> bool {
         // A socket takes more data long before it polls as writable.
         Awaited::Room => kinds.all(|kind| kind == FileKind::Pipe),
         Awaited::Connection | Awaited::Epoll | Awaited::Poll | Awaited::Select | Awaited::Signal => true,
-        Awaited::Unknown => false,
+        _ => false,
     }
 }
 
 fn forecast_poll(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
-    if call.has_signal_mask(memory) || !call.has_valid_timeout(memory) {
+    if call.has_signal_mask(memory) || call.timeout_error(memory).is_some() {
         return None;
     }
     let events = poll_files(files)?;
@@ -106,20 +107,21 @@ fn forecast_poll(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Optio
 }
 
 fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Option<Forecast> {
-    let file = &files[0].1;
+    let (file, transfer) = (&files[0].1, call.transfer()?);
     let kind = FileKind::of(file);
-    if kind == FileKind::Storage && call.number != libc::SYS_preadv2 {
+    if kind == FileKind::Storage && transfer.file_flags.is_none() {
         return Some(Forecast::Completes);
     }
-    let transfer =
-        call.transfer(memory).filter(|transfer| !transfer.has_destination && !transfer.has_control_data)?;
+    let has_destination = |message: &Message| call.awaited() == Awaited::Room && message.peer != 0;
+    let message = Message::read_plain(transfer, memory)
+        .filter(|message| !has_destination(message) && message.control_bytes == 0)?;
     let socket_flags = transfer.socket_flags.unwrap_or(0);
     if kind == FileKind::Device || socket_flags & !PLAIN_SOCKET_FLAGS != 0 {
         return None;
     }
     let (_, events) = poll_files(files)?[0];
     if call.awaited() == Awaited::Room {
-        let fits = events.contains(PollFlags::OUT) && transfer.byte_count() <= ATOMIC_WRITE_BYTES;
+        let fits = events.contains(PollFlags::OUT) && message.byte_count() <= ATOMIC_WRITE_BYTES;
         return (fits && kind != FileKind::Anonymous).then_some(Forecast::Completes);
     }
     if !events.is_empty() {
@@ -137,7 +139,7 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
         FileKind::Storage | FileKind::Anonymous | FileKind::Device => false,
     };
     let may_wait = !mode.contains(OFlags::NONBLOCK) && socket_flags & libc::MSG_DONTWAIT == 0;
-    let has_room = (1..=i64::MAX as u64).contains(&transfer.byte_count());
+    let has_room = (1..=i64::MAX as u64).contains(&message.byte_count());
     (waits_for_data && has_room).then_some(if may_wait { Forecast::Blocks } else { Forecast::FindsNothing })
 }
 

@@ -1,14 +1,14 @@
 //! Futexes of a node: the queue of waiting threads for each futex, and the selection of the threads that a system call wakes.
 //!
-//! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are left to the kernel. This module does not stop or
+//! Follows futex(2) and `kernel/futex/` in Linux. Operations with priority inheritance are in `locks`. This module does not stop or
 //! resume threads.
 
 use nix::libc;
 use rumormill_core::base::hash::IndexMap;
 
-use crate::calls::{SYS_FUTEX_REQUEUE, SYS_FUTEX_WAIT, SYS_FUTEX_WAKE, Syscall};
 use crate::ptrace::memory::Memory;
 use crate::scheduler::queues::ThreadId;
+use crate::table::{FutexCall, Syscall};
 
 /// A word in memory at which threads wait. As in the kernel, a private and a shared futex at the same address are different.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -38,15 +38,24 @@ pub(crate) struct WakeOp(u32);
 /// The mask that matches every waiter (FUTEX_BITSET_MATCH_ANY).
 pub(crate) const MATCH_ANY: u32 = u32::MAX;
 
-impl FutexOp {
-    /// Decodes a futex call. Returns `None` if it is left to the kernel, because it uses priority inheritance or has invalid arguments.
-    pub(crate) fn decode(pid: i32, call: &Syscall) -> Option<(Futex, FutexOp)> {
-        if call.number != libc::SYS_futex {
-            return None;
-        }
-        let [address, operation, value, value2, address2, value3] = call.arguments;
-        let is_shared = operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        let (value, value2, value3) = (value as u32, value2 as u32, value3 as u32);
+/// What a futex call asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum FutexRequest {
+    Single(Futex, FutexOp),
+    /// futex_waitv(2): waits at each futex, if all of them still have these values.
+    WaitAtAll(Vec<(Futex, u32)>),
+}
+
+impl FutexRequest {
+    /// Decodes futex(2). Returns `None` if it uses priority inheritance or has invalid arguments.
+    fn of_classic(
+        pid: i32,
+        address: u64,
+        operation: i32,
+        values: [u32; 3],
+        address2: u64,
+    ) -> Option<FutexRequest> {
+        let ([value, value2, value3], is_shared) = (values, operation & libc::FUTEX_PRIVATE_FLAG == 0);
         let second_futex = Futex { pid, address: address2, is_shared };
         // The kernel wakes one thread even if the count is 0.
         let [wake_count, second_wake_count] = [value, value2].map(|n| n.cast_signed().max(1).cast_unsigned());
@@ -57,7 +66,7 @@ impl FutexOp {
             target: second_futex,
             expected,
         };
-        let operation = match operation as i32 & libc::FUTEX_CMD_MASK {
+        let operation = match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => FutexOp::Wait { value, mask: MATCH_ANY },
             libc::FUTEX_WAKE => FutexOp::Wake { count: wake_count, mask: MATCH_ANY },
             libc::FUTEX_REQUEUE if has_valid_counts => requeue(None),
@@ -69,21 +78,16 @@ impl FutexOp {
             libc::FUTEX_WAKE_BITSET if value3 != 0 => FutexOp::Wake { count: wake_count, mask: value3 },
             _ => return None,
         };
-        Some((Futex { pid, address, is_shared }, operation))
+        Some(FutexRequest::Single(Futex { pid, address, is_shared }, operation))
     }
-}
 
-/// A call of the second interface to futexes, whose flags are not part of an operation.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Futex2Op {
-    Single(Futex, FutexOp),
-    /// futex_waitv(2): waits at each futex, if all of them still have these values.
-    WaitAtAll(Vec<(Futex, u32)>),
-}
-
-impl Futex2Op {
-    /// Decodes futex_waitv(2), futex_wait(2), futex_wake(2) or futex_requeue(2). Returns `None` for other calls and invalid arguments.
-    pub(crate) fn decode(pid: i32, call: &Syscall, memory: &Memory) -> Option<Futex2Op> {
+    /// Returns what the call of a process asks for, or `None` if the wait queues cannot serve it.
+    pub(crate) fn read(
+        request: FutexCall,
+        call: &Syscall,
+        pid: i32,
+        memory: &Memory,
+    ) -> Option<FutexRequest> {
         const MAX_FUTEXES: u64 = 128;
         const SIZE_U32: u64 = 2;
         const PRIVATE: u64 = libc::FUTEX_PRIVATE_FLAG as u64;
@@ -101,29 +105,32 @@ impl Futex2Op {
         };
         let has_valid_timeout = |clock: u64| {
             let is_known_clock = matches!(clock as i32, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC);
-            !call.has_timeout() || (is_known_clock && call.has_valid_timeout(memory))
+            !call.has_timeout() || (is_known_clock && call.timeout_error(memory).is_none())
         };
         let count = |argument: u64| u32::try_from(argument as i32).ok();
-        Some(match (call.number, call.arguments) {
-            (libc::SYS_futex_waitv, [vector, length @ 1..=MAX_FUTEXES, 0, _, clock, _])
+        Some(match request {
+            FutexCall::Classic { address, operation, values, second_address } => {
+                FutexRequest::of_classic(pid, address, operation, values, second_address)?
+            }
+            FutexCall::WaitAtAll { vector, length: length @ 1..=MAX_FUTEXES, flags: 0, clock }
                 if has_valid_timeout(clock) =>
             {
-                Futex2Op::WaitAtAll(read_vector(vector, length)?)
+                FutexRequest::WaitAtAll(read_vector(vector, length)?)
             }
-            (SYS_FUTEX_WAIT, [address, value, mask @ 1..=u64::MAX, flags, _, clock])
+            FutexCall::Wait { address, value, mask: mask @ 1.., flags, clock }
                 if has_valid_timeout(clock) =>
             {
                 let (value, mask) = (u32::try_from(value).ok()?, u32::try_from(mask).ok()?);
-                Futex2Op::Single(futex(address, flags)?, FutexOp::Wait { value, mask })
+                FutexRequest::Single(futex(address, flags)?, FutexOp::Wait { value, mask })
             }
-            (SYS_FUTEX_WAKE, [address, mask @ 1..=u64::MAX, limit, flags, ..]) => {
+            FutexCall::Wake { address, mask: mask @ 1.., count: limit, flags } => {
                 let operation = FutexOp::Wake { count: count(limit)?, mask: u32::try_from(mask).ok()? };
-                Futex2Op::Single(futex(address, flags)?, operation)
+                FutexRequest::Single(futex(address, flags)?, operation)
             }
-            (SYS_FUTEX_REQUEUE, [vector, 0, wake_count, requeue_count, ..]) => {
+            FutexCall::Requeue { vector, flags: 0, wake_count, requeue_count } => {
                 let [(source, value), (target, _)] = read_vector(vector, 2)?[..] else { return None };
                 let (wake_count, requeue_count) = (count(wake_count)?, count(requeue_count)?);
-                Futex2Op::Single(
+                FutexRequest::Single(
                     source,
                     FutexOp::Requeue { wake_count, requeue_count, target, expected: Some(value) },
                 )

@@ -2,7 +2,7 @@
 //!
 //! Everything here counts system calls, and nothing measures time. So the decisions are the same in every run.
 
-use crate::calls::Syscall;
+use crate::table::Syscall;
 
 /// Number of consecutive polls that a thread may make before it is forced to sleep.
 const FREE_POLLS: u32 = 2_000;

@@ -8,11 +8,11 @@ use std::fs::File;
 
 use rumormill_core::base::hash::IndexMap;
 
-use crate::calls::Syscall;
-use crate::ptrace::tracee::Tracee;
-use crate::scheduler::futex::Futexes;
-use crate::scheduler::polling::PollHistory;
-use crate::scheduler::watches::Watches;
+use super::futex::Futexes;
+use super::polling::PollHistory;
+use super::watches::Watches;
+use crate::ptrace::tracee::{TraceStop, Tracee};
+use crate::table::Syscall;
 
 /// A thread's sequence number in order of creation. Unlike the kernel's thread id, it is the same in every run.
 pub(crate) type ThreadId = u32;
@@ -23,8 +23,12 @@ pub(crate) struct Scheduler {
     /// The node's time, in nanoseconds.
     pub(crate) now: u64,
     pub(crate) threads: IndexMap<ThreadId, Thread>,
-    pub(crate) futexes: Futexes,
-    pub(crate) watches: Watches,
+    pub(super) futexes: Futexes,
+    /// The threads that wait for a mutex with priority inheritance, in the order of their arrival.
+    pub(super) lock_waiters: Vec<ThreadId>,
+    pub(super) watches: Watches,
+    /// The processes and descriptors to which files were moved for calls that have ended since.
+    pub(super) unused_moved_fds: Vec<(i32, u32)>,
     next_id: ThreadId,
     ready: VecDeque<(ThreadId, Action)>,
     deadlines: BTreeSet<(u64, ThreadId)>,
@@ -125,6 +129,15 @@ pub(crate) enum Action {
     TimeOut,
     /// Another thread runs, because this one waits, has yielded or has ended.
     Switch,
+    /// The thread has stopped for another reason than was expected, and the tracer handles that stop.
+    Stopped(TraceStop),
+    /// The thread is held at the entry of a call, which its owner handles again.
+    Dispatch,
+}
+
+/// Returns the action with which a call fails.
+pub(crate) fn fail(errno: i32) -> Action {
+    Action::Return((-errno).into())
 }
 
 impl Scheduler {
@@ -341,7 +354,7 @@ impl Scheduler {
     /// Returns whether a thread waits in a read of stdin.
     pub(crate) fn is_reading_stdin(&self) -> bool {
         let mut calls = self.threads.values().filter_map(|thread| thread.pending).map(|pending| pending.call);
-        calls.any(|call| call.is_read() && call.arguments[0] == 0)
+        calls.any(|call| call.read_fd() == Some(0))
     }
 
     /// Returns the earliest deadline with its thread. At the same instant the older thread comes first.

@@ -17,9 +17,10 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::retry_on_intr;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
-use crate::calls::{Interest, MAX_WATCHED_FD};
-use crate::scheduler::queues::ThreadId;
+use super::awaited::Interest;
+use super::queues::ThreadId;
 use crate::system::count_spare_files;
+use crate::table::MAX_WATCHED_FD;
 
 /// Number of watches that are polled directly. Older ones move to an epoll instance, where idle threads cost nothing. Most waits are
 /// too short for that to pay, because the cost of adding a program's epoll instance grows with its files.
@@ -57,7 +58,7 @@ impl AsFd for SpareFile {
 }
 
 /// What a call waits for: copies of its files, with the program's descriptors and the awaited events.
-pub(crate) type AwaitedFiles = Vec<(Interest, SpareFile)>;
+pub(super) type AwaitedFiles = Vec<(Interest, SpareFile)>;
 
 #[derive(Debug)]
 struct Watch {
@@ -82,7 +83,7 @@ pub(crate) struct Watches {
 
 impl Watches {
     /// Copies files of a process. Returns `None` if one of them is unavailable.
-    pub(crate) fn copy_files(&mut self, pid: i32, interests: Vec<Interest>) -> Option<AwaitedFiles> {
+    pub(super) fn copy_files(&mut self, pid: i32, interests: Vec<Interest>) -> Option<AwaitedFiles> {
         let mut files = Vec::with_capacity(interests.len());
         for interest in interests {
             let open = || {
@@ -111,7 +112,7 @@ impl Watches {
     }
 
     /// Watches a thread until one of its files is ready or closed.
-    pub(crate) fn add(&mut self, id: ThreadId, pid: i32, files: AwaitedFiles) {
+    pub(super) fn add(&mut self, id: ThreadId, pid: i32, files: AwaitedFiles) {
         self.by_descriptor.extend(files.iter().map(|(interest, _)| (pid, interest.fd.cast_unsigned(), id)));
         self.recent.extend((!files.is_empty()).then_some(id));
         self.by_thread.insert(id, Watch { pid, files });
@@ -204,7 +205,7 @@ impl Watches {
 }
 
 /// Returns the events that have occurred on each file, or `None` if the system fails to tell.
-pub(crate) fn poll_files(files: &AwaitedFiles) -> Option<Vec<(Interest, PollFlags)>> {
+pub(super) fn poll_files(files: &AwaitedFiles) -> Option<Vec<(Interest, PollFlags)>> {
     let mut polled: Vec<_> =
         files.iter().map(|(interest, file)| PollFd::new(file, interest.events)).collect();
     poll_now(&mut polled)?;

@@ -1,4 +1,4 @@
-//! Checks every path in the library against the table of layers in ARCHITECTURE.md.
+//! Checks every path in the library against the tables of layers in ARCHITECTURE.md.
 //!
 //! A path counts as an import of the file that defines its item, whichever re-exports it passes.
 
@@ -24,13 +24,14 @@ fn parse_table(table: &str) -> Vec<Part> {
     parts
 }
 
-fn parts_of_architecture() -> Vec<Part> {
+/// Returns the first table after a heading.
+fn parts_below(heading: &str) -> Vec<Part> {
     let page = read("ARCHITECTURE.md").unwrap();
-    let (_, table) = page.split_once("```text\n").unwrap();
+    let (_, table) = page.split_once(heading).unwrap().1.split_once("```text\n").unwrap();
     parse_table(table.split_once("```").unwrap().0)
 }
 
-/// Returns the path of a file within its package.
+/// Returns the path of a file within its package. The files of the tracer keep their folder.
 fn within_package(file: &str) -> &str {
     file.trim_start_matches("core/").trim_start_matches("src/")
 }
@@ -46,8 +47,9 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
     nearest.unwrap_or_else(|| panic!("{file} is in no layer: add it to the table of ARCHITECTURE.md")).1
 }
 
-/// Returns a line for each path that breaks the rule, or cannot be resolved. The two `lib.rs` only re-export, and are in no layer.
-fn violations(library: &Library, parts: &[Part]) -> BTreeSet<String> {
+/// Returns a line for each path that breaks the rule, or cannot be resolved. Each `lib.rs` only re-exports, and is in no layer.
+/// Only paths between files in `folder` count.
+fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
     for mention in &library.mentions {
         let (file, path) = (&mention.file, mention.path.join("::"));
@@ -58,10 +60,12 @@ fn violations(library: &Library, parts: &[Part]) -> BTreeSet<String> {
         for target in targets {
             let Target::Item(id) = target else { continue };
             let other = &library.items[id].file;
-            if other == file || within_package(file) == "lib.rs" || within_package(other) == "lib.rs" {
+            let [Some(own), Some(theirs)] =
+                [file, other].map(|it| it.strip_prefix(folder).filter(|_| !it.ends_with("src/lib.rs")))
+            else {
                 continue;
-            }
-            let (own, theirs) = (part_of(parts, file), part_of(parts, other));
+            };
+            let (own, theirs) = (part_of(parts, own), part_of(parts, theirs));
             if theirs.layer >= own.layer && theirs != own {
                 lines.insert(format!(
                     "{file} (layer {}) uses {path} of {other} (layer {})",
@@ -75,10 +79,27 @@ fn violations(library: &Library, parts: &[Part]) -> BTreeSet<String> {
 
 #[test]
 fn files_import_only_from_lower_layers_and_their_own_line() {
-    let parts = parts_of_architecture();
+    let parts = parts_below("## Layers");
     assert!(parts.len() > 10 && parts.is_sorted_by(|a, b| a.layer >= b.layer), "{parts:?}");
-    let violations = violations(&LIBRARY, &parts);
+    let violations = violations(&LIBRARY, &parts, "");
     assert!(violations.is_empty(), "{violations:#?}");
+}
+
+#[test]
+fn the_parts_of_the_tracer_import_only_from_lower_layers_and_know_no_workload() {
+    let violations = violations(&LIBRARY, &parts_below("## Traced programs"), "linux/src/");
+    assert!(violations.is_empty(), "{violations:#?}");
+    let mentions: Vec<_> = LIBRARY.mentions.iter().filter(|it| it.file.starts_with("linux/src/")).collect();
+    assert!(mentions.len() > 500, "{}", mentions.len());
+    for mention in mentions {
+        for target in LIBRARY.resolve(&mention.module, &mention.path) {
+            let Target::Item(id) = target else { continue };
+            let file = &LIBRARY.items[id].file;
+            let is_forbidden =
+                ["workload", "protocol", "run"].iter().any(|it| file.starts_with(&format!("core/src/{it}")));
+            assert!(!is_forbidden, "{} uses {}", mention.file, mention.path.join("::"));
+        }
+    }
 }
 
 #[test]
@@ -96,7 +117,7 @@ fn every_form_of_import_is_seen() {
             ("src/high.rs", "pub fn run() {}"),
             ("src/low.rs", code),
         ]);
-        violations(&library, &parts)
+        violations(&library, &parts, "")
     };
     for code in [
         "use crate::{base::Id, high::{run as go}};",
@@ -121,12 +142,12 @@ fn every_form_of_import_is_seen() {
 
 #[test]
 fn the_simulator_and_the_layers_below_it_use_no_files_sockets_or_environment() {
-    let parts = parts_of_architecture();
+    let parts = parts_below("## Layers");
     for mention in &LIBRARY.mentions {
         let (file, path) = (within_package(&mention.file), &mention.path);
         let is_ambient =
             path[0] == "std" && path.get(1).is_some_and(|it| ["fs", "net", "env"].contains(&it.as_str()));
-        if is_ambient && !file.starts_with("node/stdio") {
+        if is_ambient && !file.starts_with("node/stdio") && !file.starts_with("linux/") {
             assert!(part_of(&parts, file).layer > 3, "{file} uses {}", path.join("::"));
         }
     }

@@ -83,7 +83,7 @@ impl Library {
         let (first, rest) = path.split_first().unwrap();
         let start = match first.as_str() {
             "crate" => module.split("::").next().unwrap(),
-            "rumormill" | "rumormill_core" => first,
+            "rumormill" | "rumormill_core" | "rumormill_linux" => first,
             "self" | "super" => return self.resolve_within(module, path),
             _ if self.has_name(module, first) => return self.resolve_within(module, path),
             _ => return vec![Target::Outside],

@@ -17,9 +17,12 @@ type Read<'a> = &'a dyn Fn(&str) -> Option<String>;
 pub(crate) fn parse_library(read: Read<'_>) -> Library {
     let mut parser =
         Parser { read, library: Library::default(), impls: Vec::new(), glob_exports: Vec::new() };
-    for (name, file) in
-        [("rumormill_core", "core/src/lib.rs"), ("rumormill", "src/lib.rs"), ("main", "src/main.rs")]
-    {
+    for (name, file) in [
+        ("rumormill_core", "core/src/lib.rs"),
+        ("rumormill_linux", "linux/src/lib.rs"),
+        ("rumormill", "src/lib.rs"),
+        ("main", "src/main.rs"),
+    ] {
         let place = Place { module: name.to_owned(), file: file.to_owned() };
         parser.library.items.push(Item {
             keyword: "mod",

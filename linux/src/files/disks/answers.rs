@@ -11,8 +11,8 @@ use rumormill_core::base::hash::hash_of;
 use super::disk::{Disk, sorted_names};
 use super::image::PAGE;
 use super::paths::UNLISTED;
-use crate::calls::StatLayout;
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::ptrace::memory::NANOS_PER_SECOND;
+use crate::table::StatLayout;
 
 /// A major device number that Linux reserves for local use.
 const DEVICE_MAJOR: u64 = 240;

@@ -23,9 +23,10 @@ use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
 use super::real_folder::RealFolder;
 use super::syncs::Syncs;
-use crate::files::host::{IpcKind, Leftovers};
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::files::host::Leftovers;
+use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::system::shortage;
+use crate::table::IpcKind;
 use crate::{DiskOptions, Incarnation};
 
 /// The number of a file or folder as the program sees it. Numbers are given in order of creation, and never reused.

@@ -23,7 +23,7 @@ use super::paths::{HELD, HOST, RUN_PATH, to_private};
 use super::real_folder::remove_tree;
 use super::resolver::Errno;
 use crate::files::host::FileId;
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// Revealed entries have numbers from this one on. They are hashes of paths, so other files of the machine do not change them.
 pub(super) const FIRST_REVEALED_INODE: Inode = 1 << 62;

@@ -7,17 +7,10 @@ use rumormill_core::base::hash::IndexSet;
 
 use super::FileId;
 use crate::system::proc::read_proc;
+use crate::table::IpcKind;
 
 /// The folder of shm_open(3) and sem_open(3).
 const SHARED_MEMORY_FOLDER: &str = "/dev/shm";
-
-/// A kind of System V object (sysvipc(7)).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum IpcKind {
-    Segment,
-    Semaphores,
-    Queue,
-}
 
 impl IpcKind {
     /// Returns the name of its table in /proc/sysvipc, and its option of ipcrm(1).

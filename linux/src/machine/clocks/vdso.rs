@@ -10,8 +10,9 @@ use std::io;
 
 use nix::libc;
 
-use super::{MAX_CLOCK_ID, MAX_READS_AHEAD, NANOS_PER_CLOCK_READ, WALL_CLOCK_IDS};
+use super::{MAX_READS_AHEAD, NANOS_PER_CLOCK_READ};
 use crate::machine::elf::ElfImage;
+use crate::table::{MAX_CLOCK_ID, WALL_CLOCK_IDS};
 
 const TABLE_BYTES: usize = 24;
 

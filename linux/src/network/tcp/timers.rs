@@ -3,7 +3,7 @@
 //! Limits apply to the sum of the timeouts that have expired, not to the clock. So a node that resumes after a pause first reads the
 //! acknowledgements that have waited for it.
 
-use crate::machine::clocks::NANOS_PER_SECOND;
+use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// The first retransmission timeout. It doubles after each retransmission.
 const INITIAL_RETRANSMIT_NANOS: u64 = NANOS_PER_SECOND * 2 / 5;

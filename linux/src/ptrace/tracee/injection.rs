@@ -6,10 +6,10 @@ use nix::libc::{self, user_regs_struct};
 use nix::sys::ptrace;
 
 use super::{RED_ZONE_BYTES, RESTART_ALWAYS, TraceStop, Tracee, is_at_entry};
-use crate::calls::Syscall;
 use crate::ptrace::memory::{BorrowedBytes, Memory};
-use crate::ptrace::signals::{Recipient, SignalAction, SignalInfo};
+use crate::ptrace::signals::{Recipient, SignalAction, SignalInfo, queue_signal, signal_action};
 use crate::system::proc::{find_field, read_proc};
+use crate::table::Syscall;
 
 /// A series of injected calls.
 #[derive(Debug)]
@@ -105,12 +105,7 @@ impl Injection {
             let pid =
                 find_field(&read_proc(&format!("{thread}/status")), "Tgid:").and_then(|id| id.parse().ok());
             let queue = |address| {
-                Syscall::queue_signal(
-                    pid.unwrap_or(thread),
-                    Recipient::Thread(thread),
-                    info.signal(),
-                    address,
-                )
+                queue_signal(pid.unwrap_or(thread), Recipient::Thread(thread), info.signal(), address)
             };
             self.call_with_data(memory, &info.to_bytes(), queue)?;
         }
@@ -124,7 +119,7 @@ impl Injection {
         signal: i32,
         new_action: Option<SignalAction>,
     ) -> io::Result<SignalAction> {
-        let swap = |address| Syscall::signal_action(signal, new_action.map_or(0, |_| address), address);
+        let swap = |address| signal_action(signal, new_action.map_or(0, |_| address), address);
         let old_action = self.call_with_data(memory, &new_action.unwrap_or_default().to_bytes(), swap)?;
         SignalAction::read(memory, old_action.address)
     }

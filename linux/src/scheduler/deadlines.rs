@@ -1,0 +1,104 @@
+//! The passing of virtual time: timers of processes expire, and waits of threads end.
+
+use super::Node;
+use super::attempts::begin_call;
+use super::caller::Caller;
+use super::queues::{Action, Thread, ThreadId, WaitKind, fail};
+use super::timerfds::expire_timerfd;
+use crate::machine::timers::Expiry;
+use crate::ptrace::arguments::SyscallTimeout;
+use crate::ptrace::signals::{Recipient, queue_signal};
+use crate::table::{ClockKind, KernelTimer, MAX_CLOCK_ID};
+
+/// Suspends a thread that sleeps by this clock.
+pub(crate) fn sleep(caller: &mut Caller<'_>, clock_id: i32) -> Action {
+    let error = if clock_id > MAX_CLOCK_ID {
+        Some(nix::libc::EINVAL)
+    } else {
+        caller.call.timeout_error(caller.memory())
+    };
+    if let Some(errno) = error {
+        return fail(errno);
+    }
+    begin_call(caller.node, caller.id, caller.call);
+    caller.node.scheduler.wait_in_call(caller.id, WaitKind::Parked)
+}
+
+/// Advances the clocks of all processes. They never go back.
+pub(crate) fn advance_to(node: &mut Node, now: u64) {
+    node.scheduler.now = node.scheduler.now.max(now);
+    node.processes.values_mut().for_each(|process| process.advance_to(now));
+}
+
+/// Lets the wall clock jump, so that it is this far ahead of the monotonic clock. Waits until a wall time move with it.
+pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
+    let Some(previous) = node.processes.get(&node.root_pid).map(|root| root.clock.wall_offset_nanos()) else {
+        return;
+    };
+    if previous == Some(nanos) {
+        return;
+    }
+    for process in node.processes.values_mut() {
+        // This fails only if the process has ended.
+        _ = process.clock.set_wall_offset(&process.memory, nanos);
+    }
+    let awaits_wall_time = |thread: &Thread| {
+        let timeout = thread.pending.map(|pending| pending.call.timeout(&node.processes[&thread.pid].memory));
+        matches!(timeout, Some(SyscallTimeout::At(ClockKind::Wall, _)))
+    };
+    for id in node.scheduler.find_threads(awaits_wall_time) {
+        node.scheduler.move_deadline(id, previous.unwrap_or(0).saturating_sub(nanos));
+    }
+}
+
+/// Returns the earliest deadline of a wait or a timer.
+pub(crate) fn first_deadline(node: &Node) -> Option<u64> {
+    let wait = node.scheduler.first_deadline().map(|(deadline, _)| deadline);
+    let timer = first_timer(node).map(|(deadline, ..)| deadline);
+    wait.into_iter().chain(timer).min()
+}
+
+/// Returns the earliest timer of all processes as `(deadline, process index, pid, timer)`. The process index breaks ties.
+fn first_timer(node: &Node) -> Option<(u64, u64, i32, KernelTimer)> {
+    let timers = node.processes.values().filter_map(|process| {
+        let (deadline, timer) = process.timers.first_deadline(&process.clock)?;
+        Some((deadline, process.process_index, process.pid, timer))
+    });
+    timers.min()
+}
+
+/// Fires the first timer or ends the first wait, if it has this deadline.
+pub(crate) fn expire(node: &mut Node, due: u64) {
+    match (first_timer(node), node.scheduler.first_deadline()) {
+        (Some((deadline, _, pid, timer)), _) if deadline == due => fire_timer(node, pid, timer),
+        (_, Some((deadline, id))) if deadline == due => node.scheduler.wake(id, Action::TimeOut),
+        _ => {}
+    }
+}
+
+/// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.
+fn fire_timer(node: &mut Node, pid: i32, timer: KernelTimer) {
+    let Some(process) = node.processes.get_mut(&pid) else { return };
+    match process.timers.expire(timer, &process.clock) {
+        Expiry::Nothing => {}
+        Expiry::Signal { signal, recipient, info } => {
+            let Some(id) = find_thread_for_injection(node, pid) else { return };
+            let recipient = match recipient {
+                Recipient::Process => recipient,
+                Recipient::Thread(virtual_id) => Recipient::Thread(node.ids.to_real(virtual_id)),
+            };
+            // This fails only if the thread has ended.
+            _ = node.inject(id, &info, &|info| queue_signal(pid, recipient, signal, info));
+            node.signals.may_be_pending = true;
+        }
+        Expiry::File(timerfd, count) => expire_timerfd(node, timerfd, count),
+    }
+    node.scheduler.retry_blocked();
+}
+
+/// Returns a thread of a process that can run an injected call: any that does not wait in vfork(2) and is not exiting.
+pub(super) fn find_thread_for_injection(node: &Node, pid: i32) -> Option<ThreadId> {
+    let is_usable =
+        |thread: &Thread| thread.pid == pid && !matches!(thread.wait, Some((WaitKind::Process(_), _)));
+    node.scheduler.find_threads(is_usable).first().copied()
+}
