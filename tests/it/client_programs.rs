@@ -10,7 +10,7 @@ const SHORT_TEST: &str = "test -w g-set --node-count 1 --time-limit 2 --settle 0
 /// Returns a folder with the fixture, or `None` if this machine cannot run it.
 fn workspace() -> Option<Workspace> {
     let can_run = !skip_without(&["python3", TRACING]);
-    can_run.then(|| Workspace::with("set.py", include_str!("../fixtures/set_server.py")))
+    can_run.then(|| Workspace::with_quick_json("set.py", include_str!("../fixtures/set_server.py")))
 }
 
 fn run(workspace: &Workspace, arguments: &str) -> CommandOutput {
@@ -164,13 +164,16 @@ fn a_server_that_does_not_start_is_quoted() {
 
 #[test]
 fn a_server_that_does_not_start_is_an_error_and_no_failure_to_save() {
-    let Some(workspace) = workspace() else { return };
+    if skip_without(&[TRACING]) {
+        return;
+    }
+    let workspace = Workspace::new();
     for options in ["--shrink", "--seeds 0..3 --shrink", "--json"] {
         let output = workspace.shell(&format!(
             "\"$RUMORMILL\" {SHORT_TEST} --server 'echo bad option; exit 3' --client 'sleep 99' {options}; code=$?; ls; exit $code"
         ));
         assert_says(&output, 1, &["error: the server of n0 exited", "bad option"]);
-        assert_eq!(output.stdout, "set.py\n");
+        assert_eq!(output.stdout, "");
     }
 }
 

@@ -185,6 +185,13 @@ impl Workspace {
         workspace
     }
 
+    /// Creates a folder with a Python program that imports `quick_json`.
+    pub(crate) fn with_quick_json(name: &str, program: &str) -> Workspace {
+        let workspace = Workspace::with("quick_json.py", include_str!("../fixtures/quick_json.py"));
+        workspace.write(name, program);
+        workspace
+    }
+
     pub(crate) fn write(&self, name: &str, contents: impl AsRef<[u8]>) {
         std::fs::write(self.path(name), contents).expect("a temporary file can be written");
     }

@@ -11,6 +11,9 @@ use crate::support::{few_or_many, root};
 const CRASHES: &str = "--virtual --node-count 1 --time-limit 1 --rate 100 --timeout 0.05 --nemesis crash --nemesis-interval 0.1 \
                        --bin python3 -- -S";
 
+/// The seeds of a test that must fail.
+const UNTIL_A_FAILURE: &str = "--seeds 0..2 --fail-fast --jobs 1";
+
 /// Returns a workspace with the nodes, or `None` if the test is skipped.
 pub(crate) fn workspace() -> Option<Workspace> {
     if skip_without(&["python3", TRACING]) {
@@ -61,8 +64,8 @@ fn a_power_loss_leaves_only_states_that_the_model_allows() {
         let logs = workspace.shell(&format!("cat {model}/*/n0.log")).stdout;
         assert!(logs.contains("older tree"), "{model}: {logs}");
     }
-    for (options, arguments) in [("--disk --seeds 0..2", "naive"), ("--disk=strict --seeds 0..2", "")] {
-        let output = oracle(options, arguments);
+    for (model, arguments) in [("ordered", "naive"), ("strict", "")] {
+        let output = oracle(&format!("--disk={model} {UNTIL_A_FAILURE}"), arguments);
         assert!(output.code == 1 && output.contains("oracle: "), "{output:?}");
     }
 }
@@ -132,11 +135,10 @@ fn sqlite_survives_crashes_only_if_it_syncs() {
         ("strict", "sync=FULL journal=WAL", 0),
         ("ordered", "sync=OFF journal=WAL", 1),
     ] {
-        let seeds = if code == 0 { few_or_many(2, 100) } else { 2 };
-        let output = test(
-            &workspace,
-            &format!("-w g-set --disk={model} --seeds 0..{seeds} {CRASHES} sqlite_set.py {settings}"),
-        );
+        let all_seeds = format!("--seeds 0..{}", few_or_many(2, 100));
+        let seeds = if code == 0 { &all_seeds } else { UNTIL_A_FAILURE };
+        let output =
+            test(&workspace, &format!("-w g-set --disk={model} {seeds} {CRASHES} sqlite_set.py {settings}"));
         assert_eq!(output.code, code, "{settings}: {output:?}");
     }
 }

@@ -10,7 +10,7 @@ const SHORT_TEST: &str = "--time-limit 1 --rate 12 --settle 0";
 
 fn workspace() -> Option<Workspace> {
     let can_run = !skip_without(&["python3", TRACING]);
-    can_run.then(|| Workspace::with("store.py", include_str!("../fixtures/store_server.py")))
+    can_run.then(|| Workspace::with_quick_json("store.py", include_str!("../fixtures/store_server.py")))
 }
 
 /// Tests the server of the fixture with these arguments.

@@ -35,13 +35,13 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
     std::fs::create_dir_all(workspace.path("tests/failures")).unwrap();
     workspace.write(
         "tests/test_cluster.py",
-        listing("python").replace(r#""regress","#, r#""regress", "--neighbours=4","#),
+        listing("python").replace(r#""regress","#, r#""regress", "--neighbours=1","#),
     );
     let workflow = listing("yaml").replace(">\n          ", "").replace("\n          --", " --");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
     let [regress, search] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
     let (regress, search) = (
-        format!("rumormill {regress} --neighbours 4"),
+        format!("rumormill {regress} --neighbours 1"),
         format!("rumormill {search} --node-count 2 --jobs 1"),
     );
     let codes = || [shell(&workspace, &regress).code, shell(&workspace, "pytest -q").code];
@@ -72,7 +72,7 @@ fn the_go_test_is_red_until_the_fix() {
     let workspace = Workspace::with("main.go", &node);
     workspace.write("go.mod", "module node\n\ngo 1.18\n");
     workspace
-        .write("cluster_test.go", listing("go").replace(r#""regress","#, r#""regress", "--neighbours=4","#));
+        .write("cluster_test.go", listing("go").replace(r#""regress","#, r#""regress", "--neighbours=1","#));
     let find = "go build && rumormill test -w echo --node-count 1 --time-limit 1 --bin ./node --virtual";
     assert_eq!(shell(&workspace, &format!("{find}; mkdir testdata && mv failures testdata")).code, 0);
     let red = shell(&workspace, "go test -count=1");
