@@ -134,14 +134,7 @@ fn check_commands(page: &str, least: usize) -> tempfile::TempDir {
         }
     }
     assert!(commands >= least, "{page} shows what its commands print");
-    if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
-        std::fs::write(&path, &now).unwrap();
-    } else {
-        assert!(
-            now == readme,
-            "{page} is out of step: run the tests with UPDATE_EXPECT=1 and look at the difference"
-        );
-    }
+    expect_test::expect_file![path].assert_eq(&now);
     workspace
 }
 
