@@ -28,9 +28,9 @@ fn sources(folder: &str) -> BTreeMap<String, String> {
     found.into_iter().map(read).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `core`.
+/// Returns the sources of the library: those of the package for users, and those of `core` and `linux`.
 pub(crate) fn library() -> BTreeMap<String, String> {
-    [sources("src"), sources("core/src")].into_iter().flatten().collect()
+    [sources("src"), sources("core/src"), sources("linux/src")].into_iter().flatten().collect()
 }
 
 /// Returns the path of a file of the library within its package.
@@ -55,7 +55,7 @@ fn files_named_in_the_pages_exist() {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let quoted = text.split('`').skip(1).step_by(2);
         let paths = quoted.filter(|it| {
-            ["src/", "core/src/", "tests/it/", "docs/", "scenarios/", "examples/"]
+            ["src/", "core/src/", "linux/src/", "tests/it/", "docs/", "scenarios/", "examples/"]
                 .iter()
                 .any(|top| it.starts_with(top))
         });
@@ -82,7 +82,7 @@ fn the_simulator_does_not_use_json_or_protocols() {
 
 #[test]
 fn there_are_no_leftovers() {
-    for folder in ["src", "core/src", "tests", "benches", "examples"] {
+    for folder in ["src", "core/src", "linux/src", "tests", "benches", "examples"] {
         for (file, text) in sources(folder) {
             if file == "tests/it/tidy.rs" {
                 continue;

@@ -1,4 +1,4 @@
-//! The step that checks what is distributed: the two crates, the wheel and the archive. It compiles nothing.
+//! The step that checks what is distributed: the three crates, the wheel and the archive. It compiles nothing.
 
 use super::{Outcome, built, command, output};
 
@@ -7,7 +7,7 @@ const REQUIRED_FILES: [&str; 3] = ["LICENSE-APACHE", "LICENSE-MIT", "README.md"]
 
 /// Lists the files of the crates. Packages the program that the tests have built, installs it, and runs it without Rust.
 pub(super) fn check_packages() -> Outcome {
-    for package in ["rumormill", "rumormill-core"] {
+    for package in ["rumormill", "rumormill-core", "rumormill-linux"] {
         let list =
             output(command("cargo").args(["package", "--list", "--locked", "--allow-dirty", "-p", package]))?;
         if let Some(missing) = REQUIRED_FILES.iter().find(|name| !list.lines().any(|file| file == **name)) {
