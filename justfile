@@ -2,7 +2,7 @@
 
 # format, lints, tests and documentation; .ci/run is the whole gate
 check:
-    cargo fmt --check && cargo clippy --all-targets -- -D warnings && cargo test && RUSTDOCFLAGS='-D warnings' cargo doc --no-deps
+    cargo fmt --check && cargo clippy --workspace --all-targets -- -D warnings && cargo test --workspace && cargo xtask gate docs
 
 # the tests
 test:
@@ -10,11 +10,11 @@ test:
 
 # the tests with about ten times as many seeds
 thorough:
-    RUMORMILL_THOROUGH=1 cargo test
+    RUMORMILL_THOROUGH=1 cargo test --workspace
 
 # update snapshots, pinned digests, the schema and the glossary, and show what changed
 bless:
-    UPDATE_EXPECT=1 cargo test; git diff --stat
+    UPDATE_EXPECT=1 cargo test --workspace; git diff --stat
 
 # run a scenario
 run SCENARIO:

@@ -36,4 +36,4 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
-      - run: cargo +${{ matrix.rust }} check --all-targets --locked
+      - run: cargo +${{ matrix.rust }} check --workspace --all-targets --locked

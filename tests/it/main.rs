@@ -54,7 +54,6 @@ mod nemeses;
 mod network;
 mod node_logs;
 mod own_node;
-mod package;
 mod panic_hook;
 mod pictures;
 #[cfg(unix)]

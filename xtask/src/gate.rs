@@ -96,9 +96,12 @@ pub fn run(steps: &[Step]) -> Vec<Step> {
     let (background, foreground): (Vec<Step>, Vec<Step>) =
         steps.iter().partition(|step| step.is_background());
     std::thread::scope(|scope| {
-        let thread = scope.spawn(|| run_in_order(&background));
+        // All start at once, because much of a build uses a single core.
+        let threads: Vec<_> = background.chunks(1).map(|step| scope.spawn(|| run_in_order(step))).collect();
         let mut failed = run_in_order(&foreground);
-        failed.extend(thread.join().expect("a step returns its failure"));
+        failed.extend(
+            threads.into_iter().flat_map(|thread| thread.join().expect("a step returns its failure")),
+        );
         failed
     })
 }

@@ -27,8 +27,8 @@ const LAUNCHERS: [&str; 3] = [
     "env",
 ];
 
-/// Modules that are left out: the first computes for long, and the second needs cargo, which may be in a private folder.
-const SKIPPED_MODULES: [&str; 2] = ["stalls", "package"];
+/// A module that is left out, because it computes for long.
+const SKIPPED_MODULE: &str = "stalls";
 
 pub(super) fn run_tests() -> Outcome {
     let folder = Path::new("/tmp").join(format!("rumormill-bare-{}", std::process::id()));
@@ -75,7 +75,7 @@ fn is_chosen(test: &str) -> bool {
     let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
     let file = root().join("tests/it").join(module.replace("::", "/")).with_extension("rs");
     let source = std::fs::read_to_string(file).unwrap_or_default();
-    !SKIPPED_MODULES.contains(&module) && (source.contains("python") || source.contains(".py"))
+    module != SKIPPED_MODULE && (source.contains("python") || source.contains(".py"))
 }
 
 /// Returns the program of `tests/it`, which `cargo test` has built.

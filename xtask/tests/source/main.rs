@@ -1,6 +1,7 @@
-//! Rules that need the parsed source of both packages: the layers, and the list of the public interface.
+//! Rules for the source of the published packages: their layers, their dependencies, and the list of the public interface.
 #![allow(clippy::unwrap_used, reason = "a test may stop at what it did not expect")]
 
+mod dependencies;
 mod interface;
 mod layers;
 mod library;

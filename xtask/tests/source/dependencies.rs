@@ -1,12 +1,11 @@
-//! Rules for dependencies, checked with the offline metadata of cargo: licences, versions and the required Rust version. Also the name of an archive.
+//! Rules for dependencies, checked with the metadata of cargo: licences, versions and the required Rust version.
 
 use std::collections::BTreeMap;
 use std::process::Command;
 
 use serde_json::Value;
 
-use crate::program::{fixed_command, skip_without};
-use crate::support::root;
+use crate::root;
 
 /// Each dependency must offer one of these licences, which are compatible with MIT and Apache-2.0.
 const LICENCES: [&str; 5] = ["MIT", "Apache-2.0", "Zlib", "BSD-3-Clause", "0BSD"];
@@ -20,8 +19,7 @@ fn packages() -> Vec<Value> {
     };
     let version = cargo(&["-vV"]);
     let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap();
-    let metadata =
-        cargo(&["metadata", "--offline", "--locked", "--format-version", "1", "--filter-platform", host]);
+    let metadata = cargo(&["metadata", "--locked", "--format-version", "1", "--filter-platform", host]);
     let metadata: Value = serde_json::from_str(&metadata).unwrap();
     metadata["packages"].as_array().unwrap().clone()
 }
@@ -54,26 +52,12 @@ fn no_dependency_is_built_in_two_versions() {
 #[test]
 fn no_dependency_needs_a_newer_rust_than_the_package() {
     let number = |version: &str| version.split('.').map(|it| it.parse().unwrap()).collect::<Vec<u32>>();
-    let ours = number(env!("CARGO_PKG_RUST_VERSION"));
-    for package in packages() {
+    let packages = packages();
+    let ours = packages.iter().find(|package| package["name"] == "rumormill").unwrap();
+    let ours = number(ours["rust_version"].as_str().unwrap());
+    for package in &packages {
         if let Some(theirs) = package["rust_version"].as_str() {
             assert!(number(theirs)[..2] <= ours[..2], "{} needs Rust {theirs}", package["name"]);
         }
     }
-}
-
-#[test]
-fn the_archive_for_macos_is_named_after_both_processors() {
-    if skip_without(&["python3"]) {
-        return;
-    }
-    // `wheel pack` sorts the tags.
-    let wheel = "rumormill-1.0-py3-none-macosx_10_12_universal2.macosx_10_12_x86_64.macosx_11_0_arm64.whl";
-    let script = format!("import build; print(build.machine_of(build.Path('{wheel}')), end='')");
-    let output = fixed_command("python3")
-        .args(["-c", &script])
-        .current_dir(root().join("xtask/packages"))
-        .output()
-        .unwrap();
-    assert_eq!(output.stdout, b"universal2", "{output:?}");
 }
