@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::report::terminal::wrap;
 
 mod fit;
 
@@ -158,19 +159,10 @@ impl Drawing {
 
     /// Draws a text at the bottom of the drawing, wrapped at `max_chars` characters.
     pub fn paragraph(&mut self, class: &str, text: &str, max_chars: usize) {
-        let mut line = String::new();
-        let mut add_line = |line: &str| {
+        for line in wrap(text, max_chars) {
             let baseline = self.height + if class.contains("large") { 17 } else { 13 };
-            self.text(0, baseline, Anchor::Start, class, line);
-        };
-        for word in text.split(' ') {
-            if !line.is_empty() && line.chars().count() + 1 + word.chars().count() > max_chars {
-                add_line(&std::mem::take(&mut line));
-            }
-            line += if line.is_empty() { "" } else { " " };
-            line += word;
+            self.text(0, baseline, Anchor::Start, class, &line);
         }
-        add_line(&line);
     }
 
     /// Draws a dashed line across the drawing.

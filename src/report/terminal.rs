@@ -2,7 +2,11 @@
 //!
 //! This module knows no command. It escapes the text that it is given, so that text of users stays text.
 
+use std::borrow::Cow;
+
 use rumormill_core::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
+use textwrap::core::Word;
+use textwrap::{Options, WordSeparator, WordSplitter};
 use unicode_width::UnicodeWidthStr as _;
 
 use super::ColourMode;
@@ -266,36 +270,28 @@ pub(crate) fn format_rows(terminal: Terminal, rows: &[Row]) -> String {
 const UNITS: [&str; 12] = ["ns", "us", "µs", "ms", "s", "min", "h", "%", "B", "kB", "MB", "GB"];
 
 /// Breaks a text into lines of at most `width` columns. It never breaks a word, a number from its unit, or a command in backticks.
-pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
-    let (mut lines, mut line, mut line_width) = (Vec::new(), String::new(), 0);
-    for piece in split_at_breaks(text) {
-        if line_width > 0 && line_width + piece.trim_end().width() > width {
-            lines.push(line.trim_end().to_owned());
-            (line, line_width) = (String::new(), 0);
-        }
-        line += &piece;
-        line_width += piece.width();
-    }
-    lines.push(line.trim_end().to_owned());
-    lines
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<Cow<'_, str>> {
+    let options = Options::new(width).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    textwrap::wrap(text, options.word_separator(WordSeparator::Custom(split_at_breaks)))
 }
 
 /// Splits a text at the spaces at which a line may end. Each piece keeps the spaces after it.
-fn split_at_breaks(text: &str) -> Vec<String> {
+fn split_at_breaks(text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
     let has_paired_backticks = text.matches('`').count().is_multiple_of(2);
-    let (mut pieces, mut is_quoted, mut follows_number) = (Vec::<String>::new(), false, false);
+    let (mut pieces, mut start, mut end) = (Vec::new(), 0, 0);
+    let (mut is_quoted, mut follows_number) = (false, false);
     for word in text.split_inclusive(' ') {
         let bare = word.trim_end_matches([' ', ',', '.', ';', ':', ')']);
-        let is_attached =
-            is_quoted || word == " " || bare == "·" || (follows_number && UNITS.contains(&bare));
-        match pieces.last_mut() {
-            Some(piece) if is_attached => piece.push_str(word),
-            Some(_) | None => pieces.push(word.to_owned()),
+        if !(end == 0 || is_quoted || word == " " || bare == "·" || (follows_number && UNITS.contains(&bare)))
+        {
+            pieces.push(&text[start..end]);
+            start = end;
         }
+        end += word.len();
         is_quoted ^= has_paired_backticks && !word.matches('`').count().is_multiple_of(2);
         follows_number = word.trim_end().ends_with(|c: char| c.is_ascii_digit());
     }
-    pieces
+    Box::new(pieces.into_iter().chain([&text[start..]]).map(Word::from))
 }
 
 /// Joins the parts of a heading or a row, and skips empty ones: "gossip · broadcast · 5 nodes".

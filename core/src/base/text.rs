@@ -2,6 +2,10 @@
 
 use std::borrow::Cow;
 
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
+use textwrap::{Options, WordSplitter, WrapAlgorithm};
+
 #[cfg(feature = "cli")]
 pub mod decode;
 pub mod file_names;
@@ -66,27 +70,29 @@ pub const WIDTH: usize = 80;
 /// Wraps a text to the width of a terminal. All lines but the first are indented by `indent` spaces. A line ends after a comma,
 /// colon or semicolon if there is one in its last third, and otherwise after the last word that fits.
 pub fn wrapped(text: &str, indent: usize) -> String {
-    let (mut lines, mut remaining, mut width) = (String::new(), text.trim_end(), WIDTH);
-    while remaining.chars().count() > width
-        && let Some(end) = find_line_break(remaining, width)
-    {
-        lines += remaining[..end].trim_end();
-        lines += "\n";
-        lines += &" ".repeat(indent);
-        (remaining, width) = (remaining[end..].trim_start(), WIDTH.saturating_sub(indent).max(WIDTH / 4));
-    }
-    lines + remaining
+    let options = Options::new(WIDTH).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    let options = options.wrap_algorithm(WrapAlgorithm::Custom(fit_phrases));
+    textwrap::fill(text.trim_end(), options.subsequent_indent(&" ".repeat(indent)))
 }
 
-/// Returns the offset of the space at which to end a line of `width` columns. A first word that is too long gets a line of its own.
-fn find_line_break(text: &str, width: usize) -> Option<usize> {
-    let column = |offset: usize| text[..offset].chars().count();
-    let indent_len = text.len() - text.trim_start().len();
-    let spaces = || text.match_indices(' ').map(|(offset, _)| offset).filter(|offset| *offset > indent_len);
-    let fitting_spaces = || spaces().take_while(|offset| column(*offset) <= width);
-    let phrase_end = fitting_spaces().filter(|offset| text[..*offset].ends_with([',', ';', ':'])).last();
-    let late_phrase_end = phrase_end.filter(|offset| 3 * column(*offset) > 2 * width);
-    late_phrase_end.or(fitting_spaces().last()).or(spaces().next())
+/// Divides words into lines as [`wrapped`] says. `widths` has the room in the first line, and in the others.
+fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'b [Word<'a>]> {
+    let mut lines = Vec::new();
+    while !words.is_empty() {
+        let width = widths[lines.len().min(1)].max(WIDTH / 4);
+        let fitting = wrap_first_fit(&words[..words.len().min(WIDTH)], &[width as f64])[0].len();
+        // Spaces at the start are an empty word, which gets no line of its own.
+        let fitting = if words[0].is_empty() { fitting.max(2).min(words.len()) } else { fitting };
+        let start =
+            |index| words.iter().take(index).map(|word| word.width + word.whitespace.len()).sum::<usize>();
+        let phrase_end = words[..fitting].iter().rposition(|word| word.ends_with([',', ';', ':']));
+        let is_late =
+            |end: &usize| fitting < words.len() && 3 * (start(*end) + words[*end].width) > 2 * width;
+        let (line, rest) = words.split_at(phrase_end.filter(is_late).map_or(fitting, |end| end + 1));
+        lines.push(line);
+        words = rest;
+    }
+    lines
 }
 
 /// Splits a text such as "1.5 ms" into its number and its unit. Returns `None` if the text has only digits and dots.
