@@ -162,9 +162,9 @@ pub mod workload {
     #[doc(inline)]
     pub use rumormill_core::workload::{
         Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
-        Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, Times, Verdict,
-        Workload, broadcast, convergence, counter, echo, evidence, g_set, lin_kv, membership, txn,
-        unique_ids,
+        Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext, RunFigures,
+        Synopsis, Times, Verdict, Workload, broadcast, convergence, counter, echo, evidence, g_set, lin_kv,
+        membership, txn, unique_ids,
     };
 
     /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's kafka workload).

@@ -24,7 +24,7 @@ pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
 };
-pub use crate::run::summary::{describes_state, excuse_refusals};
+pub use crate::run::summary::{describe_answers, describes_state, excuse_refusals, synopsis};
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::document::Document;
@@ -46,6 +46,7 @@ pub use crate::watch::trace_reader::comparison::is_log;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
+pub use crate::workload::synopsis::format_all_nodes;
 
 /// Returns the names of the kinds of operations of which none was ok.
 pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {

@@ -1,8 +1,9 @@
 //! The sentence at the top of the pictures of a run.
 
 use super::RunView;
+use crate::base::text::format_count;
 use crate::report::ReportSummary;
-use crate::report::sentence::describe_recorded_run;
+use crate::report::sentence::{describe_faults, describe_verdict, format_cause};
 
 /// Returns the report's summary sentence. A trace may lack the report or its sentence; the sentence is then built from the recording.
 pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary>) -> String {
@@ -11,5 +12,10 @@ pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary
     }
     let faults =
         view.run.faults.values().map(|fault| (&fault.fault, view.fault_end(fault).since(fault.from)));
-    describe_recorded_run(view.members.present_count().into(), &faults.collect::<Vec<_>>(), report)
+    let faults = describe_faults(&faults.collect::<Vec<_>>());
+    let Some(ReportSummary { verdict, problems, .. }) = report else {
+        let nodes = format_count(view.members.present_count().into(), "node");
+        return format!("A run of {nodes}, without a result{}.", format_cause(&faults));
+    };
+    describe_verdict(*verdict, problems.first().map(|problem| problem.text.as_str()), &faults)
 }

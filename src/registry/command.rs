@@ -14,7 +14,7 @@ use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{
     Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
-    Reason, RunContext, Verdict, Workload,
+    Reason, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 
 /// The name of the workload, and of the protocol that a program replaces.
@@ -73,6 +73,11 @@ impl Workload for Command {
 
     fn describe_response(Response::RunOk { status }: &Response) -> Option<String> {
         Some(format!("exit status {status}"))
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let subject = if run.succeeded == 1 { "The command" } else { "All commands" };
+        Synopsis::new(format!("{subject} exited with status 0"))
     }
 
     fn witness(_: &Members) {}

@@ -30,22 +30,11 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
     }
     if summary.maelstrom == maelstrom {
         let row = summary.rows.iter().find(|(label, _)| *label == Remark::MaelstromReason.id());
-        let reason = row.map_or(checker_reason(scenario, maelstrom), |(_, text)| text);
+        let reason =
+            row.map_or("its checker of the workload does; `--json` has its results", |(_, text)| text);
         reasons.push(reason.to_owned());
     }
     Some(reasons.join("; also, "))
-}
-
-/// Returns why the checker of the workload gives no pass, if the judge names no reason.
-fn checker_reason(scenario: &Scenario, maelstrom: Verdict) -> &'static str {
-    match (scenario.workload.name.starts_with("txn-"), maelstrom) {
-        (true, Verdict::Unknown) => {
-            "Elle finds no dependency between transactions, or crashes on this history"
-        }
-        // The strict verdict rejects every anomaly that Elle finds, so only this rule of Elle remains.
-        (true, Verdict::Fail) => "Elle rejects a history without any dependency between transactions",
-        (_, _) => "its checker of the workload does; `--json` has its results",
-    }
 }
 
 /// Returns what Maelstrom does not check, for a run that it passes and the strict verdict does not.

@@ -1,19 +1,18 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
-use rumormill_core::internal::{FaultCoverage, FaultEffect, Remark, fault_coverage, fault_effects};
+use rumormill_core::internal::{FaultCoverage, FaultEffect, Remark, fault_coverage, fault_effects, synopsis};
 
+use super::Report;
 use super::storm::count_names;
-use super::{Report, ReportSummary};
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
-use crate::run::Summary;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::workload::{Metric, Verdict};
+use crate::workload::Verdict;
 
 /// What the first line of a pass says if the scenario asks for faults, but none has touched anything.
 pub(crate) const NO_FAULT_TOOK_EFFECT: &str = "no fault took effect";
 /// Maximum number of faults that are described one by one.
-const MAX_DESCRIBED_FAULTS: usize = 2;
+pub(super) const MAX_DESCRIBED_FAULTS: usize = 2;
 /// Maximum length of a problem in the sentence, in characters.
 const MAX_PROBLEM_CHARS: usize = 200;
 
@@ -39,16 +38,16 @@ impl Report<'_> {
     }
 
     /// Returns the sentences at the top of `--verbose` and of pictures. For a pass they contain that of the short report.
-    pub(super) fn describe_run(&self, report: &ReportSummary) -> String {
-        let faults = self.fault_durations();
-        if report.verdict != Verdict::Pass {
-            return describe_recorded_run(self.summary.nodes.into(), &faults, Some(report));
+    pub(super) fn describe_run(&self) -> String {
+        let faults = describe_faults(&self.fault_durations());
+        if self.summary.verdict != Verdict::Pass {
+            return self.describe_failure(faults);
         }
         let sentences = [
             self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT) + "."),
             Some(self.describe_pass()),
-            (!faults.is_empty()).then(|| format!("The run had {}.", describe_faults(&faults))),
-            report.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
+            (!faults.is_empty()).then(|| format!("The run had {faults}.")),
+            self.all_unmet().first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
         ];
         sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
@@ -58,142 +57,42 @@ impl Report<'_> {
         let has_recovered = self.summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
         let recovery =
             if has_recovered && !self.has_only_idle_faults() { " The cluster recovered." } else { "" };
-        format!("{}.{recovery}", self.describe_outcome())
+        format!("{}.{recovery}", synopsis(self.summary).sentence)
     }
 
-    /// Says what the judge has found to be right, in a clause.
-    pub(super) fn describe_outcome(&self) -> String {
-        let count = |name| self.figure(name).map(|count| count as u64);
-        if let Some(total) = self.figure("time_to_all_p50").and(count("acknowledged")) {
-            return self.describe_spread(total);
-        }
-        if self.runs_command() {
-            let subject = if count("ok") == Some(1) { "The command" } else { "All commands" };
-            return format!("{subject} exited with status 0");
-        }
-        if let Some(updates) = count("final_states").and(count("acknowledged")) {
-            return format!("After {} the replicas have the same state", format_count(updates, "update"));
-        }
-        match (count("ok"), count("fail").unwrap_or(0) + count("info").unwrap_or(0)) {
-            _ if count("false_alarms").is_some() => "In the end all members agree on who is alive".to_owned(),
-            (None | Some(0), _) => "The nodes did nothing wrong".to_owned(),
-            (Some(ok), 0) => describe_answers(ok, self.summary),
-            (Some(ok), others) => {
-                format!("{ok} of {} requests succeeded, and {}", ok + others, name_property(self.summary))
+    /// Says why a run does not pass. `faults` is a phrase such as "a crash".
+    fn describe_failure(&self, faults: String) -> String {
+        let (summary, synopsis) = (self.summary, synopsis(self.summary));
+        let cause = match summary.counters.lost_at_random() {
+            count @ 1.. if faults.is_empty() && synopsis.blames_lost_messages => {
+                format!("the network lost {}", format_count(count, "message"))
             }
-        }
-    }
-
-    /// Says how far the `total` acknowledged values have spread.
-    fn describe_spread(&self, total: u64) -> String {
-        let values = match self.figure("forgiven").map(|count| count as u64) {
-            Some(forgiven @ 1..) => format!("{} of {total} values", total.saturating_sub(forgiven)),
-            _ if total == 1 => "The value".to_owned(),
-            _ => format!("All {total} values"),
+            _ => faults,
         };
-        if self.summary.metric("time_to_all_max") == Some(Metric::Never) {
-            format!(
-                "{values} survived, but not every node has shown {}",
-                if total == 1 { "it" } else { "them" }
-            )
-        } else if self.summary.faults.iter().any(|fault| fault.permanently_down().is_some()) {
-            format!("{values} reached all nodes that stayed up")
-        } else {
-            format!("{values} reached {}", format_all_nodes(self.summary.nodes.into()))
+        let problem = summary.problems.first().map(|problem| problem.text.as_str());
+        match synopsis.losses.filter(|_| summary.verdict == Verdict::Fail) {
+            Some(losses) => format!(
+                "{losses} on some of the {} in the end{}. {}",
+                format_count(summary.nodes.into(), "node"),
+                format_cause(&cause),
+                describe_verdict(summary.verdict, problem, "")
+            ),
+            None => describe_verdict(summary.verdict, problem, &cause),
         }
     }
-
-    pub(super) fn runs_command(&self) -> bool {
-        self.scenario.workload.name == "command"
-    }
-
-    pub(super) fn figure(&self, name: &str) -> Option<f64> {
-        self.summary.metric(name).and_then(Metric::as_f64)
-    }
 }
 
-fn has_figure(summary: &Summary, name: &str) -> bool {
-    summary.metric(name).and_then(Metric::as_f64).is_some()
-}
-
-/// Says in a clause what a pass with this many successful operations has shown.
-pub(super) fn describe_answers(ok: u64, summary: &Summary) -> String {
-    let property = if has_figure(summary, "impossible") { "linearizable" } else { "right" };
-    match ok {
-        _ if has_figure(summary, "anomalies") => {
-            format!("There is no forbidden anomaly in {}", format_count(ok, "transaction"))
+/// Returns a sentence that needs no workload: the verdict of a run, with the text of its first problem and what has caused that.
+pub(crate) fn describe_verdict(verdict: Verdict, problem: Option<&str>, cause: &str) -> String {
+    let (problem, after_cause) = (problem.map(shorten_problem), format_cause(cause));
+    match (verdict, problem.as_deref()) {
+        (Verdict::Pass, _) => format!("The run passes{after_cause}."),
+        (Verdict::Unknown, problem) => {
+            format!("This run proves nothing: {}.", problem.unwrap_or("there is nothing to judge"))
         }
-        1 => format!("The only answer is {property}"),
-        _ => format!("All {ok} answers are {property}"),
-    }
-}
-
-/// Like [`describe_answers`], without a count and for the middle of a sentence.
-fn name_property(summary: &Summary) -> &'static str {
-    if has_figure(summary, "anomalies") {
-        "there is no forbidden anomaly"
-    } else if has_figure(summary, "impossible") {
-        "all answers are linearizable"
-    } else {
-        "all answers are right"
-    }
-}
-
-/// Returns the sentence for a run of which only a recording and perhaps a report are left. `faults` pairs each fault with its duration.
-pub(crate) fn describe_recorded_run(
-    node_count: u64,
-    faults: &[(&Fault, Span)],
-    report: Option<&ReportSummary>,
-) -> String {
-    let nodes = format_count(node_count, "node");
-    let faults = describe_faults(faults);
-    let Some(report) = report else {
-        return format!("A run of {nodes}, without a result{}.", format_cause(&faults));
-    };
-    let problem = report.problems.first().map(|problem| shorten_problem(&problem.text));
-    match report.verdict {
-        Verdict::Unknown => {
-            format!("This run proves nothing: {}.", problem.as_deref().unwrap_or("there is nothing to judge"))
+        (Verdict::Fail, problem) => {
+            format!("{}{after_cause}.", as_sentence_start(problem.unwrap_or("the run fails")))
         }
-        Verdict::Fail => describe_failure(report, problem.as_deref(), &nodes, faults),
-        Verdict::Pass => format!("A run of {nodes} that passes{}.", format_cause(&faults)),
-    }
-}
-
-impl ReportSummary {
-    /// Returns the value of the figure with this key, if it is a number.
-    fn figure(&self, key: &str) -> Option<f64> {
-        self.figures.iter().find(|figure| figure.key == key)?.value.as_f64()
-    }
-}
-
-/// Returns the sentence for a failed run. `nodes` and `faults` are phrases such as "5 nodes" and "a crash".
-fn describe_failure(report: &ReportSummary, problem: Option<&str>, nodes: &str, faults: String) -> String {
-    let lost_of_total = report.figure("lost").filter(|lost| *lost > 0.0).zip(report.figure("acknowledged"));
-    // Message loss can explain missing values and false alarms, but not, for example, a wrong answer.
-    let loss_matters = lost_of_total.is_some() || report.figure("false_alarms") > Some(0.0);
-    let cause = match report.figure("dropped_by_loss") {
-        Some(count) if count > 0.0 && faults.is_empty() && loss_matters => {
-            format!("the network lost {}", format_count(count as u64, "message"))
-        }
-        _ => faults,
-    };
-    let after_cause = format_cause(&cause);
-    match (lost_of_total, problem.map(as_sentence_start)) {
-        (Some((lost, total)), Some(problem)) if lost > 1.0 => format!(
-            "{lost} of {total} acknowledged values are missing on some of the {nodes} in the end{after_cause}. {problem}."
-        ),
-        (_, Some(problem)) => format!("{problem}{after_cause}."),
-        (_, None) => format!("The run fails{after_cause}."),
-    }
-}
-
-/// Returns "all 5 nodes", "both nodes" or "the only node".
-pub(super) fn format_all_nodes(count: u64) -> String {
-    match count {
-        1 => "the only node".to_owned(),
-        2 => "both nodes".to_owned(),
-        _ => format!("all {count} nodes"),
     }
 }
 
@@ -216,12 +115,12 @@ pub(crate) fn as_sentence_start(text: &str) -> String {
 }
 
 /// Returns ", after CAUSE", or "" if the cause is empty.
-fn format_cause(cause: &str) -> String {
+pub(crate) fn format_cause(cause: &str) -> String {
     if cause.is_empty() { String::new() } else { format!(", after {cause}") }
 }
 
 /// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually. Otherwise counts all faults by kind: "2 crashes and a partition".
-pub(super) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
+pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
     let article = |name: &str| match name {
         name if is_plural(name) => "",

@@ -134,8 +134,8 @@ impl Report<'_> {
         }
         let mut text = String::new();
         self.write_figures(&mut text);
-        let report = ReportSummary {
-            sentence: String::new(),
+        ReportSummary {
+            sentence: self.describe_run(),
             scenario: self.scenario.name.clone(),
             subject: self.describe_setup(),
             verdict: self.summary.verdict,
@@ -150,8 +150,7 @@ impl Report<'_> {
             figures,
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),
-        };
-        ReportSummary { sentence: self.describe_run(&report), ..report }
+        }
     }
 
     rumormill_core::former_name!(told => to_summary(self: &Self) -> ReportSummary);

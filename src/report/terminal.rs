@@ -300,6 +300,11 @@ pub(crate) fn join_facts<S: AsRef<str>>(facts: impl IntoIterator<Item = S>) -> S
     facts.map(|fact| fact.as_ref().to_owned()).collect::<Vec<_>>().join(" · ")
 }
 
+/// Joins the counts that are not zero, each with the words after it: "3 lost · 1 duplicated".
+pub(crate) fn join_counts<const N: usize>(counts: [(u64, &str); N]) -> String {
+    join_facts(counts.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}")))
+}
+
 /// Formats a number with three significant digits, or with all digits before the decimal point: "0.0123", "71.7", "1830".
 pub(crate) fn format_number(number: f64) -> String {
     if number == 0.0 || !number.is_finite() {

@@ -65,7 +65,7 @@ impl Report<'_> {
             format!("{}: ", self.scenario.name)
         };
         let headline =
-            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.to_summary().sentence));
+            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.describe_run()));
         let headline = wrapped(&headline, 6);
         write_line(text, &headline.replacen(&verdict_word, &coloured, 1));
         write_line(text, &wrapped(&printable(&format!("      {name}{}", self.describe_setup())), 6));

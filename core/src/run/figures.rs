@@ -7,6 +7,7 @@ use crate::base::text::format_bytes;
 use crate::base::time::Time;
 use crate::sim::Counters;
 use crate::watch::traffic::ByteTotals;
+use crate::workload::remarks::Remark;
 #[cfg(all(unix, feature = "cli"))]
 use crate::{
     scenario::{Scenario, regions::Regions},
@@ -205,7 +206,7 @@ impl Summary {
                 *metric = select(&rates).map_or(Metric::None, Metric::Number);
             }
         }
-        self.rows.push(("bytes", describe_traffic(&rates, &bytes, regions, seconds)));
+        self.rows.push((Remark::Bytes.id(), describe_traffic(&rates, &bytes, regions, seconds)));
         self
     }
 }

@@ -22,7 +22,7 @@ use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
     Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Problem, Reason, RunContext,
-    Times, Verdict, Workload, format_metric,
+    RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
 };
 
 mod evidence;
@@ -75,6 +75,9 @@ pub struct Summary {
     pub reached: Vec<(&'static str, bool)>,
     /// Figures of the workload, formatted for the report.
     pub rows: Vec<(&'static str, String)>,
+    /// The workload's [`synopsis`](Workload::synopsis), which is called only for a report.
+    #[doc(hidden)]
+    pub synopsis_of: fn(&RunFigures<'_>) -> Synopsis,
     /// The workload's part of the results, as JSON: Maelstrom's figures together with ours.
     pub workload: String,
     /// Number of operations by name and outcome.
@@ -212,6 +215,25 @@ impl Summary {
     }
 }
 
+/// Returns what the workload says about a run.
+pub fn synopsis(summary: &Summary) -> Synopsis {
+    let [succeeded, fail, info] = summary.stats.outcomes();
+    let rows = summary.rows.iter().filter(|(label, _)| Remark::from_id(label).is_none());
+    (summary.synopsis_of)(&RunFigures {
+        succeeded,
+        unsuccessful: fail + info,
+        rows: &Vec::from_iter(rows.cloned()),
+        metrics: &summary.metrics,
+        node_count: summary.nodes,
+        has_permanent_outage: summary.faults.iter().any(|fault| fault.permanently_down().is_some()),
+    })
+}
+
+/// Returns the workload's sentence for a recorded history that passes. Of that, only the number of successful operations is known.
+pub fn describe_answers(summary: &Summary, succeeded: u64) -> String {
+    (summary.synopsis_of)(&RunFigures { succeeded, ..RunFigures::default() }).sentence
+}
+
 /// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended` and `digest`.
 /// If `requested` names some figures, the judge may omit all others, and [`Summary::workload`] is empty.
 pub fn summarize<W: Workload>(
@@ -245,6 +267,7 @@ pub fn summarize<W: Workload>(
     let result = WorkloadResult {
         name: W::NAME,
         declared_figures: W::METRICS,
+        synopsis_of: W::synopsis,
         is_in_maelstrom: W::IS_IN_MAELSTROM,
         greetings_per_node: W::GREETINGS,
         judged: Judged { strict, maelstrom, problems, figures, metrics, times, rows },
@@ -269,6 +292,7 @@ type WrongAnswer = (NodeId, &'static str, String);
 struct WorkloadResult {
     name: &'static str,
     declared_figures: &'static [Figure],
+    synopsis_of: fn(&RunFigures<'_>) -> Synopsis,
     is_in_maelstrom: bool,
     greetings_per_node: u64,
     /// The judge's result, with its figures as JSON.
@@ -323,6 +347,7 @@ impl WorkloadResult {
             times,
             reached: Vec::new(),
             rows,
+            synopsis_of: self.synopsis_of,
             workload: figures,
             stats: self.stats,
             greetings: u64::from(node_count) * self.greetings_per_node,

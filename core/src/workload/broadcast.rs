@@ -15,7 +15,9 @@ use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
 use crate::workload::set::{self, SetWorkload};
 use crate::workload::set_figures;
-use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
+use crate::workload::{
+    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
 
 pub use super::deliveries::Event;
 #[doc(hidden)]
@@ -119,6 +121,10 @@ impl Workload for Broadcast {
 
     fn added_value_mut(request: &mut Request) -> Option<&mut Value> {
         if let Request::Broadcast { message } = request { Some(message) } else { None }
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        super::set::synopsis(run)
     }
 
     fn witness(members: &Members) -> PropagationLog {

@@ -12,7 +12,7 @@ use super::load::Load;
 use super::problem_kind::ProblemKind;
 use super::{
     Citation, Entry, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Phase, Problem,
-    ReadOrWrite, RunContext, Verdict, Workload,
+    ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
@@ -123,6 +123,14 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 
     fn final_request() -> Option<Request<U>> {
         Some(Request::Read)
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let updates = format_count(run.count("acknowledged"), "update");
+        Synopsis {
+            rows: run.rows.to_vec(),
+            ..Synopsis::new(format!("After {updates} the replicas have the same state"))
+        }
     }
 
     fn witness(_: &Members) {}

@@ -12,7 +12,9 @@ use crate::base::rng::Key;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
-use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use crate::workload::{
+    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
+};
 
 #[doc(hidden)]
 pub mod figures;
@@ -183,6 +185,10 @@ impl<D: Deltas> Workload for Counter<D> {
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         false
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        super::time_to_all::synopsis(run)
     }
 
     fn witness(members: &Members) -> Ledger {

@@ -20,7 +20,7 @@ use crate::workload::recovery::RecoveryPlan;
 use crate::workload::validity::{Validity, strict_verdict};
 use crate::workload::{
     Citation, Entry, EntryOf, Figure, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite, RunContext,
-    Verdict, Workload,
+    RunFigures, Synopsis, Verdict, Workload,
 };
 
 /// The echo workload.
@@ -111,6 +111,10 @@ impl Workload for Echo {
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         false
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis::new(run.describe_answers("right"))
     }
 
     fn witness(_: &Members) {}

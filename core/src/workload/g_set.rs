@@ -13,7 +13,9 @@ use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
 use crate::workload::set::{self, SetWorkload};
 use crate::workload::set_figures;
-use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
+use crate::workload::{
+    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
 
 pub use super::deliveries::Event;
 pub use super::set_figures::Figures;
@@ -92,6 +94,10 @@ impl Workload for GSet {
 
     fn added_value_mut(request: &mut Request) -> Option<&mut Value> {
         if let Request::Add { element } = request { Some(element) } else { None }
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        super::set::synopsis(run)
     }
 
     fn witness(members: &Members) -> PropagationLog {

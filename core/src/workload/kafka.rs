@@ -13,7 +13,9 @@ use crate::base::rng::Key;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::recovery::RecoveryPlan;
-use crate::workload::{ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, Workload};
+use crate::workload::{
+    ClientSession, EntryOf, Figure, Judged, Operation, Outcome, RunContext, RunFigures, Synopsis, Workload,
+};
 
 mod citations;
 mod client_state;
@@ -191,6 +193,13 @@ impl Workload for Kafka {
 
     fn memory() -> Option<Box<dyn ClientSession<Request, Response>>> {
         Some(Box::new(client_state::Consumers::default()))
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis {
+            durations: Some(("lag", "lag")),
+            ..Synopsis::new(run.describe_answers("right")).with_losses(run)
+        }
     }
 
     fn witness(_: &Members) {}

@@ -13,7 +13,9 @@ use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
-use crate::workload::{EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use crate::workload::{
+    EntryOf, FaultClass, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
+};
 
 mod counterexample;
 mod descriptions;
@@ -163,6 +165,11 @@ impl Workload for LinKv {
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         true
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let durations = Some(("time to answer", "time_to_answer"));
+        Synopsis { durations, ..Synopsis::new(run.describe_answers("linearizable")) }
     }
 
     fn witness(_: &Members) {}

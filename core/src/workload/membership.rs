@@ -6,7 +6,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Verdict, Workload};
+use super::{
+    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
 use crate::base::id::{Members, NodeId, abbreviate_nodes, by_name};
 use crate::base::rng::Key;
 use crate::node::Interface;
@@ -140,6 +142,17 @@ impl Workload for Membership {
 
     fn is_about_its_node(request: &Request) -> bool {
         *request == Request::Leave
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let false_alarms = run.count("false_alarms");
+        Synopsis {
+            rows: Vec::from_iter((false_alarms > 0).then(|| ("false alarms", false_alarms.to_string()))),
+            durations: Some(("all know", "all_know")),
+            message_rate: run.metric("msgs_per_node_s").as_f64().map(|rate| (rate, "per node and second")),
+            blames_lost_messages: false_alarms > 0,
+            ..Synopsis::new("In the end all members agree on who is alive")
+        }
     }
 
     fn witness(_: &Members) -> Log {

@@ -51,6 +51,7 @@ pub(crate) mod remarks;
 pub(crate) mod request_texts;
 mod run_context;
 mod set;
+pub(crate) mod synopsis;
 #[doc(hidden)]
 pub mod time_to_all;
 pub mod txn;
@@ -69,6 +70,7 @@ pub use run_context::DowntimeIndex;
 pub use run_context::RunContext;
 #[doc(hidden)]
 pub use set::{deliveries, figures as set_figures, full as set_full};
+pub use synopsis::{RunFigures, Synopsis};
 
 // Names in earlier releases.
 #[doc(hidden)]
@@ -190,6 +192,11 @@ pub trait Workload: Interface {
     /// Describes a response for [`Evidence`] in a few words. By default its fields are shown, or "ok" if it has none.
     fn describe_response(_response: &Self::Response) -> Option<String> {
         None
+    }
+
+    /// Sums up a run for reports and pages. By default a pass shows that all answers are right, and has the rows of `--verbose`.
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis { rows: run.rows.to_vec(), ..Synopsis::new(run.describe_answers("right")) }
     }
 
     /// Returns whether, after a timeout, Maelstrom ignores only the late response (`true`) or all further output of the node (`false`).

@@ -14,6 +14,8 @@ crate::identifiers! {
         Recovered = "recovery",
         /// The row says that only the check of recovery has failed the run. The full report prints it with this label.
         FoundAfterRun = "found by",
+        /// The row counts the bytes of messages. The short report has a shorter one.
+        Bytes = "bytes",
     }
 }
 

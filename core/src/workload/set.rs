@@ -2,7 +2,9 @@
 //!
 //! `deliveries` records how values spread. `full` compares the adds with the reads, and `figures` makes the verdict and the figures from both.
 
-use super::{Entry, EntryOf, Judged, Outcome, RunContext, Verdict, Workload};
+use super::{
+    Entry, EntryOf, Judged, Outcome, RunContext, RunFigures, Synopsis, Verdict, Workload, time_to_all,
+};
 use crate::base::value::{Value, ValueList};
 
 #[doc(hidden)]
@@ -35,6 +37,10 @@ pub(super) fn judge<W: SetWorkload>(
     let (adds, reads) = adds_and_reads::<W>(history);
     let problems = unacknowledged::problems(unacknowledged::find_values::<W>(history), &reads, log, context);
     figures::judge(&adds, &reads, log, context, requested_figures).with_problems(problems)
+}
+
+pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+    Synopsis { maelstrom_goal: Some(("stable latency", "stable_latency")), ..time_to_all::synopsis(run) }
 }
 
 /// Returns only the strict verdict.

@@ -3,6 +3,7 @@
 //! Every acknowledged write counts, even if it never reaches all nodes. For a node that was down or paused, the time starts when the node
 //! runs again; only the `elapsed_to_all` figures include downtime. This module knows neither the values nor the protocol.
 
+use super::synopsis::{RunFigures, Synopsis, format_all_nodes};
 use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
 use crate::base::text::format_count;
@@ -74,6 +75,31 @@ pub const FIGURES: &[Figure] = &{
 pub const IDLE_MESSAGES: &str = "idle_messages";
 /// Name of the figure for [`Idle`] messages per node and second. The summary of a run fills in its value.
 pub const IDLE_RATE: &str = "idle_rate";
+
+/// Says how far the acknowledged values have spread, if that is known.
+pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+    if run.metric("time_to_all_p50") == Metric::None {
+        return Synopsis::new(run.describe_answers("right")).with_losses(run);
+    }
+    let total = run.count("acknowledged");
+    let values = match run.count("forgiven") {
+        0 if total == 1 => "The value".to_owned(),
+        0 => format!("All {total} values"),
+        forgiven => format!("{} of {total} values", total.saturating_sub(forgiven)),
+    };
+    let sentence = if run.metric("time_to_all_max") == Metric::Never {
+        format!("{values} survived, but not every node has shown {}", if total == 1 { "it" } else { "them" })
+    } else if run.has_permanent_outage {
+        format!("{values} reached all nodes that stayed up")
+    } else {
+        format!("{values} reached {}", format_all_nodes(run.node_count))
+    };
+    Synopsis {
+        durations: Some((LABEL, "time_to_all")),
+        message_rate: run.metric("msgs_per_value").as_f64().map(|rate| (rate, "per value")),
+        ..Synopsis::new(sentence).with_losses(run)
+    }
+}
 
 /// Messages that nodes sent to each other after the last time at which a node learned something new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

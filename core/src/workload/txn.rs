@@ -10,10 +10,13 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::base::id::Members;
 use crate::base::rng::Key;
+use crate::base::text::format_count;
 use crate::base::value::Value;
 use crate::node::Interface;
 use crate::workload::recovery::RecoveryPlan;
-use crate::workload::{EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, Workload};
+use crate::workload::{
+    EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Workload,
+};
 
 pub mod append;
 mod citations;
@@ -146,6 +149,17 @@ impl<S: Store> Workload for Txn<S> {
         let reads: Vec<String> =
             txn.iter().filter(|step| matches!(step, Step::Read { .. })).map(Step::to_string).collect();
         Some(if reads.is_empty() { "ok".to_owned() } else { reads.join("; ") })
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        let whole =
+            format!("There is no forbidden anomaly in {}", format_count(run.succeeded, "transaction"));
+        let sentence = run.describe_requests(whole, "there is no forbidden anomaly");
+        Synopsis {
+            durations: Some(("time to answer", "time_to_answer")),
+            has_steps: true,
+            ..Synopsis::new(sentence)
+        }
     }
 
     fn witness(_: &Members) {}

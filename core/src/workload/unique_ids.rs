@@ -20,7 +20,7 @@ use crate::workload::recovery::RecoveryPlan;
 use crate::workload::validity::Validity;
 use crate::workload::{
     Citation, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Problem, ReadOrWrite,
-    RunContext, Verdict, Workload,
+    RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 
 /// The unique-ids workload.
@@ -92,6 +92,10 @@ impl Workload for UniqueIds {
 
     fn ignores_late_response(_: ReadOrWrite) -> bool {
         true
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis::new(run.describe_answers("right"))
     }
 
     fn witness(_: &Members) {}

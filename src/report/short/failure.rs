@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::Timeline;
+use rumormill_core::internal::{Timeline, synopsis};
 
 use super::pass::warning_rows;
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
@@ -76,10 +76,10 @@ pub(super) fn describe_problem(summary: &Summary, subject: &str) -> Option<Strin
     })
 }
 
-/// Returns the steps of a cycle of transactions. The judge lists them as problems of the same kind after the cycle itself.
+/// Returns the steps that prove the first problem, such as the edges of a cycle of transactions.
 pub(super) fn steps_of_first_problem(summary: &Summary) -> &[Problem] {
     let same_kind = summary.problems.chunk_by(|a, b| a.kind == b.kind).next();
-    same_kind.filter(|_| summary.metric("anomalies").is_some()).map_or(&[], |problems| &problems[1..])
+    same_kind.filter(|_| synopsis(summary).has_steps).map_or(&[], |problems| &problems[1..])
 }
 
 /// Returns a row that names the problems of other kinds than the first.
@@ -201,16 +201,10 @@ impl Report<'_> {
     /// Says which run the report is about: the first of many seeds, or what is left of a large run. It also counts lost values.
     fn describe_origin(&self, findings: &Findings<'_>) -> Vec<String> {
         let (scenario, summary) = findings.shrunk_from.unwrap_or((self.scenario, self.summary));
-        let count = |name| summary.metric(name).and_then(Metric::as_f64).unwrap_or_default();
         let is_about_values = summary.problems.first().is_some_and(|problem| problem.value.is_some());
         let seed = findings.seeds.map(|_| self.scenario.seed);
-        let losses = (is_about_values && count("lost") > 1.0).then(|| {
-            format!(
-                "{} of {} acknowledged values are missing on some node",
-                count("lost"),
-                count("acknowledged")
-            )
-        });
+        let losses =
+            synopsis(summary).losses.filter(|_| is_about_values).map(|losses| losses + " on some node");
         let shrinking = findings.shrunk_from.map(|_| describe_shrinking(scenario, self.scenario));
         let clauses = match (seed, losses, shrinking) {
             (Some(seed), None, None) => [Some(format!("the first is seed {seed}")), None],
@@ -224,7 +218,9 @@ impl Report<'_> {
     /// Returns the sentence that goes with the verdict.
     fn describe_first_problem(&self) -> String {
         describe_problem(self.summary, "run").unwrap_or_else(|| match self.summary.verdict {
-            Verdict::Pass => format!("{}, but the scenario expects something else.", self.describe_outcome()),
+            Verdict::Pass => {
+                format!("{}, but the scenario expects something else.", synopsis(self.summary).sentence)
+            }
             Verdict::Unknown => format!("This run proves nothing: {}.", self.why_nothing_to_judge()),
             Verdict::Fail => "The judge of the workload fails this run, and names no problem.".to_owned(),
         })

@@ -1,68 +1,47 @@
-//! The figures in the short report of a pass. They are chosen by the figures that the run has, and only if their value says something.
+//! The figures in the short report of a pass. The workload names its own, and each is shown only if its value says something.
 
-use rumormill_core::internal::{FaultEffect, Remark, fault_effects};
+use rumormill_core::internal::{FaultEffect, fault_effects, synopsis};
 
 use super::format_figure;
 use crate::base::figure::Unit;
 use crate::base::hash::IndexSet;
 use crate::base::text::{format_bytes, format_count};
 use crate::report::load::AchievedLoad;
-use crate::report::terminal::{Row, format_number, format_percent, join_facts};
+use crate::report::terminal::{Row, format_number, format_percent, join_counts, join_facts};
 use crate::report::{Report, sentence, storm};
+use crate::run::Summary;
 use crate::sim::fault::Fault;
 use crate::sim::network::Profile;
-
-/// Distributions of durations that get a row, as (label, prefix of the figures' names).
-const DURATIONS: [(&str, &str); 4] = [
-    ("time to all", "time_to_all"),
-    ("time to answer", "time_to_answer"),
-    ("lag", "lag"),
-    ("all know", "all_know"),
-];
-
-/// Maximum number of faults that are described one by one.
-const MAX_DESCRIBED_FAULTS: usize = 2;
+use crate::workload::{Metric, Synopsis};
 
 impl Report<'_> {
     /// Returns the rows with figures, the most important first.
     pub(super) fn figure_rows(&self) -> Vec<Row> {
+        let Synopsis { rows: own_rows, durations, maelstrom_goal, message_rate, forgiven, .. } =
+            synopsis(self.summary);
+        let durations_row = |(label, name)| (label, self.describe_durations(name));
+        let shortfall = AchievedLoad::new(self.scenario, self.summary).and_then(|load| load.shortfall());
         let mut rows = vec![
             (
                 "forgiven",
-                self.describe_count("forgiven", "acknowledged, but lost with the only node that had them"),
+                join_counts([(forgiven, "acknowledged, but lost with the only node that had them")]),
             ),
-            (
-                "load",
-                AchievedLoad::new(self.scenario, self.summary)
-                    .and_then(|load| load.shortfall())
-                    .unwrap_or_default(),
-            ),
+            ("load", shortfall.unwrap_or_default()),
             ("bytes", self.describe_bytes()),
-            ("false alarms", self.describe_count("false_alarms", "")),
         ];
-        let is_built_in = self.summary.is_in_maelstrom
-            || self.summary.metric("false_alarms").is_some()
-            || self.runs_command();
-        if !is_built_in {
-            // The workload is the user's own, and has formatted its figures itself.
-            let own = self.summary.rows.iter().filter(|(label, _)| Remark::from_id(label).is_none());
-            rows.extend(own.filter(|(label, _)| *label != "bytes").cloned());
-        }
-        rows.extend(DURATIONS.map(|(label, name)| (label, self.describe_durations(name))));
+        rows.extend(own_rows);
+        rows.extend(durations.map(durations_row));
         rows.push(("requests", self.describe_requests()));
-        rows.push(("messages", self.describe_messages()));
+        rows.push(("messages", self.describe_messages(message_rate)));
         rows.push(("faults", self.describe_faults()));
-        if self.scenario.profile == Profile::Maelstrom {
-            // Maelstrom's exercises set their goals in this figure.
-            rows.push(("stable latency", self.describe_durations("stable_latency")));
-        }
+        rows.extend(
+            maelstrom_goal.filter(|_| self.scenario.profile == Profile::Maelstrom).map(durations_row),
+        );
         rows.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
     }
 
-    /// Returns a count with the words after it, or "" if it is zero or unknown.
-    fn describe_count(&self, name: &str, words: &str) -> String {
-        let count = self.figure(name).filter(|count| *count > 0.0);
-        count.map_or_else(String::new, |count| format!("{count} {words}").trim_end().to_owned())
+    fn figure(&self, name: &str) -> Option<f64> {
+        self.summary.metric(name).and_then(Metric::as_f64)
     }
 
     /// Returns the median and the maximum of a distribution, and the shares within the limits of `expect`; "" if all durations are zero.
@@ -100,40 +79,35 @@ impl Report<'_> {
 
     /// Counts the requests by their outcome; "" if all succeeded.
     fn describe_requests(&self) -> String {
-        let unusual = join_facts([
-            self.describe_count("fail", "refused"),
-            self.describe_count("info", "without an answer"),
-        ]);
-        if unusual.is_empty() { unusual } else { join_facts([self.describe_count("ok", "ok"), unusual]) }
+        match ["ok", "fail", "info"].map(|name| self.figure(name).unwrap_or_default() as u64) {
+            [_, 0, 0] => String::new(),
+            [ok, fail, info] => join_counts([(ok, "ok"), (fail, "refused"), (info, "without an answer")]),
+        }
     }
 
-    fn describe_messages(&self) -> String {
-        let counters = &self.summary.counters;
-        let rate = |name, words: &str| {
-            let rate = self.figure(name).filter(|_| counters.sent > 0);
-            rate.map(|rate| format!("{} {words}", format_number(rate)))
-        };
-        let per_value = self.figure("time_to_all_p50").and(rate("msgs_per_value", "per value"));
-        let per_request = rate("msgs_per_op", "per request").filter(|_| {
-            counters.invocations > 0 && (per_value.is_none() || self.scenario.profile == Profile::Maelstrom)
-        });
-        let load = rate("msgs_per_node_s", "per node and second").or(per_request);
-        let counts = [
+    /// Gives the traffic in the workload's measure, or else per request, as Maelstrom does. Counts the messages that went astray.
+    fn describe_messages(&self, own_rate: Option<(f64, &str)>) -> String {
+        let Summary { counters, is_in_maelstrom, .. } = self.summary;
+        let is_like_maelstrom = *is_in_maelstrom && self.scenario.profile == Profile::Maelstrom;
+        let per_request = self
+            .figure("msgs_per_op")
+            .filter(|_| counters.invocations > 0 && (own_rate.is_none() || is_like_maelstrom));
+        let rates = own_rate.into_iter().chain(per_request.map(|rate| (rate, "per request")));
+        let rates =
+            rates.filter(|_| counters.sent > 0).map(|(rate, unit)| format!("{} {unit}", format_number(rate)));
+        join_facts(rates.chain([join_counts([
             (counters.lost, "lost"),
             (counters.cut, "dropped at cut links"),
             (counters.down, "sent to nodes that were down"),
             (counters.duplicated, "duplicated"),
-        ];
-        let unusual =
-            counts.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}"));
-        join_facts(per_value.into_iter().chain(load).chain(unusual))
+        ])]))
     }
 
     /// Describes a few faults one by one, and counts many by their kind. Those without effect are only named.
     pub(super) fn describe_faults(&self) -> String {
         let faults = self.fault_durations();
         let mut facts = Vec::new();
-        if faults.len() > MAX_DESCRIBED_FAULTS {
+        if faults.len() > sentence::MAX_DESCRIBED_FAULTS {
             facts.push(sentence::describe_faults(&faults));
         } else {
             let describe =

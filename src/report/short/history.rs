@@ -1,6 +1,6 @@
 //! The report of a recorded history: as text, as JSON, and for its page. Sentences and evidence are those of a run.
 
-use rumormill_core::internal::{Focus, Timeline};
+use rumormill_core::internal::{Focus, Timeline, describe_answers};
 use serde::Serialize;
 
 use super::failure::{
@@ -13,9 +13,8 @@ use crate::base::id::NodeId;
 use crate::base::text::{format_count, truncate_chars};
 use crate::history::{Clock, Counts, History, Judgement, Place, WorkloadKind};
 use crate::report::json::{ProblemEvidence, problem_evidence};
-use crate::report::sentence::describe_answers;
 use crate::report::summary::reported_problems;
-use crate::report::terminal::{Row, Screen, Terminal, join_facts};
+use crate::report::terminal::{Row, Screen, Terminal, join_counts, join_facts};
 use crate::report::{FORMAT, ReportSummary};
 use crate::workload::Verdict;
 use crate::workload::evidence::CitedOperation;
@@ -169,7 +168,7 @@ impl HistoryReport<'_> {
     fn sentence(&self) -> String {
         let (summary, counts) = (&self.judgement.summary, self.history.count_outcomes());
         match (summary.verdict, describe_problem(summary, "history")) {
-            (Verdict::Pass, _) => format!("{}.", describe_answers(counts.ok, summary)),
+            (Verdict::Pass, _) => format!("{}.", describe_answers(summary, counts.ok)),
             _ if counts.total() == 0 => "This history proves nothing: it has no operations.".to_owned(),
             (_, Some(problem)) => problem,
             _ if counts.ok == 0 => "This history proves nothing: no operation succeeded, so there is nothing to judge.".to_owned(),
@@ -222,11 +221,10 @@ impl HistoryReport<'_> {
 
     fn operations_row(&self) -> Row {
         let Counts { ok, fail, info, unfinished } = self.history.count_outcomes();
-        let counts = [(fail, "failed"), (info, "with unknown outcome"), (unfinished, "unfinished")];
         let unusual =
-            counts.iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}"));
+            join_counts([(fail, "failed"), (info, "with unknown outcome"), (unfinished, "unfinished")]);
         let clients = format_count(self.history.client_count as u64, "client");
-        Row::text("operations", &join_facts([format!("{ok} ok")].into_iter().chain(unusual).chain([clients])))
+        Row::text("operations", &join_facts([format!("{ok} ok"), unusual, clients]))
     }
 
     /// Returns the first few cited operations, the offending one first.

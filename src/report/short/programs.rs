@@ -3,14 +3,13 @@
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
 use rumormill_core::internal::{
-    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, looks_like_error,
+    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, format_all_nodes, looks_like_error,
 };
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::text::{capitalized, printable, truncate_chars};
 use crate::report::Report;
-use crate::report::sentence::format_all_nodes;
 use crate::report::terminal::{Row, Screen, Style, Terminal};
 
 /// Maximum number of quoted lines of stderr, for a process that has ended.
@@ -91,8 +90,8 @@ impl Report<'_> {
             failures.iter().filter(|other| is_alike(first, other)).map(|other| other.node).collect();
         nodes.sort_unstable();
         nodes.dedup();
-        let subject = match nodes.len() {
-            count @ 2.. if count as u32 == self.summary.nodes => capitalized(&format_all_nodes(count as u64)),
+        let subject = match nodes.len() as u32 {
+            count @ 2.. if count == self.summary.nodes => capitalized(&format_all_nodes(count)),
             _ => abbreviate_nodes(&nodes),
         };
         let end = describe_end(first.end);

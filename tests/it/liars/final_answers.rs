@@ -2,10 +2,13 @@
 
 use rumormill::cluster::{Cluster, secs};
 use rumormill::node::{Call, Context, ErrorCode, Interface, Node};
+use rumormill::report::{Overridden, Report};
 use rumormill::rng::Key;
 use rumormill::run::{Summary, of, read};
 use rumormill::workload::load::Load;
-use rumormill::workload::{EntryOf, Judged, Metric, Operation, ReadOrWrite, RunContext, Verdict, Workload};
+use rumormill::workload::{
+    EntryOf, Judged, Metric, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+};
 use rumormill::{Members, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +54,10 @@ impl Workload for Roll {
 
     fn final_request() -> Option<Request> {
         Some(Request::Count)
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis::new(format!("The roll was called after {} requests", run.succeeded))
     }
 
     fn witness(_: &Members) -> Self::Witness {
@@ -199,4 +206,12 @@ fn an_error_about_the_state_is_an_answer() {
     let summary = run(HAS_NO_KEY, "");
     assert_eq!(summary.verdict, Verdict::Pass);
     assert!(summary.warnings[0].starts_with("n1 answered the final `count` with an error about the state"));
+}
+
+#[test]
+fn a_report_has_the_sentence_of_its_workload() {
+    let scenario = read(of::<Quorum>(), "roll", &scenario(NO_LIE, "")).unwrap();
+    let summary = of::<Quorum>().run(&scenario, None, None);
+    let sentence = Report::new(&scenario, &summary, Overridden::No, "").to_summary().sentence;
+    assert_eq!(sentence, format!("The roll was called after {} requests.", summary.metric("ok").unwrap()));
 }

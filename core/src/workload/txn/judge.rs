@@ -92,6 +92,14 @@ pub(super) fn judge_within<S: Store>(
     let latencies = latencies(&history.txns);
     let acknowledged = latencies.count();
     let maelstrom = elle_verdict(&history, &elle, models);
+    let maelstrom_reason = match maelstrom {
+        Verdict::Unknown => Some("Elle finds no dependency between transactions, or crashes on this history"),
+        // The strict verdict rejects every anomaly that Elle finds, so only this rule of Elle remains.
+        Verdict::Fail if violations.is_empty() => {
+            Some("Elle rejects a history without any dependency between transactions")
+        }
+        Verdict::Fail | Verdict::Pass => None,
+    };
     let rows = rows(&history.txns, &violations, &latencies);
     Judged {
         strict: match violations.is_empty() {
@@ -114,6 +122,7 @@ pub(super) fn judge_within<S: Store>(
         figures: Figures::new(&history, maelstrom, models, &elle, &violations),
     }
     .with_omission((!unchecked.is_empty()).then(|| unchecked.join(". Also ")))
+    .with_maelstrom_reason(maelstrom_reason.map(str::to_owned))
 }
 
 /// Searches an order of the versions for each model that needs one, and returns an anomaly if there is none.
