@@ -1,6 +1,7 @@
 //! The report of a run: a text that begins with the verdict, short or with all figures, or one JSON object.
 //!
-//! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol and no workload.
+//! It compares the summary of the run with the `expect` section of its scenario. It knows no protocol, and takes from the
+//! [synopsis](crate::workload::Workload::synopsis) what only the workload can say.
 
 use serde_json::value::RawValue;
 
@@ -9,13 +10,13 @@ use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::run::Summary;
 use crate::scenario::Scenario;
-use crate::scenario::expect::{Bounds, Expect, valid_bounds};
-use crate::sim::ENGINE;
-use crate::workload::{Metric, Verdict};
+use crate::scenario::expect::valid_bounds;
+use crate::workload::Verdict;
 
 pub(crate) mod ci_log;
 pub(crate) mod difference;
 mod edn;
+mod expectations;
 mod json;
 mod load;
 mod map;
@@ -29,8 +30,8 @@ pub(crate) mod terminal;
 pub(crate) mod verbose;
 mod warnings;
 
+use expectations::Miss;
 use map::Results;
-use summary::UNEXPECTED_VERDICT;
 pub use summary::{ReportSummary, ReportedFigure, ReportedProblem};
 
 // Names in earlier releases.
@@ -71,12 +72,10 @@ pub struct Report<'a> {
     summary: &'a Summary,
     /// The command that repeats the run.
     replay: &'a str,
-    /// Expectations that the run does not meet, one sentence each.
+    /// The expectations that the run does not meet. Those of `expect.storm` come last.
+    misses: Vec<Miss<'a>>,
+    /// A sentence for each of `misses`.
     unmet: Vec<String>,
-    /// Expectations in `expect.storm` that the faults do not meet, one sentence each.
-    storm_unmet: Vec<String>,
-    /// The digest that `expect` has in place of that of the run, as words that continue "expected". It is also in `unmet`.
-    digest_mismatch: Option<String>,
     /// Notes that do not affect the exit code, one sentence each.
     notes: Vec<String>,
 }
@@ -89,64 +88,29 @@ impl<'a> Report<'a> {
         overridden: Overridden,
         replay: &'a str,
     ) -> Report<'a> {
-        let expect = &scenario.expect;
-        let mut unmet = Vec::new();
-        let expected = expect.verdict.unwrap_or(Verdict::Pass);
-        if summary.verdict != expected {
-            unmet.push(format!("{UNEXPECTED_VERDICT} {expected}, but it is {}", summary.verdict));
-        }
-        if summary.passes_unexpectedly(scenario) {
-            // Bounds and digest describe the expected failure, so they are not checked for a run that passes.
-            unmet[0] += if expected == Verdict::Fail { FIXED_BUG_ADVICE } else { "" };
-            let (storm_unmet, notes) = (Vec::new(), Vec::new());
-            return Report { scenario, summary, replay, unmet, storm_unmet, digest_mismatch: None, notes };
-        }
-        let missed = |bounds| describe_missed_bounds(bounds, summary, &|_, metric| metric.to_string());
-        unmet.extend(missed(&expect.bounds).iter().map(|text| format!("expected {text}")));
-        let storm_unmet =
-            missed(&expect.storm).iter().map(|text| format!("the storm: expected {text}")).collect();
-        let (mut digest_mismatch, mut notes) = (None, Vec::new());
-        if overridden == Overridden::No
-            && let Some(mismatch) = describe_digest_mismatch(expect, &summary.digest.to_string())
-        {
-            // Digests depend on the engine, so a mismatch with the digest of another engine is only a note.
-            if expect.engine == Some(ENGINE) {
-                digest_mismatch = Some(mismatch)
-            } else {
-                notes.push(mismatch)
-            }
-        }
-        unmet.extend(digest_mismatch.iter().map(|text| format!("expected {text}")));
-        Report { scenario, summary, replay, unmet, storm_unmet, digest_mismatch, notes }
+        let (misses, note) = expectations::check(scenario, summary, overridden);
+        let unmet = misses.iter().map(|miss| miss.to_sentence(summary)).collect();
+        Report { scenario, summary, replay, misses, unmet, notes: Vec::from_iter(note) }
     }
 
     /// Returns a sentence for each unmet expectation, except those in `expect.storm`.
     pub fn unmet_expectations(&self) -> &[String] {
-        &self.unmet
+        &self.unmet[..self.misses.partition_point(|miss| !matches!(miss, Miss::StormBound(..)))]
     }
 
     rumormill_core::former_name!(unmet => unmet_expectations(self: &Self) -> &[String]);
 
-    fn all_unmet(&self) -> Vec<&str> {
-        self.unmet.iter().chain(&self.storm_unmet).map(String::as_str).collect()
-    }
-
     /// Returns 0 if all expectations are met, 2 if the verdict is unknown but another one was expected, and 1 otherwise.
     pub fn exit_code(&self) -> u8 {
-        let expected = self.scenario.expect.verdict.unwrap_or(Verdict::Pass);
-        match self.all_unmet().is_empty() {
-            true => 0,
-            false if self.summary.verdict == Verdict::Unknown && expected != Verdict::Unknown => 2,
-            false => 1,
-        }
+        exit_code(self.outcome())
     }
 
     /// Returns the verdict that the exit code stands for.
     pub(crate) fn outcome(&self) -> Verdict {
-        match self.exit_code() {
-            0 => Verdict::Pass,
-            2 => Verdict::Unknown,
-            _ => Verdict::Fail,
+        match self.misses.first() {
+            None => Verdict::Pass,
+            Some(Miss::Verdict(_)) if self.summary.verdict == Verdict::Unknown => Verdict::Unknown,
+            Some(_) => Verdict::Fail,
         }
     }
 
@@ -154,16 +118,14 @@ impl<'a> Report<'a> {
     pub fn map(&self) -> String {
         let results = Results::new(self.scenario, self.summary);
         let edn = edn::pretty(&serde_json::to_string(&results).expect("results can be written as JSON"));
-        let mut text = String::new();
-        edn.lines().for_each(|line| verbose::write_line(&mut text, &printable(line)));
-        text
+        edn.lines().map(|line| printable(line).trim_end().to_owned() + "\n").collect()
     }
 
     /// Returns the first word of the report. A run that passes but misses an expectation fails, unless another verdict was expected.
     fn displayed_verdict(&self) -> Verdict {
-        match (self.exit_code(), self.summary.verdict) {
-            (1.., Verdict::Pass) if !self.summary.passes_unexpectedly(self.scenario) => Verdict::Fail,
-            (_, verdict) => verdict,
+        match (self.summary.verdict, self.misses.first()) {
+            (Verdict::Pass, Some(Miss::Bound(..) | Miss::Digest(_) | Miss::StormBound(..))) => Verdict::Fail,
+            (verdict, _) => verdict,
         }
     }
 
@@ -177,18 +139,13 @@ impl<'a> Report<'a> {
 
     /// Returns the remark after the verdict, such as " (as expected)"; empty if the verdict needs none.
     fn verdict_remark(&self) -> String {
-        let verdict = self.summary.verdict;
-        let is_expected = self.scenario.expect.verdict == Some(verdict) && verdict != Verdict::Pass;
-        let unmet_count = self.all_unmet().len();
-        if self.summary.passes_unexpectedly(self.scenario) {
-            let expects_unknown = self.scenario.expect.verdict == Some(Verdict::Unknown);
-            return format!(" ({} was expected)", if expects_unknown { "unknown" } else { "a failure" });
-        }
-        match (is_expected, verdict, unmet_count) {
-            (true, _, 0) => " (as expected)".to_owned(),
-            (_, Verdict::Pass, 1) => " (1 expectation is not met)".to_owned(),
-            (_, Verdict::Pass, 2..) => format!(" ({unmet_count} expectations are not met)"),
-            (_, _, _) => String::new(),
+        match (self.summary.verdict, self.misses.as_slice()) {
+            (Verdict::Pass, [Miss::Verdict(Verdict::Unknown)]) => " (unknown was expected)".to_owned(),
+            (Verdict::Pass, [Miss::Verdict(_)]) => " (a failure was expected)".to_owned(),
+            (Verdict::Pass, [_]) => " (1 expectation is not met)".to_owned(),
+            (Verdict::Pass, misses @ [_, ..]) => format!(" ({} expectations are not met)", misses.len()),
+            (Verdict::Fail | Verdict::Unknown, []) => " (as expected)".to_owned(),
+            (_, _) => String::new(),
         }
     }
 
@@ -205,8 +162,8 @@ impl<'a> Report<'a> {
         if !self.summary.is_in_maelstrom || self.summary.programs.has_client_programs {
             return format!("strict verdict {verdict}");
         }
-        let maelstrom = match self.maelstrom_verdict() {
-            ABORTED => "would have aborted".to_owned(),
+        let maelstrom = match map::verdict(self.scenario, self.summary) {
+            _ if self.summary.aborts => "would have aborted".to_owned(),
             _ if self.summary.mutes => "would have stopped reading from a node".to_owned(),
             verdict => match difference::explain(self.scenario, self.summary) {
                 Some(reason) => format!("says {verdict}, since {}", printable(&reason)),
@@ -218,14 +175,9 @@ impl<'a> Report<'a> {
         format!("strict verdict {verdict}{suffix}; Maelstrom {maelstrom}")
     }
 
-    /// Returns the verdict that Maelstrom would have printed for this run, or "aborted" if Maelstrom would have aborted the test.
-    fn maelstrom_verdict(&self) -> &'static str {
-        match map::verdict(self.scenario, self.summary) {
-            _ if self.summary.aborts => ABORTED,
-            Verdict::Pass => "pass",
-            Verdict::Unknown => "unknown",
-            Verdict::Fail => "fail",
-        }
+    /// Replaces each list of nodes in a text that is a region by its name.
+    fn name_regions(&self, text: String) -> String {
+        self.scenario.regions.as_ref().map(|regions| regions.name_nodes(&text)).unwrap_or(text)
     }
 
     /// Returns each time limit in the scenario's `expect`, with the share of the run's main durations that are within it.
@@ -240,59 +192,17 @@ impl<'a> Report<'a> {
     }
 }
 
-/// Advice for a run that passes although the scenario expects a failure.
-const FIXED_BUG_ADVICE: &str =
-    ". If you fixed the bug, keep the file as a regression test: `regress` in place of `run` expects a pass";
-
-/// Stands in for Maelstrom's verdict if Maelstrom would have aborted the test.
-const ABORTED: &str = "aborted";
-
-/// Describes how a run's digest differs from the one in `expect`. Returns `None` if they are equal or no digest is expected.
-fn describe_digest_mismatch(expect: &Expect, digest: &str) -> Option<String> {
-    let pinned = expect.digest.as_deref().filter(|pinned| *pinned != digest)?;
-    if expect.engine == Some(ENGINE) {
-        return Some(format!(
-            "the digest {pinned}, but it is {digest}: the scenario, the node or the program has changed since. If the \
-             change is intended, write the new digest into `expect`, or remove `digest` there"
-        ));
+/// Returns the exit code of a command with this verdict.
+pub(crate) fn exit_code(verdict: Verdict) -> u8 {
+    match verdict {
+        Verdict::Pass => 0,
+        Verdict::Fail => 1,
+        Verdict::Unknown => 2,
     }
-    let origin = match expect.engine {
-        Some(engine) => format!("it is from engine {engine}"),
-        None => "`expect` does not say which engine it is from".to_owned(),
-    };
-    Some(format!(
-        "the digest {pinned} in `expect` was not checked: {origin}, and this program has engine {ENGINE}. The verdict and the bounds \
-         were checked. To check the digest, too, write \"digest\": \"{digest}\", \"engine\": {ENGINE}"
-    ))
-}
-
-/// Describes each bound that a run does not meet, in words that continue "expected". `format` is given a figure's name and value.
-fn describe_missed_bounds(
-    bounds: &Bounds,
-    summary: &Summary,
-    format: &dyn Fn(&str, Metric) -> String,
-) -> Vec<String> {
-    let missed = valid_bounds(bounds).filter_map(|(name, bound)| {
-        let metric = summary.metric(name).unwrap_or(Metric::None);
-        let actual = match metric {
-            Metric::None => "this run has no value for it".to_owned(),
-            metric => format!("it is {}", format(name, metric)),
-        };
-        (!bound.is_satisfied_by(metric))
-            .then(|| format!("{name} {}, but {actual}", space_after_operator(&bound.to_string())))
-    });
-    missed.collect()
 }
 
 /// Returns whether `test` generated the scenario's name, such as "broadcast-gossip". It only repeats the workload and the protocol.
 fn has_generated_name(scenario: &Scenario) -> bool {
     let protocols = [&scenario.protocol.name, scenario.protocol_or_program()];
     protocols.map(|protocol| format!("{}-{protocol}", scenario.workload.name)).contains(&scenario.name)
-}
-
-/// Formats a bound for a sentence: `<5` becomes `< 5`, and `5` becomes `= 5`.
-fn space_after_operator(bound: &str) -> String {
-    let operator_len = bound.find(|c| !"<>=".contains(c)).unwrap_or(0);
-    let (operator, limit) = bound.split_at(operator_len);
-    format!("{} {limit}", if operator.is_empty() { "=" } else { operator })
 }

@@ -10,10 +10,11 @@ use super::page::{Html, write_picture_file};
 use super::stored_sweep::StoredSweep;
 use super::summary::export;
 use super::{CliResult, Failure, load, print};
-use crate::base::text::{format_count, printable, wrapped};
+use crate::base::text::format_count;
 use crate::picture::compare::{ComparisonPage, drawing, page, sentence};
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
+use crate::report::verbose::paragraph;
 use crate::sweep::columns::{Column, in_json};
 use crate::sweep::compare::{Change, ComparedRuns, Comparison, UnknownRuns};
 use crate::sweep::findings::csv_value;
@@ -260,7 +261,7 @@ impl ComparisonReport<'_> {
             format!("{verdict}  {}", self.conclusion()),
             format!("{:indent$}{before} and {after}: {pairs} of runs with the same seed", ""),
         ];
-        let mut text = header.map(|line| wrapped(&printable(&line), indent)).join("\n") + "\n\n";
+        let mut text = header.map(|line| paragraph(&line, indent)).concat() + "\n";
         self.write_failures(&mut text);
         self.write_table(&mut text);
         let min_pairs = comparison.min_pairs();
@@ -282,7 +283,7 @@ impl ComparisonReport<'_> {
             let runs = if *count == 1 { "1 run fails" } else { &format!("{count} runs fail") };
             let line =
                 format!("  - {runs}{settings} that did not fail before; the first of them has seed {seed}");
-            _ = writeln!(text, "{}", wrapped(&printable(&line), 4));
+            *text += &paragraph(&line, 4);
         }
         if fixed_count > 0 {
             let runs = if fixed_count == 1 { "1 run does" } else { &format!("{fixed_count} runs do") };

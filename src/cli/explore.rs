@@ -202,7 +202,7 @@ pub(super) fn explore(
         let text =
             if args.json { counts.to_json() } else { counts.to_text(&loaded.scenario, &bounds, terminal) };
         print(out, &text)?;
-        return Ok(report::exit_code(counts.verdict()));
+        return Ok(crate::report::exit_code(counts.verdict()));
     }
     let base = args.base_scenario(&loaded, &loaded.scenario);
     let (shard, engines) = (args.shard, vec![ENGINE]);

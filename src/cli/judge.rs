@@ -112,7 +112,7 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
     if args.html.html.is_some() {
         write_page(&report, &args.html)?;
     }
-    Ok(report.exit_code())
+    Ok(crate::report::exit_code(report.judgement.summary.verdict))
 }
 
 impl Args {

@@ -11,11 +11,12 @@ use super::save::FailingRun;
 use super::tested_program::RunArgs;
 use super::{CliResult, Exit, Failure, format_row, print, regress};
 use crate::base::text::file_names::{from_os, to_path};
-use crate::base::text::{format_count, printable, wrapped};
+use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
+use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics};
 
@@ -175,9 +176,7 @@ pub(super) fn describe_in_full(result: &ShrinkResult, terminal: Terminal) -> Str
     const DIAGRAM_LINES: usize = 120;
     let mut text = describe_search(result) + "\n";
     let summary = &result.after.summary;
-    for problem in &summary.problems {
-        text += &(wrapped(&format!("  - {}", printable(&problem.text)), 4) + "\n");
-    }
+    text.extend(summary.problems.iter().map(|problem| paragraph(&format!("  - {}", problem.text), 4)));
     let diagram = terminal.draw_diagram(&result.timeline, summary, DIAGRAM_LINES);
     text += &format!("\n{diagram}\n{}", format_row("digest", &summary.digest.to_string()));
     if result.write_result.is_err() {

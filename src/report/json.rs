@@ -20,10 +20,14 @@ impl Report<'_> {
             version: env!("CARGO_PKG_VERSION"),
             scenario: &self.scenario.name,
             verdict: self.summary.verdict,
-            maelstrom_verdict: self.maelstrom_verdict(),
+            maelstrom_verdict: if self.summary.aborts {
+                "aborted".to_owned()
+            } else {
+                map::verdict(self.scenario, self.summary).to_string()
+            },
             maelstrom_reason: difference::explain(self.scenario, self.summary),
             as_expected: self.exit_code() == 0,
-            unmet: self.all_unmet(),
+            unmet: &self.unmet,
             warnings: &self.summary.warnings,
             notes: &self.notes,
             problems: self.summary.problems.iter().map(|problem| problem.text.as_str()).collect(),
@@ -78,11 +82,11 @@ struct JsonReport<'a> {
     version: &'a str,
     scenario: &'a str,
     verdict: Verdict,
-    maelstrom_verdict: &'a str,
+    maelstrom_verdict: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     maelstrom_reason: Option<String>,
     as_expected: bool,
-    unmet: Vec<&'a str>,
+    unmet: &'a [String],
     warnings: &'a [String],
     notes: &'a [String],
     problems: Vec<&'a str>,

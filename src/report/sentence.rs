@@ -47,7 +47,7 @@ impl Report<'_> {
             self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT) + "."),
             Some(self.describe_pass()),
             (!faults.is_empty()).then(|| format!("The run had {faults}.")),
-            self.all_unmet().first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
+            self.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
         ];
         sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }

@@ -10,7 +10,7 @@ use crate::workload::{Evidence, Verdict};
 
 /// Marks the entry of [`ReportSummary::unmet`] that is about the verdict. Stored traces have no other mark, so this is an identifier and is
 /// never reworded. The rest of the entry is a message.
-pub(super) const UNEXPECTED_VERDICT: &str = "expected the verdict";
+const UNEXPECTED_VERDICT: &str = "expected the verdict";
 
 /// A report that does not borrow from the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -132,8 +132,6 @@ impl Report<'_> {
                 about: definition.map_or(String::new(), |figure| figure.about.to_owned()),
             });
         }
-        let mut text = String::new();
-        self.write_figures(&mut text);
         ReportSummary {
             sentence: self.describe_run(),
             scenario: self.scenario.name.clone(),
@@ -143,10 +141,10 @@ impl Report<'_> {
             verdicts: self.describe_verdicts(),
             problems: reported_problems(self.summary),
             stories: self.summary.stories.clone(),
-            unmet: self.all_unmet().into_iter().map(str::to_owned).collect(),
+            unmet: self.unmet.clone(),
             warnings: self.summary.warnings.clone(),
             notes: self.notes.clone(),
-            text,
+            text: self.format_figures(),
             figures,
             digest: self.summary.digest.to_string(),
             replay: self.replay.to_owned(),

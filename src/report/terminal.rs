@@ -88,6 +88,16 @@ impl Terminal {
         draw_diagram(timeline, &focus, DiagramStyle { width: self.width, lines, colour })
     }
 
+    /// Returns `PASS`, `FAIL` or `UNKNOWN` in its colour.
+    pub(super) fn paint_verdict(self, verdict: Verdict) -> String {
+        let style = match verdict {
+            Verdict::Pass => Style::Good,
+            Verdict::Unknown => Style::Warning,
+            Verdict::Fail => Style::Bad,
+        };
+        self.paint(style, &verdict.to_string().to_uppercase())
+    }
+
     /// Returns `text` in the colour of `style`, if colours are on.
     pub(crate) fn paint(self, style: Style, text: &str) -> String {
         let code = match style {
@@ -172,14 +182,8 @@ impl Screen {
         text: &str,
         sentence: &str,
     ) {
-        let style = match verdict {
-            Verdict::Pass => Style::Good,
-            Verdict::Unknown => Style::Warning,
-            Verdict::Fail => Style::Bad,
-        };
-        let word = verdict.to_string().to_uppercase();
         self.end_rows();
-        let (word_width, word) = (word.len(), self.terminal.paint(style, &word));
+        let (word_width, word) = (verdict.to_string().len(), self.terminal.paint_verdict(verdict));
         match remark {
             "" => self.push_wrapped(&format!("{word}  "), word_width + 2, text),
             _ => {

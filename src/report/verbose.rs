@@ -1,7 +1,10 @@
 //! The report that `--verbose` prints: the verdict, every problem and warning, and a table of all figures.
+//!
+//! The long reports of other commands take their rows and paragraphs from here.
 
 use rumormill_core::internal::Remark;
 
+use super::terminal::Terminal;
 use super::{ColourMode, Report, has_generated_name, load, network, storm, warnings};
 use crate::base::ratio::Quotient;
 use crate::base::text::{printable, wrapped};
@@ -18,160 +21,116 @@ const MAX_PRINTED_PROBLEMS: usize = 5;
 impl Report<'_> {
     /// Returns the text report with all figures, as `--verbose` prints it.
     pub fn text(&self, colour: ColourMode) -> String {
-        let mut text = String::new();
-        self.write_header(&mut text, colour);
-        self.write_problems(&mut text);
-        text.push('\n');
-        self.write_figures(&mut text);
-        self.write_footer(&mut text);
-        text
+        [self.format_header(colour) + &self.format_problems(), self.format_figures(), self.format_footer()]
+            .join("\n")
     }
 
     /// Returns the text report without figures: the verdict, the problems and the digest.
     pub fn short_text(&self, colour: ColourMode) -> String {
-        let mut text = String::new();
-        self.write_header(&mut text, colour);
-        self.write_problems(&mut text);
-        self.write_footer(&mut text);
-        text
+        self.format_header(colour) + &self.format_problems() + "\n" + &self.format_footer()
     }
 
     rumormill_core::former_name!(text_in_short => short_text(self: &Self, paint: ColourMode) -> String);
 
-    fn write_footer(&self, text: &mut String) {
-        text.push('\n');
-        // These lines are not wrapped, so that users can copy them.
-        write_line(text, &format!("{:<15} {}", "digest", self.summary.digest));
-        write_line(text, &format!("{:<15} {ENGINE}", "engine"));
-        write_line(text, &format!("{:<15} {}", "replay", printable(self.replay)));
+    fn format_footer(&self) -> String {
+        let (digest, engine) = (self.summary.digest.to_string(), ENGINE.to_string());
+        command_row("digest", &digest) + &command_row("engine", &engine) + &command_row("replay", self.replay)
     }
 
-    /// Writes three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict and Maelstrom's verdict.
-    fn write_header(&self, text: &mut String, colour: ColourMode) {
-        let verdict = self.displayed_verdict();
-        let verdict_word = verdict.to_string().to_uppercase();
-        let ansi_colour = match verdict {
-            Verdict::Pass => 32,
-            Verdict::Unknown => 33,
-            Verdict::Fail => 31,
-        };
-        let coloured = match colour {
-            ColourMode::Plain => verdict_word.clone(),
-            ColourMode::Colour => format!("\x1b[1;{ansi_colour}m{verdict_word}\x1b[0m"),
-        };
-        let name = if has_generated_name(self.scenario) {
-            String::new()
-        } else {
-            format!("{}: ", self.scenario.name)
-        };
-        let headline =
-            printable(&format!("{verdict_word}{}  {}", self.verdict_remark(), self.describe_run()));
-        let headline = wrapped(&headline, 6);
-        write_line(text, &headline.replacen(&verdict_word, &coloured, 1));
-        write_line(text, &wrapped(&printable(&format!("      {name}{}", self.describe_setup())), 6));
-        write_line(text, &wrapped(&format!("      {}", self.describe_verdicts()), 6));
+    /// Returns three lines: the verdict with a summary; the protocol, workload and seed; the strict verdict and Maelstrom's verdict.
+    fn format_header(&self, colours: ColourMode) -> String {
+        let [word, coloured] = [ColourMode::Plain, colours]
+            .map(|colours| Terminal { colours, ..Terminal::PIPE }.paint_verdict(self.displayed_verdict()));
+        let name = if has_generated_name(self.scenario) { "" } else { &format!("{}: ", self.scenario.name) };
+        let lines = [
+            format!("{word}{}  {}", self.verdict_remark(), self.describe_run()),
+            format!("      {name}{}", self.describe_setup()),
+            format!("      {}", self.describe_verdicts()),
+        ];
+        coloured + &lines.map(|line| paragraph(&line, 6)).concat()[word.len()..]
     }
 
-    /// Writes the judge's problems, the explanations of lost values, unmet expectations, warnings and notes.
-    fn write_problems(&self, text: &mut String) {
-        let problems = &self.summary.problems;
-        for problem in problems.iter().take(MAX_PRINTED_PROBLEMS) {
-            write_item(text, "  - ", &problem.text);
+    /// Lists the judge's problems, the explanations of lost values, unmet expectations, warnings and notes.
+    fn format_problems(&self) -> String {
+        let Summary { problems, stories, verdict, .. } = self.summary;
+        let item = |marker: &str, text: &str| paragraph(&format!("  {marker} {text}"), 4);
+        let mut text: String =
+            problems.iter().take(MAX_PRINTED_PROBLEMS).map(|problem| item("-", &problem.text)).collect();
+        if let omitted @ 1.. = problems.len().saturating_sub(MAX_PRINTED_PROBLEMS) {
+            text += &item("-", &format!("and {omitted} more (--json lists them)"));
         }
-        if problems.len() > MAX_PRINTED_PROBLEMS {
-            let omitted = problems.len() - MAX_PRINTED_PROBLEMS;
-            write_line(text, &format!("  - and {omitted} more (--json lists them)"));
+        if *verdict == Verdict::Unknown && problems.is_empty() {
+            text += &item("-", self.why_nothing_to_judge());
         }
-        if self.summary.verdict == Verdict::Unknown && problems.is_empty() {
-            write_item(text, "  - ", self.why_nothing_to_judge());
+        let lines = stories.iter().take(MAX_PRINTED_STORIES).flat_map(|story| story.lines());
+        text.extend(lines.map(|line| paragraph(&format!("    {line}"), 8)));
+        if let omitted @ 1.. = stories.len().saturating_sub(MAX_PRINTED_STORIES) {
+            text += &format!("    and {omitted} more explanations (--json has them)\n");
         }
-        let explanations = &self.summary.stories;
-        for explanation in explanations.iter().take(MAX_PRINTED_STORIES) {
-            for line in explanation.lines() {
-                write_line(text, &wrapped(&format!("    {}", printable(line)), 8));
-            }
+        let warnings = warnings::to_lines(warnings::group(self.summary));
+        for (marker, items) in [("!", &self.unmet), ("WARN", &warnings), ("NOTE", &self.notes)] {
+            text.extend(items.iter().map(|text| item(marker, text)));
         }
-        if explanations.len() > MAX_PRINTED_STORIES {
-            let omitted = explanations.len() - MAX_PRINTED_STORIES;
-            write_line(text, &format!("    and {omitted} more explanations (--json has them)"));
-        }
-        for unmet in self.all_unmet() {
-            write_item(text, "  ! ", unmet);
-        }
-        for warning in warnings::to_lines(warnings::group(self.summary)) {
-            write_item(text, "  WARN ", &warning);
-        }
-        for note in &self.notes {
-            write_item(text, "  NOTE ", note);
-        }
+        text
     }
 
-    /// Writes the table of figures: the workload's rows, then operations, load, messages, faults and time.
-    pub(super) fn write_figures(&self, text: &mut String) {
-        let Summary { stats, counters, ended, .. } = self.summary;
-        self.write_workload_rows(text);
-        write_row(text, "operations", &stats.line());
-        if let Some(load) = load::AchievedLoad::new(self.scenario, self.summary) {
-            write_row(text, "load", &load.describe());
-        }
-        let per_op = Quotient::from_fraction(counters.sent, counters.invocations).as_f64();
-        let per_value = match self.summary.metric("msgs_per_value") {
-            Some(Metric::Number(number)) => format!("{number:.2} per value, "),
-            Some(_) | None => String::new(),
-        };
-        let endpoints = if counters.services > 0 { "nodes and services" } else { "nodes" };
-        let messages = match counters.sent {
-            0 => format!("none between {endpoints}"),
-            sent => {
-                let outcomes = describe_message_outcomes(counters);
-                format!("{sent} between {endpoints}, {per_value}{per_op:.2} per operation; {outcomes}")
-            }
-        };
-        write_row(text, "messages", &messages);
-        let faults = storm::summarize_faults(&self.summary.faults, &self.scenario.deviations, counters);
-        write_row(text, "storm", &faults);
-        for fault in storm::describe_faults(self.summary) {
-            let fault =
-                self.scenario.regions.as_ref().map_or(fault.clone(), |regions| regions.name_nodes(&fault));
-            write_line(text, &wrapped(&format!("{:<15} {}", "", printable(&fault)), 18));
-        }
-        for (label, row) in network::verbose_rows(self.scenario) {
-            write_row(text, label, &row);
-        }
-        let seconds = ended.as_nanos() as f64 / 1e9;
-        // Runs with real processes count no events.
-        match counters.events {
-            0 => write_row(text, "time", &format!("{seconds:.3} s")),
-            events => write_row(text, "time", &format!("{seconds:.3} s simulated, {events} events")),
-        }
-    }
-
-    fn write_workload_rows(&self, text: &mut String) {
-        for (label, row) in
-            self.summary.rows.iter().filter(|(label, _)| *label != Remark::MaelstromReason.id())
-        {
-            write_row(text, label, row);
+    /// Returns the table of figures: the workload's rows, then operations, load, messages, faults and time.
+    pub(super) fn format_figures(&self) -> String {
+        let Summary { rows, stats, counters, faults, ended, .. } = self.summary;
+        let mut text = String::new();
+        for (label, value) in rows.iter().filter(|(label, _)| *label != Remark::MaelstromReason.id()) {
+            text += &row(label, value);
             if *label == time_to_all::LABEL {
                 for (limit, share) in self.shares_within() {
-                    write_row(text, "", &format!("{:.3} % within {limit}", 100.0 * share));
+                    text += &row("", &format!("{:.3} % within {limit}", 100.0 * share));
                 }
             }
         }
+        text += &row("operations", &stats.line());
+        text.extend(
+            load::AchievedLoad::new(self.scenario, self.summary).map(|load| row("load", &load.describe())),
+        );
+        text += &row("messages", &describe_traffic(self.summary));
+        text += &row("storm", &storm::summarize_faults(faults, &self.scenario.deviations, counters));
+        for fault in storm::describe_faults(self.summary) {
+            text += &paragraph(&format!("{:15} {}", "", self.name_regions(fault)), 18);
+        }
+        text.extend(network::verbose_rows(self.scenario).iter().map(|(label, value)| row(label, value)));
+        let seconds = ended.as_nanos() as f64 / 1e9;
+        // Runs with real processes count no events.
+        match counters.events {
+            0 => text + &row("time", &format!("{seconds:.3} s")),
+            events => text + &row("time", &format!("{seconds:.3} s simulated, {events} events")),
+        }
     }
 }
 
-fn write_row(text: &mut String, label: &str, value: &str) {
-    write_line(text, &wrapped(&format!("{label:<15} {}", printable(value)), 16));
+/// Returns a text escaped and wrapped, with a line break at its end. All lines but the first are indented by `indent` spaces.
+pub(crate) fn paragraph(text: &str, indent: usize) -> String {
+    wrapped(&printable(text), indent) + "\n"
 }
 
-pub(super) fn write_line(text: &mut String, line: &str) {
-    text.push_str(line.trim_end());
-    text.push('\n');
+/// Returns a wrapped text with a label before it.
+pub(crate) fn row(label: &str, value: &str) -> String {
+    paragraph(&format!("{label:<15} {value}"), 16)
 }
 
-/// Writes `item` after the bullet `marker`, wrapped to the width of the report.
-fn write_item(text: &mut String, marker: &str, item: &str) {
-    write_line(text, &wrapped(&format!("{marker}{}", printable(item)), 4));
+/// Returns a row that is never wrapped, so that users can copy it: a command or a path.
+pub(crate) fn command_row(label: &str, value: &str) -> String {
+    format!("{label:<15} {}", printable(value)).trim_end().to_owned() + "\n"
+}
+
+fn describe_traffic(summary: &Summary) -> String {
+    let Counters { sent, invocations, services, .. } = summary.counters;
+    let endpoints = if services > 0 { "nodes and services" } else { "nodes" };
+    if sent == 0 {
+        return format!("none between {endpoints}");
+    }
+    let per_op = Quotient::from_fraction(sent, invocations).as_f64();
+    let per_value = summary.metric("msgs_per_value").and_then(Metric::as_f64);
+    let per_value = per_value.map_or_else(String::new, |rate| format!("{rate:.2} per value, "));
+    let outcomes = describe_message_outcomes(&summary.counters);
+    format!("{sent} between {endpoints}, {per_value}{per_op:.2} per operation; {outcomes}")
 }
 
 /// Describes how many messages were dropped or duplicated, by cause: "3 lost, 1 duplicated" or "all arrived".

@@ -11,9 +11,10 @@ use super::survey::{Row, SweepSummary};
 use super::table::{Cell, Table};
 use super::vary::{Point, label, last_segment};
 use crate::base::figure::NEVER;
-use crate::base::text::{format_count, printable, shell_word, wrapped};
+use crate::base::text::{format_count, printable, shell_word};
 use crate::base::time::Span;
 use crate::report::network::describe_estimates;
+use crate::report::verbose::{command_row, paragraph, row};
 use crate::scenario::Scenario;
 use crate::sim::ENGINE;
 use crate::workload::Verdict;
@@ -83,29 +84,29 @@ impl Findings<'_> {
     /// Returns the first part of the text output: the answer, the verdict and the totals over all runs.
     pub fn header_text(&self) -> String {
         let Findings { scenario, survey, .. } = self;
-        let verdict = survey.verdicts().headline(self.total_runs());
+        let verdict = &survey.verdicts().headline(self.total_runs());
         // If the protocol or the number of nodes is varied, the table lists its values, and this line omits them.
         let protocol =
             if self.is_varied("protocol") { "several protocols" } else { scenario.protocol_or_program() };
-        let [name, protocol, workload] = [&scenario.name, protocol, &scenario.workload.name].map(printable);
+        let [name, protocol, workload] = [&scenario.name, protocol, &scenario.workload.name];
         let mut totals = format!("{name}: {protocol} under {workload}");
         if !self.is_varied("nodes") {
             _ = write!(totals, ", {}", format_count(scenario.nodes.into(), "node"));
         }
         _ = write!(totals, ": {}", survey.verdicts().describe("runs"));
-        let answer = printable(&self.answer());
-        let line = |verdict: &str, text: &str| wrapped(&format!("{verdict:<4}  {text}"), 6);
+        let answer = self.answer();
+        let line = |verdict: &str, text: &str| paragraph(&format!("{verdict:<4}  {text}"), 6);
         // With varied settings some failures are expected, so the conclusion comes first and the verdict second.
         let mut text = match self.manifest.vary.is_empty() {
-            true => format!("{}\n{}\n\n", line(verdict, &answer), line("", &totals)),
-            false => format!("{}\n\n{}\n\n", wrapped(&answer, 0), line(verdict, &totals)),
+            true => line(verdict, &answer) + &line("", &totals) + "\n",
+            false => paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n",
         };
         if survey.warned > 0 {
             let (warned, runs) = (survey.warned, survey.runs());
             let warning = format!(
                 "WARN  {warned} of {runs} runs have warnings; `run` with the seed of such a run shows them"
             );
-            _ = writeln!(text, "{}\n", wrapped(&warning, 6));
+            text += &(paragraph(&warning, 6) + "\n");
         }
         self.write_overview_rows(&mut text);
         text
@@ -116,38 +117,38 @@ impl Findings<'_> {
     /// Writes the labelled rows below the verdict: seeds, failure rate, kinds of failures, and how to replay the first failure.
     fn write_overview_rows(&self, text: &mut String) {
         let survey = self.survey;
-        write_row(text, "seeds", &self.describe_seeds());
+        *text += &row("seeds", &self.describe_seeds());
         if !self.manifest.has_current_engine() {
             let engines = self.manifest.engine_names(" and ");
             let warning = format!(
                 "these runs were made by engine {engines}; this program has engine {ENGINE}, whose runs may differ"
             );
-            write_row(text, "engine", &warning);
+            *text += &row("engine", &warning);
         }
-        write_row(text, "failure rate", &survey.rate().to_string());
+        *text += &row("failure rate", &survey.rate().to_string());
         if self.shares_random_graph() {
-            write_row(text, "", SHARED_GRAPH);
+            *text += &row("", SHARED_GRAPH);
         }
         if let Some(estimates) = describe_estimates(self.scenario) {
-            write_row(text, "round trips", &estimates);
+            *text += &row("round trips", &estimates);
         }
         self.write_failure_kinds(text);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
-            write_row(text, "first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
+            *text += &row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
         if let Some((point, seed)) = self.first_unknown() {
-            write_row(text, "first unknown", &format!("seed {seed}{}", self.settings_suffix(point)));
+            *text += &row("first unknown", &format!("seed {seed}{}", self.settings_suffix(point)));
             if let Some(replay) = self.replay(point, seed).filter(|_| survey.first.is_none()) {
-                write_row(text, "replay", &replay);
+                *text += &command_row("replay", &replay);
             }
         }
         match &self.kept {
             Some(SaveOutcome::Saved { path, replay }) => {
-                write_row(text, "saved", path);
-                write_row(text, "replay", replay);
+                *text += &command_row("saved", path);
+                *text += &command_row("replay", replay);
             }
-            Some(SaveOutcome::Unsaved { why }) => write_row(text, "not saved", why),
+            Some(SaveOutcome::Unsaved { why }) => *text += &row("not saved", why),
             None => {}
         }
     }
@@ -177,10 +178,10 @@ impl Findings<'_> {
         }
         for (index, cheapest) in self.cheapest().iter().enumerate() {
             text += if index == 0 { "\n" } else { "" };
-            write_row(&mut text, if index == 0 { "cheapest" } else { "" }, cheapest);
+            text += &row(if index == 0 { "cheapest" } else { "" }, cheapest);
         }
         if let Some(fewest) = self.describe_fewest_bytes() {
-            write_row(&mut text, "fewest bytes", &fewest);
+            text += &row("fewest bytes", &fewest);
         }
         text
     }
@@ -288,11 +289,11 @@ impl Findings<'_> {
         for (index, (fingerprint, kind)) in kinds.iter().take(MAX_PRINTED_KINDS).enumerate() {
             let settings = self.settings_suffix(kind.point);
             let line = format!("{} x {fingerprint} (first: seed {}{settings})", kind.count, kind.seed);
-            write_row(text, if index == 0 { "kinds" } else { "" }, &line);
+            *text += &row(if index == 0 { "kinds" } else { "" }, &line);
         }
         if kinds.len() > MAX_PRINTED_KINDS {
             let more = format_count((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
-            write_row(text, "", &format!("and {more} (--json lists them)"));
+            *text += &row("", &format!("and {more} (--json lists them)"));
         }
     }
 
@@ -357,13 +358,6 @@ impl Findings<'_> {
     pub fn markdown(&self) -> String {
         self.table().markdown()
     }
-}
-
-/// Writes a labelled row. Long rows are wrapped, except for paths and commands, which people copy.
-fn write_row(text: &mut String, label: &str, value: &str) {
-    let line = format!("{label:<15} {}", printable(value));
-    let is_for_copying = ["saved", "replay"].contains(&label);
-    _ = writeln!(text, "{}", if is_for_copying { line } else { wrapped(&line, 16) });
 }
 
 /// Formats a value for CSV. An infinite value becomes [`NEVER`].

@@ -137,7 +137,7 @@ impl SeedStats {
 
     /// Returns the exit code of the command: 0 if all seeds pass, 1 if any fails, 2 if none fails but a verdict is unknown.
     pub fn exit_code(&self) -> u8 {
-        self.verdicts().exit_code()
+        crate::report::exit_code(self.verdicts().verdict())
     }
 }
 

@@ -1,4 +1,4 @@
-//! The count of the verdicts of many runs, and what follows from it: the failure rate, the overall verdict and the exit code.
+//! The count of the verdicts of many runs, and what follows from it: the failure rate and the overall verdict.
 //!
 //! Every command that runs many seeds, or reads their results, concludes from this count. A run with an unknown verdict is no failure.
 
@@ -33,14 +33,6 @@ impl VerdictCount {
         }
     }
 
-    pub(crate) fn exit_code(self) -> u8 {
-        match self.verdict() {
-            Verdict::Pass => 0,
-            Verdict::Fail => 1,
-            Verdict::Unknown => 2,
-        }
-    }
-
     /// Returns the verdict of a report. Fewer than `requested_runs` runs do not pass.
     pub(crate) fn verdict_of(self, requested_runs: u64) -> Verdict {
         match self.verdict() {
@@ -50,12 +42,8 @@ impl VerdictCount {
     }
 
     /// Returns the first word of a report.
-    pub(crate) fn headline(self, requested_runs: u64) -> &'static str {
-        match self.verdict_of(requested_runs) {
-            Verdict::Pass => "PASS",
-            Verdict::Unknown => "UNKNOWN",
-            Verdict::Fail => "FAIL",
-        }
+    pub(crate) fn headline(self, requested_runs: u64) -> String {
+        self.verdict_of(requested_runs).to_string().to_uppercase()
     }
 
     /// Returns a text such as "3 of 100 runs failed, 2 unknown". `noun` is "runs" or "seeds".

@@ -4,8 +4,8 @@ use rumormill_core::internal::can_crash_in_recovery;
 use serde_json::{Value, json};
 
 use super::ExploreScope;
-use crate::base::text::{printable, wrapped};
 use crate::cli::tested_program::{program_of, unavailable_program};
+use crate::report::verbose;
 use crate::run::QuietPanics;
 use crate::run::explore::{ExploreResults, Kind, LeftOut};
 
@@ -84,13 +84,12 @@ impl Omission {
 
 /// Returns the rows of the report, one for each omission.
 pub(super) fn to_rows(omissions: &[Omission]) -> String {
-    let mut text = String::new();
-    for (index, omission) in omissions.iter().enumerate() {
-        let label = if index == 0 { "left out" } else { "" };
-        text += &wrapped(&format!("{label:<15} {}", printable(&omission.describe())), 16);
-        text.push('\n');
-    }
-    text
+    let label = |index| if index == 0 { "left out" } else { "" };
+    omissions
+        .iter()
+        .enumerate()
+        .map(|(index, omission)| verbose::row(label(index), &omission.describe()))
+        .collect()
 }
 
 /// Returns the omissions in one sentence. Those that every exploration has are only hinted at.

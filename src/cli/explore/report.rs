@@ -95,15 +95,7 @@ pub(super) fn print_report(
     let annotations =
         Annotations { note: &text, extra_html: &section(&results, durations), ..Annotations::default() };
     rerun_for_page(protocol, scenario, Overridden::Yes, &replay, annotations, html)?;
-    Ok(exit_code(verdict(scope, &results)))
-}
-
-pub(super) fn exit_code(verdict: Verdict) -> u8 {
-    match verdict {
-        Verdict::Pass => 0,
-        Verdict::Fail => 1,
-        Verdict::Unknown => 2,
-    }
+    Ok(crate::report::exit_code(verdict(scope, &results)))
 }
 
 /// Returns fail if a run breaks the protocol, and pass if it is known that none does.

@@ -1,6 +1,5 @@
 //! `test` with many seeds in virtual time: prints a summary, and saves the first scenario that fails.
 
-use std::fmt::Write as _;
 use std::io::Write;
 use std::ops::Range;
 use std::path::Path;
@@ -10,7 +9,7 @@ use serde_json::json;
 
 use super::failure::FollowUp;
 use super::{Args, VirtualTest, replay_command};
-use crate::base::text::{format_count, printable, wrapped};
+use crate::base::text::format_count;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::early_stop::{Batch, CoveredSeeds};
 use crate::cli::load;
@@ -18,10 +17,11 @@ use crate::cli::page::{Annotations, rerun_for_page};
 use crate::cli::progress::now;
 use crate::cli::save::FailingRun;
 use crate::cli::tracing::RecordOptions;
-use crate::cli::{CliResult, Failure, append_json_keys, format_row, print};
+use crate::cli::{CliResult, Failure, append_json_keys, print};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
+use crate::report::verbose::{command_row, paragraph, row};
 use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -283,42 +283,28 @@ fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String 
         stats.verdicts().describe("seeds")
     );
     let heading = [format!("{verdict}  {}", format_conclusion(report)), totals_line];
-    let mut text = heading.map(|line| wrapped(&printable(&line), 6)).join("\n") + "\n\n";
+    let mut text = heading.map(|line| paragraph(&line, 6)).concat() + "\n";
     for (count, warning) in report.tally.warnings() {
-        let line = format!("WARN in {count} of {} seeds, first: {}", stats.runs, printable(warning));
-        _ = writeln!(text, "{}\n", wrapped(&line, 5));
+        text += &(paragraph(&format!("WARN in {count} of {} seeds, first: {warning}", stats.runs), 5) + "\n");
     }
-    let mut row = |label: &str, value: String| {
-        _ = writeln!(text, "{}", wrapped(&format!("{label:<15} {value}"), 16));
-    };
-    row("failure rate", stats.failure_rate().to_string());
-    if scenario.shares_random_graph() {
-        row("", SHARED_GRAPH.to_owned());
-    }
+    text += &row("failure rate", &stats.failure_rate().to_string());
+    text.extend(scenario.shares_random_graph().then(|| row("", SHARED_GRAPH)));
     if !scenario.faults.is_empty() || scenario.nemesis.is_some() {
-        row(
-            "faults",
-            Some(report.tally.describe_faults()).filter(|text| !text.is_empty()).unwrap_or("none".to_owned()),
-        );
+        let faults = report.tally.describe_faults();
+        text += &row("faults", if faults.is_empty() { "none" } else { &faults });
     }
     // Repairs cannot be counted for an external program, because its messages are opaque.
     let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";
     let events = FAULT_EVENTS.iter().zip(stats.acted).filter(|((_, figure), _)| is_measurable(figure));
     let events = events.map(|((name, _), count)| format!("{name}: {count}"));
     let reached = stats.reached.iter().map(|(name, count)| format!("{name}: {count}"));
-    row("seeds in which", events.chain(reached).collect::<Vec<_>>().join("; "));
-    for (name, _) in stats.reached.iter().filter(|(_, count)| *count == 0) {
-        let warning = "held in no seed, so the test never reaches the state that this condition describes";
-        row("WARN", format!("\"{name}\" {warning}"));
-    }
-    if let Some((seed, reason)) = &stats.first {
-        row("first failure", format!("seed {seed}: {}", printable(reason)));
-        // Paths and commands are not wrapped, so that users can copy them.
-        saved_path.into_iter().for_each(|path| text += &format_row("saved", &path.display().to_string()));
-        text += &format_row("replay", &replay_command(*seed));
-    } else if let Some((seed, reason)) = &stats.first_unknown {
-        row("first unknown", format!("seed {seed}: {}", printable(reason)));
-        text += &format_row("replay", &replay_command(*seed));
+    text += &row("seeds in which", &events.chain(reached).collect::<Vec<_>>().join("; "));
+    text.extend(report.tally.unreached_conditions().map(|warning| row("WARN", &warning)));
+    let firsts = [("first failure", &stats.first), ("first unknown", &stats.first_unknown)];
+    if let Some((label, Some((seed, reason)))) = firsts.iter().find(|(_, first)| first.is_some()) {
+        text += &row(label, &format!("seed {seed}: {reason}"));
+        text.extend(saved_path.map(|path| command_row("saved", &path.display().to_string())));
+        text += &command_row("replay", &replay_command(*seed));
     }
     text + &format_table(report)
 }

@@ -13,7 +13,7 @@ use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
-use crate::report::{FIXED_BUG_ADVICE, Report, describe_missed_bounds, network, sentence, warnings};
+use crate::report::{Miss, Report, network, sentence, warnings};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Problem, Verdict};
@@ -233,35 +233,31 @@ impl Report<'_> {
 
     /// Describes each expectation that the scenario states and the run misses, in words that continue "expected".
     fn missed_expectations(&self) -> Vec<String> {
-        let (expect, verdict) = (&self.scenario.expect, self.summary.verdict);
-        let mut texts = Vec::new();
-        if let Some(expected) =
-            expect.verdict.filter(|expected| *expected != verdict && *expected != Verdict::Pass)
-        {
-            let advice =
-                if (expected, verdict) == (Verdict::Fail, Verdict::Pass) { FIXED_BUG_ADVICE } else { "" };
-            texts.push(format!("the verdict {expected}, but it is {verdict}{advice}"));
-        }
-        if !self.summary.passes_unexpectedly(self.scenario) && !self.has_only_consequences() {
-            let format = |name: &str, metric: Metric| {
-                let unit = Figure::find(self.summary.metrics.iter().map(|(figure, _)| figure), name)
-                    .map(|figure| figure.unit);
-                match (metric, unit) {
-                    (Metric::Span(span), _) => format_figure(Unit::Span, span.as_nanos() as f64),
-                    // A share is shown as the bound has it, from 0 to 1.
-                    (Metric::Number(number), Some(Unit::Number)) => format_figure(Unit::Number, number),
-                    _ => metric.to_string(),
-                }
-            };
-            texts.extend(describe_missed_bounds(&expect.bounds, self.summary, &format));
-            let of_faults = describe_missed_bounds(&expect.storm, self.summary, &format);
-            texts.extend(of_faults.into_iter().map(|text| format!("{text} (in `expect.storm`)")));
+        let format = |name: &str, metric: Metric| {
+            let figure = Figure::find(self.summary.metrics.iter().map(|(figure, _)| figure), name);
+            match (metric, figure.map(|figure| figure.unit)) {
+                (Metric::Span(span), _) => format_figure(Unit::Span, span.as_nanos() as f64),
+                // A share is shown as the bound has it, from 0 to 1.
+                (Metric::Number(number), Some(Unit::Number)) => format_figure(Unit::Number, number),
+                _ => metric.to_string(),
+            }
+        };
+        let (mut texts, mut of_digest) = (Vec::new(), None);
+        for miss in &self.misses {
+            let text = miss.describe(self.summary, &format);
+            match miss {
+                Miss::Verdict(Verdict::Pass) => {}
+                Miss::Bound(..) | Miss::StormBound(..) if self.has_only_consequences() => {}
+                Miss::Verdict(_) | Miss::Bound(..) => texts.push(text),
+                Miss::StormBound(..) => texts.push(text + " (in `expect.storm`)"),
+                Miss::Digest(_) => of_digest = Some(text),
+            }
         }
         if texts.len() > MAX_ITEMS + 1 {
             let hidden = texts.drain(MAX_ITEMS..).count();
             texts.push(format!("{hidden} more bounds to hold (--verbose lists them)"));
         }
-        texts.extend(self.digest_mismatch.clone());
+        texts.extend(of_digest);
         texts
     }
 

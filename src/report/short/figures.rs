@@ -124,7 +124,6 @@ impl Report<'_> {
         if !idle.is_empty() {
             facts.push(format!("{} without effect ({})", idle.len(), Vec::from_iter(kinds).join(", ")));
         }
-        let text = join_facts(facts);
-        self.scenario.regions.as_ref().map_or(text.clone(), |regions| regions.name_nodes(&text))
+        self.name_regions(join_facts(facts))
     }
 }

@@ -67,14 +67,6 @@ struct CitedLines {
 }
 
 impl HistoryReport<'_> {
-    pub(crate) fn exit_code(&self) -> u8 {
-        match self.judgement.summary.verdict {
-            Verdict::Pass => 0,
-            Verdict::Fail => 1,
-            Verdict::Unknown => 2,
-        }
-    }
-
     /// Returns the report for a terminal. `commands` are its last rows.
     pub(crate) fn text(&self, terminal: Terminal, commands: Vec<Row>) -> String {
         let summary = &self.judgement.summary;

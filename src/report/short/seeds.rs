@@ -115,6 +115,12 @@ impl SeedTally {
         self.warnings.values().map(|warning| (warning.count, warning.text.as_str()))
     }
 
+    /// Returns a warning for each condition that should hold sometimes, but never did.
+    pub(crate) fn unreached_conditions(&self) -> impl Iterator<Item = String> {
+        let unreached = self.stats.reached.iter().filter(|(_, count)| *count == 0);
+        unreached.map(|(name, _)| format!("\"{name}\" held in no seed, so the test never reaches that state"))
+    }
+
     /// Returns whether the seeds ask for faults, but none took effect in any of them.
     pub(crate) fn has_only_idle_faults(&self) -> bool {
         self.idle_seeds > 0 && self.idle_seeds == self.stats.runs
@@ -194,10 +200,7 @@ impl SeedsReport<'_> {
                 format!("A bug that shows in {rate} of the seeds or more would have been found (95 % sure)."),
             )
         };
-        let mut warnings = Vec::new();
-        for (name, _) in stats.reached.iter().filter(|(_, count)| *count == 0) {
-            warnings.push(format!("\"{name}\" held in no seed, so the test never reaches that state"));
-        }
+        let mut warnings: Vec<String> = self.tally.unreached_conditions().collect();
         warnings.extend(
             self.tally.warnings().map(|(count, text)| format!("{}: {text}", self.tally.in_seeds(count))),
         );
