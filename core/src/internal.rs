@@ -26,7 +26,7 @@ pub use crate::run::summary::programs::{
 };
 pub use crate::run::summary::{describe_answers, describes_state, excuse_refusals, synopsis};
 pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
-pub use crate::run::warnings::{WarningKind, WarningTopic};
+pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 use crate::scenario::regions::Regions;

@@ -3,7 +3,7 @@
 use rumormill_core::internal::{FaultCoverage, FaultEffect, Remark, fault_coverage, fault_effects, synopsis};
 
 use super::Report;
-use super::storm::count_names;
+use super::storm::{count_by_name, count_faults};
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
 use crate::sim::fault::{Fault, FaultKind};
@@ -121,39 +121,19 @@ pub(crate) fn format_cause(cause: &str) -> String {
 
 /// Describes up to [`MAX_DESCRIBED_FAULTS`] distinct faults individually. Otherwise counts all faults by kind: "2 crashes and a partition".
 pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
-    let is_plural = |name: &str| name.ends_with("links") || name.ends_with("messages");
-    let article = |name: &str| match name {
-        name if is_plural(name) => "",
-        name if name.starts_with(['a', 'e', 'i', 'o', 'u']) => "an ",
-        _ => "a ",
-    };
-    if faults.len() <= MAX_DESCRIBED_FAULTS {
-        let describe = |&(fault, duration): &(&Fault, Span)| {
-            let name = fault.fault.description();
-            // These last only as long as they wait for their chance.
-            let is_window = matches!(fault.fault, FaultKind::Aimed(_) | FaultKind::Stall(_));
-            let for_duration = if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO {
-                String::new()
-            } else {
-                format!(" for {}", format_duration(duration.as_nanos() as f64))
-            };
-            format!("{}{name}{for_duration}", article(name))
-        };
-        let texts: Vec<String> = faults.iter().map(describe).collect();
-        let are_distinct = texts.windows(2).all(|pair| pair[0] != pair[1]);
-        if are_distinct {
-            return texts.join(" and ");
+    let describe = |&(fault, duration): &(&Fault, Span)| {
+        // These last only as long as they wait for their chance.
+        let is_window = matches!(fault.fault, FaultKind::Aimed(_) | FaultKind::Stall(_));
+        match count_faults(&fault.fault, 1) {
+            name if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO => name,
+            name => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
         }
-    }
-    let counts = count_names(faults.iter().map(|(fault, _)| fault.fault.description()).collect());
-    let describe_kind = |(name, count): &(&str, usize)| match count {
-        1 => format!("{}{name}", article(name)),
-        _ if is_plural(name) => format!("{count} times {name}"),
-        _ if name.contains(' ') => format!("{count} times {}{name}", article(name)),
-        _ if name.ends_with(['s', 'h']) => format!("{count} {name}es"),
-        _ => format!("{count} {name}s"),
     };
-    let kinds: Vec<String> = counts.iter().map(describe_kind).collect();
+    let mut kinds: Vec<String> = faults.iter().take(MAX_DESCRIBED_FAULTS).map(describe).collect();
+    if faults.len() > MAX_DESCRIBED_FAULTS || kinds.windows(2).any(|pair| pair[0] == pair[1]) {
+        let groups = count_by_name(faults.iter().map(|(fault, _)| &fault.fault), FaultKind::description);
+        kinds = groups.into_values().map(|(kind, count)| count_faults(kind, count)).collect();
+    }
     match kinds.split_last() {
         Some((last, [])) => last.clone(),
         Some((last, leading)) => format!("{} and {last}", leading.join(", ")),

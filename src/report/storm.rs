@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use rumormill_core::internal::describe_fault;
 
+use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
 use crate::base::time::Time;
 use crate::run::Summary;
@@ -20,9 +21,9 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
     }
-    let mut text = format_counts(faults.iter().map(|fault| fault.fault.name()).collect());
+    let mut text = format_counts(faults, |fault| fault.fault.name());
     if !deviations.is_empty() {
-        let kinds = format_counts(deviations.iter().map(Deviation::kind).collect());
+        let kinds = format_counts(deviations, Deviation::kind);
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
     for (count, label) in [
@@ -82,20 +83,33 @@ pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
     }
 }
 
-/// Counts equal names, and formats the counts: "2 x crash, 1 x cut".
-fn format_counts(names: Vec<&str>) -> String {
-    let counts = count_names(names).into_iter().map(|(name, count)| format!("{count} x {name}"));
+/// Formats a number of faults of one kind: "a crash", "2 crashes", "2 times a slow disk".
+pub(super) fn count_faults(kind: &FaultKind, count: usize) -> String {
+    use FaultKind::{Crash, Hold, Kill, Link, Partition, Pause, Suspend};
+    let article = if matches!(kind, Link(_) | Hold { .. }) { "" } else { "a " };
+    match kind {
+        _ if count == 1 => format!("{article}{}", kind.description()),
+        Partition(_) | Crash(_) | Kill(_) | Pause(_) | Suspend(_) => {
+            format!("{count} {}", name_in_plural(kind))
+        }
+        _ => format!("{count} times {article}{}", kind.description()),
+    }
+}
+
+/// Counts the items with each name, and formats the counts: "2 x crash, 1 x cut".
+fn format_counts<T>(items: &[T], name: fn(&T) -> &'static str) -> String {
+    let counts = count_by_name(items, name).into_iter().map(|(name, (_, count))| format!("{count} x {name}"));
     counts.collect::<Vec<_>>().join(", ")
 }
 
-/// Returns each distinct name with its count, in the order of first occurrence.
-pub(super) fn count_names(names: Vec<&str>) -> Vec<(&str, usize)> {
-    let mut counts: Vec<(&str, usize)> = Vec::new();
-    for name in names {
-        match counts.iter_mut().find(|(counted_name, _)| *counted_name == name) {
-            Some((_, count)) => *count += 1,
-            None => counts.push((name, 1)),
-        }
+/// Returns for each name its first item, and the number of its items.
+pub(super) fn count_by_name<'a, T>(
+    items: impl IntoIterator<Item = &'a T>,
+    name: fn(&T) -> &'static str,
+) -> IndexMap<&'static str, (&'a T, usize)> {
+    let mut counts = IndexMap::default();
+    for item in items {
+        counts.entry(name(item)).or_insert((item, 0)).1 += 1;
     }
     counts
 }

@@ -12,42 +12,34 @@ const MAX_KINDS: usize = 10;
 #[derive(Clone, Debug)]
 pub(super) struct WarningGroup {
     pub(super) kind: WarningKind,
-    pub(super) topic: WarningTopic,
     /// The first warning, and how many more there are.
     pub(super) text: String,
 }
 
 /// Returns the warnings of a run by kind, in the order of their first occurrence.
 pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {
-    let topics = summary.warning_topics.iter().copied().chain(std::iter::repeat(WarningTopic::Nodes));
     let mut kinds = IndexMap::default();
-    for (topic, text) in topics.zip(&summary.warnings) {
-        let (.., count) = kinds.entry(kind_of(summary, text)).or_insert((topic, text, 0));
-        *count += 1;
+    for text in &summary.warnings {
+        let kind = summary.warning_kinds.get(text).copied().unwrap_or_else(|| WarningKind::of(text));
+        kinds.entry(kind).and_modify(|(_, others)| *others += 1).or_insert((text, 0_usize));
     }
-    let to_group = |(kind, (topic, text, count)): (_, (_, &String, usize))| {
-        let more = if count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
-        WarningGroup { kind, topic, text: format!("{text}{more}") }
+    let to_group = |(kind, (text, others))| {
+        let more = if others > 0 { format!(" (and {others} more like this)") } else { String::new() };
+        WarningGroup { kind, text: format!("{text}{more}") }
     };
     kinds.into_iter().map(to_group).collect()
-}
-
-/// Returns the kind that the source of a warning has given it. Other warnings are of one kind if they differ only in their digits.
-fn kind_of(summary: &Summary, warning: &str) -> WarningKind {
-    let by_text = || WarningKind::of(&warning.replace(|c: char| c.is_ascii_digit(), ""));
-    summary.warning_kinds.get(warning).copied().unwrap_or_else(by_text)
 }
 
 /// Returns the warnings of a run by kind, the most important first.
 pub(super) fn by_importance(summary: &Summary) -> Vec<WarningGroup> {
     let mut groups = group(summary);
-    groups.sort_by_key(|group| group.topic);
+    groups.sort_by_key(|group| group.kind.topic);
     groups
 }
 
 /// Returns the warnings about what the nodes did.
 pub(super) fn about_nodes(summary: &Summary) -> Vec<WarningGroup> {
-    group(summary).into_iter().filter(|group| group.topic == WarningTopic::Nodes).collect()
+    group(summary).into_iter().filter(|group| group.kind.topic == WarningTopic::Nodes).collect()
 }
 
 /// Returns a line for each of the first kinds of warnings, and one that counts the other kinds.

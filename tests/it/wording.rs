@@ -17,7 +17,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
     ("names that Linux gives to open files", &["socket:"]),
     ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby", "python"]),
-    ("grammar and layout of a text that is only shown", &["links", "messages", " under ", "large"]),
+    ("layout of a text that is only shown", &[" under ", "large"]),
 ];
 
 /// Splits a line into its string literals, each with the code before and after it.

@@ -4,8 +4,10 @@
 //! part of the run, for the digest and for observers. This module knows no engine and no particular workload.
 
 use std::borrow::Cow;
+use std::mem::discriminant;
 
 use super::summary::{describes_state, resolve_citation};
+use super::warnings::WarningKind;
 use super::{Summary, summarize};
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::ratio::Chance;
@@ -114,7 +116,7 @@ pub struct Recovery {
     /// Whether the run had faults, and the cluster has recovered from them.
     has_succeeded: bool,
     /// Says what the check could not confirm, although that is no failure.
-    pub warning: Option<String>,
+    pub warning: Option<(String, WarningKind)>,
     ended: Time,
     /// The digest of the run together with the check. `None` in real time.
     digest: Option<Digest>,
@@ -189,13 +191,15 @@ pub fn check_recovery<W: Workload>(
     let Some(plan) = plan.flatten() else { return Recovery::default() };
     let mut rounds = Rounds::<W>::new(scenario, ordeal, cluster);
     let setback = follow_plan(&plan, ordeal, scenario, &mut rounds).err();
-    let mut recovery = Recovery { warning: rounds.describe_silence(), ..Recovery::default() };
+    // Warnings are alike if the check has ended in the same way.
+    let kind = WarningKind::of(&setback.as_ref().map(discriminant));
+    let (mut recovery, mut warning) = (Recovery::default(), rounds.describe_silence());
     // The judges of workloads with a final request expect no write after it.
     let mut problems =
         if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, ordeal, cluster) };
     match setback {
         Some(Setback::Failed(problem, _)) if ordeal.excuses_outage(scenario) => {
-            recovery.warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
+            warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
         }
         Some(Setback::Failed(mut problem, citation)) => {
             let (settle, more) = (format_span(scenario.settle), format_span(RECOVERY_TIME));
@@ -205,11 +209,11 @@ pub fn check_recovery<W: Workload>(
             problems.push((problem, Some(evidence)));
         }
         Some(Setback::Stopped) => {
-            recovery.warning =
-                Some("not checked: recovery from the faults, which takes too many events".to_owned());
+            warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
         None => recovery.has_succeeded = !ordeal.faults.is_empty() && !ordeal.survivors().is_empty(),
     }
+    recovery.warning = warning.map(|text| (text, kind));
     if !problems.is_empty() {
         let numbers = cluster.operation_indices();
         problems

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::Stats;
 use super::figures::push_common_metrics;
-use super::warnings::{WarningKind, WarningTopic};
+use super::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -61,10 +61,7 @@ pub struct Summary {
     pub programs: programs::ProgramIncidents,
     /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or few responses.
     pub warnings: Vec<String>,
-    /// The topic of each warning. It is filled in by the last step of a run.
-    #[doc(hidden)]
-    pub warning_topics: Vec<WarningTopic>,
-    /// The kinds of the warnings whose text varies in more than its numbers, by their text.
+    /// The kind of each warning, by its text. A warning that has none is about the nodes, and is like no other.
     #[doc(hidden)]
     pub warning_kinds: IndexMap<String, WarningKind>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
@@ -128,9 +125,12 @@ impl Summary {
     pub(super) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
         let earlier_count = self.warnings.len();
         self.require_final_answers(scenario);
-        for (_, text) in self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id()) {
-            self.warnings.push(format!("not checked: {text}"));
-        }
+        let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
+        let kind = |index| WarningKind::about(WarningTopic::LeftOut, &(Remark::NotChecked.id(), index));
+        let warnings =
+            omissions.enumerate().map(|(index, (_, text))| (format!("not checked: {text}"), kind(index)));
+        let warnings = Vec::from_iter(warnings);
+        add_warnings(self, warnings);
         (self.warnings.len() - earlier_count) as u64
     }
 
@@ -341,7 +341,6 @@ impl WorkloadResult {
             stories: Vec::new(),
             programs: programs::ProgramIncidents::default(),
             warnings,
-            warning_topics: Vec::new(),
             warning_kinds: IndexMap::default(),
             metrics,
             times,

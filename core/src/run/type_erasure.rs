@@ -235,7 +235,7 @@ fn summarize_run<N: Node<Workload: Workload>>(
     if summary.verdict != Verdict::Fail {
         recovery = recover(scenario, &load, &mut sim, has_deviations);
         recovery.judge(&mut summary);
-        summary.warnings.extend(recovery.warning.take());
+        super::warnings::add_warnings(&mut summary, recovery.warning.take());
     }
     let summary = with_reached(summary, reached)
         .check_endless_messages(|| !recovery.has_failed() && sim.sends_forever(MAX_EVENTS_AFTER_END))

@@ -27,7 +27,7 @@ use crate::workload::Verdict;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
 
 /// What a warning is about, the most important first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum WarningTopic {
     /// The verdict leaves out some operations, nodes or rules.
     LeftOut,
@@ -39,12 +39,28 @@ pub enum WarningTopic {
 
 /// What similar warnings have in common. Reports show one warning of a kind, and count the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct WarningKind(u64);
+pub struct WarningKind {
+    /// What the warnings are about.
+    pub topic: WarningTopic,
+    cause: u64,
+}
 
 impl WarningKind {
-    /// Returns the kind of all warnings with this cause, such as the variant of an enum.
+    /// Returns the kind of all warnings about the nodes that have this cause, such as the variant of an enum.
     pub fn of<T: Hash>(cause: &T) -> WarningKind {
-        WarningKind(hash_of(&(std::any::type_name::<T>(), cause)))
+        WarningKind::about(WarningTopic::Nodes, cause)
+    }
+
+    pub(super) fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
+        WarningKind { topic, cause: hash_of(&(std::any::type_name::<T>(), cause)) }
+    }
+}
+
+/// Adds warnings with their kinds to a summary.
+pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (String, WarningKind)>) {
+    for (text, kind) in warnings {
+        summary.warnings.push(text.clone());
+        summary.warning_kinds.insert(text, kind);
     }
 }
 
@@ -95,32 +111,19 @@ enum Warning<'a> {
 
 impl Warning<'_> {
     fn kind(&self) -> WarningKind {
+        use WarningTopic::{Faults, LeftOut, Nodes};
         let variant = discriminant(self);
         match *self {
-            Warning::IneffectiveFault { name, cause, .. } => WarningKind::of(&(variant, name, cause)),
+            Warning::FewResults { .. } => WarningKind::about(LeftOut, &variant),
+            Warning::EndlessMessages(_) => WarningKind::about(Nodes, &variant),
+            Warning::IneffectiveFault { name, cause, .. } => WarningKind::about(Faults, &(name, cause)),
             Warning::NoFaultsOfKind { kind, .. } | Warning::IneffectiveKind { kind, .. } => {
-                WarningKind::of(&(variant, kind))
+                WarningKind::about(Faults, &(variant, kind))
             }
             Warning::NoNemesisFaults(_)
             | Warning::EndedBeforeFaults { .. }
             | Warning::MissedDeviation { .. }
-            | Warning::FewResults { .. }
-            | Warning::NoRegion(_)
-            | Warning::EndlessMessages(_) => WarningKind::of(&variant),
-        }
-    }
-
-    fn topic(&self) -> WarningTopic {
-        match self {
-            Warning::FewResults { .. } => WarningTopic::LeftOut,
-            Warning::EndlessMessages(_) => WarningTopic::Nodes,
-            Warning::IneffectiveFault { .. }
-            | Warning::NoNemesisFaults(_)
-            | Warning::EndedBeforeFaults { .. }
-            | Warning::NoFaultsOfKind { .. }
-            | Warning::IneffectiveKind { .. }
-            | Warning::MissedDeviation { .. }
-            | Warning::NoRegion(_) => WarningTopic::Faults,
+            | Warning::NoRegion(_) => WarningKind::about(Faults, &variant),
         }
     }
 }
@@ -211,9 +214,7 @@ impl Summary {
     ///
     /// This is the last step of every engine, so it also fails a run in which nodes did not answer the final request.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
-        self.warning_topics.resize(self.warnings.len(), WarningTopic::Nodes);
         newer_warnings += self.check_coverage(scenario);
-        self.warning_topics.resize(self.warnings.len(), WarningTopic::LeftOut);
         self.list_varied_settings(scenario);
         let members = scenario.members();
         self.measure_idle(members.present_count());
@@ -244,9 +245,7 @@ impl Summary {
             newer_warnings += 1;
             warnings.push(warning);
         }
-        self.warnings.extend(warnings.iter().map(Warning::to_string));
-        self.warning_topics.extend(warnings.iter().map(Warning::topic));
-        self.warning_kinds.extend(warnings.iter().map(|warning| (warning.to_string(), warning.kind())));
+        add_warnings(&mut self, warnings.iter().map(|warning| (warning.to_string(), warning.kind())));
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
         self.metrics.push((ALL_WARNINGS, Metric::Count(total)));

@@ -138,8 +138,8 @@ impl Disks {
         (!losses.is_empty()).then_some(text)
     }
 
-    /// Returns the warnings that may explain a failure.
-    pub fn list_warnings(&self) -> Vec<String> {
+    /// Returns the warnings that may explain a failure: of a full disk, and of a file that an earlier run has left.
+    pub fn list_warnings(&self) -> [Option<String>; 2] {
         let disks = self.list();
         let full = disks.iter().find(|(_, disk)| lock(disk).was_full).map(|(node, _)| {
             format!("the disk of {node} was full, and a call failed with ENOSPC; --disk-size makes it larger")
@@ -151,7 +151,7 @@ impl Disks {
                  has left the file, remove it"
             ))
         });
-        full.into_iter().chain(inherited).collect()
+        [full, inherited]
     }
 }
 

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::time::Instant;
 
-use rumormill_core::internal::{ProblemKind, Recovery, Timeline};
+use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings};
 
 use super::failure::FollowUp;
 use super::many_seeds::{self, SeedResults};
@@ -159,7 +159,7 @@ impl RealTimeTest<'_> {
         );
         let FullRun { result, incidents, evidence, mut recovery, held } =
             result.map_err(|error| spawn_failure(&program.path, &error))?;
-        let RealTimeResult { mut seen, problems, mut warnings, too_busy, interrupted, .. } = result;
+        let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
         }
@@ -174,14 +174,14 @@ impl RealTimeTest<'_> {
         }
         recovery.judge(&mut judgement);
         let newer_warnings = u64::from(recovery.warning.is_some());
-        warnings.extend(recovery.warning.take());
         if let Some(text) = overload_reason.filter(|_| judgement.verdict == Verdict::Fail) {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut judgement));
         judgement.set_programs(incidents);
-        let summary = Summary { storm_end, settled, warnings, ..judgement };
+        let mut summary = Summary { storm_end, settled, warnings, ..judgement };
+        add_warnings(&mut summary, recovery.warning.take());
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);

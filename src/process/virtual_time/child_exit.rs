@@ -4,7 +4,7 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_core::internal::{ProgramError, ProgramIncidents};
+use rumormill_core::internal::{ProgramError, ProgramIncidents, WarningKind};
 use rumormill_linux::ChildExit;
 
 use crate::base::rounded::format_time;
@@ -31,7 +31,7 @@ impl ChildExits {
     pub(super) fn explain(
         mut self,
         summary: &mut Summary,
-        warnings: &mut Vec<String>,
+        warnings: &mut Vec<(String, WarningKind)>,
         incidents: &mut ProgramIncidents,
     ) {
         if summary.verdict == Verdict::Pass {
@@ -54,7 +54,7 @@ impl ChildExits {
                 incidents.errors.retain(|error| error.stderr.last() != context.stderr.last());
                 incidents.errors.splice(..0, (!context.stderr.is_empty()).then_some(context));
             } else {
-                warnings.push(text);
+                warnings.push((text, WarningKind::of(&(name, exit.status.signal().is_some()))));
                 if !context.stderr.is_empty() {
                     incidents.add_error(context);
                 }

@@ -5,7 +5,9 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::internal::{LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, Recovery, log_queue};
+use rumormill_core::internal::{
+    LogSink, ProcessEnd, ProgramFailure, ProgramIncidents, Recovery, WarningKind, log_queue,
+};
 use rumormill_linux::{Caveat, Gap, describe_gaps};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
@@ -227,7 +229,7 @@ impl SharedRunState {
         self.lock().violations.evidence()
     }
 
-    pub(super) fn violation_warning_kinds(&self) -> Vec<(String, rumormill_core::internal::WarningKind)> {
+    pub(super) fn violation_warning_kinds(&self) -> Vec<(String, WarningKind)> {
         self.lock().violations.warning_kinds()
     }
 
@@ -255,11 +257,14 @@ impl SharedRunState {
     }
 
     /// Returns the warnings that may explain a failure: what the programs have used without effect, and a file that they have left.
-    pub(super) fn describe_gaps(&self) -> impl Iterator<Item = String> {
+    pub(super) fn describe_gaps(&self) -> impl Iterator<Item = (String, WarningKind)> {
         let shared = self.lock();
         let written_file = shared.host.describe_written_file(shared.disks.as_ref());
-        let of_disks = shared.disks.as_ref().map(Disks::list_warnings).unwrap_or_default();
-        [describe_gaps(&shared.gaps), written_file].into_iter().flatten().chain(of_disks)
+        let [full_disk, inherited_file] = shared.disks.as_ref().map(Disks::list_warnings).unwrap_or_default();
+        // Each position is a kind.
+        let warnings =
+            [describe_gaps(&shared.gaps), written_file, full_disk, inherited_file].into_iter().enumerate();
+        warnings.filter_map(|(position, text)| Some((text?, WarningKind::of(&position))))
     }
 
     /// Returns a warning if a program with a disk has changed the machine's files.

@@ -1,13 +1,14 @@
 //! Runs a scenario in virtual time with an external program in place of the built-in protocol, and judges the run in the same way.
 
 use std::io;
+use std::mem::discriminant;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    HeldEvents, LogSink, Ordeal, Recovery, WithoutLogs, check_simulation, excuse_refusals, run_with_guard,
-    set_disk_counters, stop_evidence, with_next_observer,
+    HeldEvents, LogSink, Ordeal, Recovery, WarningKind, WithoutLogs, add_warnings, check_simulation,
+    excuse_refusals, run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
 };
 use rumormill_linux::system::shortage;
 
@@ -62,6 +63,13 @@ pub(super) struct ExternalProtocol {
     pub(super) pool: &'static ProgramPool,
     pub(super) protocol: &'static dyn Protocol,
     pub(super) judge: &'static dyn ErasedWorkload,
+}
+
+/// The kinds of the warnings about a change outside the disks, and about where the disks are kept.
+#[derive(Hash)]
+enum DiskWarning {
+    Outside,
+    Kept,
 }
 
 /// What a run yields besides its summary and its events.
@@ -328,14 +336,8 @@ impl ExternalProtocol {
             client_warnings = state.explain_clients(sim.history(), sim.now());
         }
         client_warnings.extend(recovery.warning.take());
-        let ProgramDiagnostics {
-            mut problems,
-            mut warnings,
-            mut caveats,
-            mut incidents,
-            child_exits,
-            shortage,
-        } = state.finish();
+        let ProgramDiagnostics { mut problems, warnings, mut caveats, mut incidents, child_exits, shortage } =
+            state.finish();
         evidence.problems.splice(..0, state.violation_evidence());
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = is_complete
@@ -357,26 +359,29 @@ impl ExternalProtocol {
         caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
         let is_restricted = caveats.iter().any(|(_, caveat)| caveat.is_system_restriction());
         self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
-        warnings.extend(caveats.iter().map(|(node, caveat)| format!("{node} {}", caveat.describe())));
-        let outside_disk = Vec::from_iter(state.describe_change_outside_disk());
-        let newer_warnings = (caveats.len() + outside_disk.len() + client_warnings.len()) as u64;
-        warnings.extend(outside_disk);
-        warnings.extend(client_warnings);
-        summary.warning_kinds.extend(state.client_warning_kinds());
+        let caveats = caveats.iter().map(|(node, caveat)| {
+            (format!("{node} {}", caveat.describe()), WarningKind::of(&discriminant(caveat)))
+        });
+        let outside_disk =
+            state.describe_change_outside_disk().map(|text| (text, WarningKind::of(&DiskWarning::Outside)));
+        let mut later_warnings = Vec::from_iter(caveats.chain(outside_disk).chain(client_warnings));
+        let newer_warnings = later_warnings.len() as u64;
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
-        child_exits.explain(&mut summary, &mut warnings, &mut incidents);
+        child_exits.explain(&mut summary, &mut later_warnings, &mut incidents);
         summary.set_programs(incidents);
         set_disk_counters(&mut summary, disk_counters);
-        let summary = Summary { storm_end, settled, warnings, digest, missed, aimed_hits, ..summary };
+        let mut summary = Summary { storm_end, settled, warnings, digest, missed, aimed_hits, ..summary };
+        add_warnings(&mut summary, later_warnings);
         let summary = with_stories(summary, &recording, &members).with_traffic(traffic, scenario);
         let mut summary =
             summary.check_endless_messages(|| sends_forever).with_warnings(newer_warnings, scenario);
         // No figure counts this warning, because a bound on a figure can be what fails the run.
         if summary.fingerprint(scenario).is_some() {
-            summary.warnings.extend(state.describe_gaps());
+            add_warnings(&mut summary, state.describe_gaps());
             if let Some(disks) = &state.disks {
                 summary.stories.extend(disks.describe_losses());
-                summary.warnings.extend(self.pool.kept_disks.keep(disks, scenario.seed, digest.to_string()));
+                let kept = self.pool.kept_disks.keep(disks, scenario.seed, digest.to_string());
+                add_warnings(&mut summary, kept.map(|text| (text, WarningKind::of(&DiskWarning::Kept))));
             }
         }
         recovery.extend_run(&mut summary, held, observer);

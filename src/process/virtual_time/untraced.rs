@@ -79,8 +79,8 @@ impl Disks {
         None
     }
 
-    pub(super) fn list_warnings(&self) -> Vec<String> {
-        Vec::new()
+    pub(super) fn list_warnings(&self) -> [Option<String>; 2] {
+        [None, None]
     }
 
     pub(super) fn describe_losses(&self) -> Option<String> {

@@ -10,6 +10,7 @@ use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::node::ErrorCode;
 use crate::run::shrink::dead_links;
+use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::Override;
@@ -76,6 +77,14 @@ impl FinalAnswers {
     }
 }
 
+/// Why a missing final answer is only a warning.
+#[derive(Hash)]
+enum Excuse {
+    PermanentFaults,
+    ErrorAboutState,
+    Refusal,
+}
+
 impl Summary {
     /// Adds a problem whose evidence is the unanswered final request of `node`, or only the end of the run.
     fn add_missing_answer(&mut self, kind: ProblemKind, text: String, node: Option<NodeId>) {
@@ -123,31 +132,35 @@ impl Summary {
             self.verdict = Verdict::Fail;
             return;
         }
+        let mut warnings = Vec::new();
         if !excused.is_empty() {
             let text = format!(
                 "{} did not answer the final `{request}`, which permanent faults may have made impossible",
                 abbreviate_nodes(&excused)
             );
             if *has_success || !refusing.is_empty() {
-                self.warnings.push(format!("{text}. The verdict covers only the other nodes"));
+                let kind = WarningKind::about(WarningTopic::LeftOut, &Excuse::PermanentFaults);
+                warnings.push((format!("{text}. The verdict covers only the other nodes"), kind));
             } else {
                 self.verdict = Verdict::Unknown;
                 self.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
             }
         }
         if !refusing.is_empty() {
-            self.warnings.push(format!(
+            let text = format!(
                 "{} answered the final `{request}` with an error about the state, such as 20. The verdict covers this only if the judge \
                  looks at failed requests",
                 abbreviate_nodes(&refusing)
-            ));
+            );
+            warnings.push((text, WarningKind::about(WarningTopic::LeftOut, &Excuse::ErrorAboutState)));
         }
+        add_warnings(self, warnings);
     }
 }
 
 /// Lets a run pass whose only problem is that some nodes refused their final request with a definite error, as the followers of a server
 /// may. Returns the warning that says so.
-pub fn excuse_refusals(summary: &mut Summary) -> Option<String> {
+pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
     let is_refusal = |reason: &Reason| matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code));
     let is_excused = *has_success
@@ -165,7 +178,7 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<String> {
     let has_writes = summary.metric("acknowledged") != Some(Metric::Count(0));
     summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
     summary.problems.clear();
-    Some(warning)
+    Some((warning, WarningKind::of(&Excuse::Refusal)))
 }
 
 /// Returns whether an error is an answer in its own right, such as "the key does not exist".

@@ -313,7 +313,7 @@ impl SharedRunState {
         &self,
         history: &[Entry<Body, Body>],
         ended: Time,
-    ) -> Vec<String> {
+    ) -> Vec<(String, rumormill_core::internal::WarningKind)> {
         if !self.has_clients {
             return Vec::new();
         }
@@ -322,13 +322,6 @@ impl SharedRunState {
         };
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
         self.lock().explain_clients(ended, &unanswered)
-    }
-
-    /// Returns the kinds of the warnings about clients and servers, by their text.
-    pub(in crate::process::virtual_time) fn client_warning_kinds(
-        &self,
-    ) -> Vec<(String, rumormill_core::internal::WarningKind)> {
-        self.lock().servers.as_ref().map_or_else(Vec::new, |servers| servers.outcomes.warning_kinds.clone())
     }
 
     /// Returns the problem that ends a test of servers early, because the rest of the run would show only its consequences.

@@ -54,8 +54,6 @@ pub(super) struct Outcomes {
     exit_count: u64,
     first_exit: String,
     pub(super) warnings: Vec<String>,
-    /// The kinds of the warnings that `explain_clients` has returned, by their text.
-    pub(super) warning_kinds: Vec<(String, WarningKind)>,
     /// Logs with their headings, to be quoted if the run fails.
     pub(super) logs_of_failure: Vec<(String, Vec<String>)>,
 }
@@ -134,7 +132,11 @@ impl ProgramRunState {
     }
 
     /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
-    pub(super) fn explain_clients(&mut self, ended: Time, unanswered: &[NodeId]) -> Vec<String> {
+    pub(super) fn explain_clients(
+        &mut self,
+        ended: Time,
+        unanswered: &[NodeId],
+    ) -> Vec<(String, WarningKind)> {
         self.report_no_success(ended);
         if self.first_violation().is_some() {
             return Vec::new();
@@ -170,8 +172,6 @@ impl ProgramRunState {
         if let Some((heading, lines)) = log {
             self.incidents.add_quote(heading, lines);
         }
-        let kinds = warnings.iter().map(|(text, concern)| (text.clone(), WarningKind::of(concern)));
-        self.servers().outcomes.warning_kinds.extend(kinds);
-        warnings.into_iter().map(|(text, _)| text).collect()
+        warnings.into_iter().map(|(text, concern)| (text, WarningKind::of(&concern))).collect()
     }
 }
