@@ -47,15 +47,19 @@ pub(super) fn run(
     options: RecordOptions<'_>,
     interrupt: &Interrupt,
 ) -> Result<TracedRun, Failure> {
-    Ok(run_with_requests(protocol, scenario, options, None, interrupt)?.0)
+    Ok(run_with_requests(protocol, scenario, options, None, None, interrupt)?.0)
 }
 
 /// Like [`run`], but also returns the explicit scenario that `requests` makes of the run.
+///
+/// With `requests`, no run is made for the diagram. If the timeline is not complete, the caller passes this run as the `first` of the next
+/// one, which then also keeps the events near the failure.
 pub(super) fn run_with_requests(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
     options: RecordOptions<'_>,
     mut requests: Option<ExplicitRecorder>,
+    first: Option<Summary>,
     interrupt: &Interrupt,
 ) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
     let RecordOptions { trace, final_report, page_window, wants_timeline } = options;
@@ -66,8 +70,11 @@ pub(super) fn run_with_requests(
         let mut recorder = page_window.map(Recorder::for_page);
         // Repeating a run of an external program takes long. A built-in protocol is faster without an observer, and most runs pass.
         let mut timeline = (wants_timeline && scenario.program.is_some()).then(Timeline::default);
+        let mut focused = first.as_ref().filter(|_| wants_timeline).map(focused_timeline);
         let mut observers = combine_observers(&mut tracer, &mut recorder);
-        observers.0.extend(timeline.as_mut().map(|timeline| timeline as &mut dyn Observer));
+        observers
+            .0
+            .extend(timeline.iter_mut().chain(&mut focused).map(|timeline| timeline as &mut dyn Observer));
         observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
         let summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
@@ -79,6 +86,9 @@ pub(super) fn run_with_requests(
         let timeline = match timeline {
             _ if !wants_timeline || summary.verdict != Verdict::Fail => None,
             Some(timeline) if timeline.is_complete() => Some(timeline),
+            partial if requests.is_some() => {
+                focused.filter(|_| first.is_some_and(|first| first.digest == summary.digest)).or(partial)
+            }
             partial => record_timeline(protocol, &scenario, &summary).or(partial),
         };
         (
@@ -115,8 +125,12 @@ pub(super) fn record_timeline(
     scenario: &Scenario,
     summary: &Summary,
 ) -> Option<Timeline> {
-    let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
+    let mut timeline = focused_timeline(summary);
     (protocol.run(scenario, None, Some(&mut timeline)).digest == summary.digest).then_some(timeline)
+}
+
+fn focused_timeline(summary: &Summary) -> Timeline {
+    Timeline::focused(&Focus::new(summary.evidence(), &summary.problems))
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

@@ -64,6 +64,49 @@ fn a_failure_is_saved_shrunk_and_repeated_with_the_program() {
     assert!(again.contains("out of ideas") && again.contains(" --bin sh --virtual -- -c "), "{again:?}");
 }
 
+/// An echo node whose 100th answer is wrong. Before each answer n0 sends `$1` spaces to n1, and in each run it adds a line to a file.
+const WORDY: &str = r#"
+    say() { printf '{"src": "%s", "dest": "%s", "body": {%s}}\n' "$me" "$1" "$2"; }
+    padding=$(printf "%$1s")
+    while read -r line; do
+        src=${line#*\"src\":\"}; src=${src%%\"*}
+        id=${line#*\"msg_id\":}; id=${id%%[,\}]*}
+        case $line in
+            *'"type":"init"'*)
+                me=${line#*\"node_id\":\"}; me=${me%%\"*}; echos=0
+                say "$src" "\"type\": \"init_ok\", \"in_reply_to\": $id, \"lockstep\": 1, \"reset\": true" ;;
+            *'"type":"echo"'*)
+                echo=${line#*\"echo\":}; echo=${echo%%,*}; echos=$((echos + 1))
+                [ "$me$echos" = n01 ] && echo run >> runs
+                [ "$me$echos" = n0100 ] && echo='"wrong"'
+                [ "$me" = n0 ] && say n1 "\"type\": \"note_$echos\", \"text\": \"$padding\""
+                say "$src" "\"type\": \"echo_ok\", \"in_reply_to\": $id, \"echo\": $echo" ;;
+        esac
+        say lockstep '"type": "done"'
+    done"#;
+
+#[test]
+fn a_failure_runs_only_once_more_even_if_it_is_too_long_for_one_timeline() {
+    let test =
+        "test -w echo --node-count 2 --rate 120 --time-limit 2 --settle 0 --set network.loss=1 --virtual";
+    for (options, padding, run_count) in
+        [("", "200000", 2), ("--seeds 0..2 --html page.html", "1", 3), ("--seeds 0..2 --json", "1", 3)]
+    {
+        let workspace = Workspace::new();
+        let program = ["--bin", "sh", "--", "-c", WORDY, "sh", padding];
+        let output = workspace.run(test.split(' ').chain(options.split_whitespace()).chain(program));
+        assert_eq!(
+            (output.code, workspace.read("runs").lines().count()),
+            (1, run_count),
+            "{options}: {output:?}"
+        );
+        assert!(
+            padding == "1" || (output.contains("note_100") && !output.contains("too long")),
+            "{output:?}"
+        );
+    }
+}
+
 #[test]
 fn mistakes_of_programs_are_reported_without_a_hang() {
     for (mistake, named) in [

@@ -89,6 +89,10 @@ pub trait Protocol: Sync {
         ""
     }
 
+    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must share nothing with that.
+    #[doc(hidden)]
+    fn announce_comparison(&self, _scenario: &Scenario) {}
+
     /// Returns whether [`run`](Protocol::run) itself reports the histories of lost values.
     #[doc(hidden)]
     fn tells_stories(&self) -> bool {

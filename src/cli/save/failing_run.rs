@@ -1,4 +1,4 @@
-//! What a command knows about a failing run. Saving, the check for determinism and shrinking share it, so that none of them repeats a run
+//! What a command knows about a failing run. The diagram, saving, the check for determinism and shrinking share it, so that none of them repeats a run
 //! that another has made.
 
 use std::ops::ControlFlow;
@@ -16,11 +16,15 @@ use crate::cli::tracing::{self, RecordOptions, TracedRun};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 
+const REPEATING: &str = "repeating the run, to check whether it is deterministic";
+
 /// A scenario that is believed to fail, and what its runs so far have shown.
 pub(in crate::cli) struct FailingRun {
     pub(in crate::cli) protocol: &'static dyn Protocol,
     /// The scenario as it was given. It may draw its operations and faults from the seed.
     scenario: Scenario,
+    /// The run with which a second one is compared.
+    first: Option<Summary>,
     /// `None` until a run has been observed.
     observed: Option<ObservedRun>,
     /// Whether two runs had the same digest. `None` until there have been two.
@@ -37,26 +41,52 @@ pub(in crate::cli) struct ObservedRun {
 impl FailingRun {
     /// Begins with a scenario of which no run is at hand.
     pub(in crate::cli) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> FailingRun {
-        FailingRun { protocol, scenario: scenario.clone(), observed: None, is_repeatable: None }
+        FailingRun { protocol, scenario: scenario.clone(), first: None, observed: None, is_repeatable: None }
     }
 
-    /// Runs a scenario as [`tracing::run`] does, and keeps what is needed if the run fails.
-    pub(in crate::cli) fn from_first_run(
+    /// Begins with the run of one of many seeds, which had no observer. That of a built-in protocol has no digest, so it does not count.
+    pub(in crate::cli) fn after_seed(
         protocol: &'static dyn Protocol,
         scenario: &Scenario,
+        summary: &Summary,
+    ) -> FailingRun {
+        protocol.announce_comparison(scenario);
+        FailingRun {
+            first: scenario.program.is_some().then(|| summary.clone()),
+            ..FailingRun::new(protocol, scenario)
+        }
+    }
+
+    /// Runs the scenario as [`tracing::run`] does, and keeps what is needed if the run fails. A second run also shows whether it repeats.
+    pub(in crate::cli) fn run(
+        &mut self,
         options: RecordOptions<'_>,
         interrupt: &Interrupt,
-    ) -> Result<(TracedRun, FailingRun), Failure> {
+    ) -> Result<TracedRun, Failure> {
+        let (protocol, scenario, status) = (self.protocol, &self.scenario, StatusLine::new());
+        if self.first.is_some() {
+            status.show(REPEATING);
+        }
         // A run of a built-in protocol is faster without an observer, and most runs pass.
         let requests = scenario.program.is_some().then(|| ExplicitRecorder::new(protocol, scenario));
         let (run, mut explicit) =
-            tracing::run_with_requests(protocol, scenario, options, requests, interrupt)?;
+            tracing::run_with_requests(protocol, scenario, options, requests, self.first.clone(), interrupt)?;
         if explicit.is_none() && run.summary.fingerprint(scenario).is_some() {
             let requests = ExplicitRecorder::new(protocol, scenario);
             explicit = (!requests.needs_run()).then(|| requests.finish(scenario));
         }
-        let observed = explicit.map(|explicit| ObservedRun { explicit, summary: run.summary.clone() });
-        Ok((run, FailingRun { observed, ..FailingRun::new(protocol, scenario) }))
+        if let Some(explicit) = explicit {
+            self.add(ObservedRun { explicit, summary: run.summary.clone() });
+        }
+        Ok(run)
+    }
+
+    fn add(&mut self, run: ObservedRun) {
+        match &self.first {
+            None => self.first = Some(run.summary.clone()),
+            Some(first) => self.is_repeatable = Some(first.digest == run.summary.digest),
+        }
+        self.observed.get_or_insert(run);
     }
 
     /// Saves the scenario in `failures/`, and returns the path.
@@ -104,22 +134,19 @@ impl FailingRun {
         if self.scenario.program.is_none() {
             self.is_repeatable = Some(true);
         }
-        let count = usize::from(self.observed.is_none()) + usize::from(self.is_repeatable.is_none());
+        let count = usize::from(self.first.is_none()) + usize::from(self.is_repeatable.is_none());
         if count == 0 || interrupt.is_set() {
             return Ok(());
         }
         let status = StatusLine::new();
         if self.is_repeatable.is_none() {
-            status.show("repeating the run, to check whether it is deterministic");
+            status.show(REPEATING);
         }
         let (protocol, scenario) = (self.protocol, self.scenario.clone());
         let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count, jobs))?;
         for run in runs.into_iter().flatten() {
             crate::cli::program::require_start(&run.summary)?;
-            match &self.observed {
-                None => self.observed = Some(run),
-                Some(first) => self.is_repeatable = Some(first.summary.digest == run.summary.digest),
-            }
+            self.add(run);
         }
         Ok(())
     }

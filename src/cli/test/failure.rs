@@ -17,8 +17,8 @@ use crate::report::terminal::{Row, Terminal};
 /// The outcome of the steps after a failure. An error is kept until the report has been printed.
 pub(super) struct FollowUp {
     pub(super) status: Result<(), Failure>,
-    /// Whether `--html` has been dealt with, because the page shows the shrunk run.
-    pub(super) has_small_page: bool,
+    /// Whether `--html` has been dealt with.
+    pub(super) has_page: bool,
     /// The scenarios that have been written, the smallest last.
     saved: Vec<PathBuf>,
     /// The command that continues an unfinished search.
@@ -34,7 +34,7 @@ impl FollowUp {
         FollowUp {
             saved: saved.iter().flatten().cloned().collect(),
             status: saved.map(drop),
-            has_small_page: false,
+            has_page: false,
             continue_command: None,
             plain_report: None,
         }
@@ -169,7 +169,7 @@ impl VirtualTest<'_> {
             follow_up.saved.push(result.path.clone());
             follow_up.continue_command.clone_from(&result.continue_command);
         }
-        FollowUp { status: result.into_status().and(page_result), has_small_page: true, ..follow_up }
+        FollowUp { status: result.into_status().and(page_result), has_page: true, ..follow_up }
     }
 
     fn next_step(&self, report: &Report<'_>) -> Option<Row> {

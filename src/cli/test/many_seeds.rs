@@ -13,10 +13,10 @@ use crate::base::text::format_count;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::early_stop::{Batch, CoveredSeeds};
 use crate::cli::load;
-use crate::cli::page::{Annotations, rerun_for_page};
+use crate::cli::page::{Annotations, RunPage, rerun_for_page};
 use crate::cli::progress::now;
 use crate::cli::save::FailingRun;
-use crate::cli::tracing::RecordOptions;
+use crate::cli::tracing::{RecordOptions, TracedRun};
 use crate::cli::{CliResult, Failure, append_json_keys, print};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
@@ -29,6 +29,7 @@ use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Column, Quantiles, distributions, in_json};
 use crate::sweep::manifest::format_seeds;
 use crate::sweep::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
+use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
 pub(super) fn test(
@@ -54,17 +55,22 @@ pub(super) fn test(
         (&tally.stats, SeedsReport { scenario: base, tally: &tally, columns, requested_runs, stop_rows });
     let scenario = with_seed(example.as_ref().map_or(seeds.start, |(scenario, ..)| scenario.seed));
     let complete = check_complete(stats, requested_runs);
-    let example = example.map(|(_, summary, ())| summary).filter(|_| !args.json && !terminal.is_verbose());
-    let follow_up = match example {
-        Some(summary) if complete.is_ok() && stats.first.is_some() => {
-            explain_first_failure(test, report, &scenario, &summary, out)?
+    let example = example.map(|(_, summary, ())| summary);
+    let failing = stats
+        .first
+        .as_ref()
+        .and(example.as_ref())
+        .map(|summary| FailingRun::after_seed(protocol, &scenario, summary));
+    let follow_up = match (example.filter(|_| !args.json && !terminal.is_verbose()), failing) {
+        (Some(summary), Some(failing)) if complete.is_ok() => {
+            explain_first_failure(test, report, &scenario, &summary, failing, out)?
         }
-        example => summarize(test, report, &scenario, example.as_ref(), out)?,
+        (example, failing) => summarize(test, report, &scenario, example.as_ref(), failing, out)?,
     };
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
     print(out, &format_ending(args, terminal, report, &covered, &follow_up))?;
-    if complete.is_ok() && !follow_up.has_small_page && !interrupt.is_set() {
+    if complete.is_ok() && !follow_up.has_page && !interrupt.is_set() {
         // The page shows the first failure, or else the first unknown verdict, or else the first seed.
         let replay = replay_command(scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
@@ -78,15 +84,14 @@ fn explain_first_failure(
     seeds: SeedsReport<'_>,
     scenario: &Scenario,
     summary: &Summary,
+    mut failing: FailingRun,
     out: &mut dyn Write,
 ) -> Result<FollowUp, Failure> {
-    let protocol = test.loaded.protocol();
-    // Seeds run without observers. The run for the diagram also serves to save the scenario, and to check that it is repeatable.
-    let options = RecordOptions { wants_timeline: !test.args.shrink, ..RecordOptions::default() };
-    let (run, mut failing) = match FailingRun::from_first_run(protocol, scenario, options, test.interrupt) {
-        Ok((run, failing)) => (Some(run), failing),
-        Err(_) => (None, FailingRun::new(protocol, scenario)),
-    };
+    // Seeds run without observers. One more run gives the diagram, the page and the saved scenario, and shows whether the failure repeats.
+    let (html, is_drawn) = (&test.args.html, !test.args.shrink);
+    let page_window = (is_drawn && html.html.is_some()).then_some(Window::ALL);
+    let options = RecordOptions { wants_timeline: is_drawn, page_window, ..RecordOptions::default() };
+    let run = failing.run(options, test.interrupt).ok();
     let mut findings = Findings { seeds: Some(seeds), ..Findings::default() };
     let summary = match &run {
         Some(run) if run.summary.verdict == summary.verdict => {
@@ -101,7 +106,15 @@ fn explain_first_failure(
         }
         None => summary,
     };
-    test.explain_failure(&mut failing, &Report::new(scenario, summary, Overridden::Yes, ""), findings, out)
+    let report = Report::new(scenario, summary, Overridden::Yes, "");
+    let mut follow_up = test.explain_failure(&mut failing, &report, findings, out)?;
+    if let Some(TracedRun { summary, recording: Some(recording), .. }) = &run {
+        let report =
+            Report::new(scenario, summary, Overridden::Yes, &replay_command(scenario.seed)).to_summary();
+        follow_up.status = RunPage::new(scenario, recording, &report).write(html).and(follow_up.status);
+        follow_up.has_page = true;
+    }
+    Ok(follow_up)
 }
 
 /// Prints the result of all seeds without a diagram, and follows up on the first failure. `example` is given for a short report of seeds
@@ -111,10 +124,10 @@ fn summarize(
     seeds: SeedsReport<'_>,
     scenario: &Scenario,
     example: Option<&Summary>,
+    mut failing: Option<FailingRun>,
     out: &mut dyn Write,
 ) -> Result<FollowUp, Failure> {
     let stats = &seeds.tally.stats;
-    let mut failing = stats.first.as_ref().map(|_| FailingRun::new(test.loaded.protocol(), scenario));
     let saved = failing.as_mut().map(|failing| failing.save(test.interrupt));
     let path = saved.as_ref().and_then(|saved| saved.as_deref().ok());
     match example {

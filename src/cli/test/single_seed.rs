@@ -28,8 +28,20 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         page_window,
         wants_timeline: !args.json && !terminal.is_verbose(),
     };
-    let (TracedRun { summary, trace_result, recording, timeline }, mut failing) =
-        FailingRun::from_first_run(protocol, scenario, options, interrupt)?;
+    let mut failing = FailingRun::new(protocol, scenario);
+    let TracedRun { summary, trace_result, recording, mut timeline } = failing.run(options, interrupt)?;
+    if scenario.program.is_some()
+        && !args.shrink
+        && timeline.as_ref().is_some_and(|timeline| !timeline.is_complete())
+    {
+        // The run that checks whether the failure repeats also keeps the events for which the first one had no room.
+        let second =
+            failing.run(RecordOptions { wants_timeline: true, ..RecordOptions::default() }, interrupt);
+        timeline = second
+            .ok()
+            .filter(|run| run.summary.digest == summary.digest)
+            .map_or(timeline, |run| run.timeline);
+    }
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     let replay = replay_command(scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
@@ -66,7 +78,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     if args.json {
         print(out, &follow_up.add_to_json(&report.json(None)))?;
     }
-    let page_result = recording.filter(|_| !follow_up.has_small_page).map_or(Ok(()), |recording| {
+    let page_result = recording.filter(|_| !follow_up.has_page).map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)
     });
     follow_up.status.and(trace_result).and(page_result).map(|()| report.exit_code())

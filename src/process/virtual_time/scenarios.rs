@@ -146,6 +146,10 @@ impl Protocol for ExternalProtocol {
             .0
     }
 
+    fn announce_comparison(&self, scenario: &Scenario) {
+        lock(&self.pool.observed_scenarios).insert(stable_hash(scenario));
+    }
+
     fn tells_stories(&self) -> bool {
         true
     }

@@ -135,6 +135,10 @@ impl Protocol for LoggedProtocol {
         self.protocol.arguments()
     }
 
+    fn announce_comparison(&self, scenario: &Scenario) {
+        self.protocol.announce_comparison(scenario);
+    }
+
     fn tells_stories(&self) -> bool {
         self.protocol.tells_stories()
     }
