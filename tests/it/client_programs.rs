@@ -23,7 +23,7 @@ fn fault(kind: &str, at: &str, lasts: &str) -> String {
 }
 
 #[track_caller]
-fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
+pub(crate) fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
     let text = output.in_one_line() + &output.stderr;
     assert!(
         output.code == code && parts.iter().all(|part| text.contains(part)),

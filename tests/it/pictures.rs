@@ -233,14 +233,8 @@ fn a_comparison_reports_regressions_and_exits_with_1() {
 fn the_picture_in_the_manual_shows_quickstart() {
     let workspace = tempfile::tempdir().unwrap();
     rumormill(workspace.path(), &["view", "quickstart", "--until", "22s", "--svg", "quickstart.svg"]);
-    let (now, path) = (read(workspace.path(), "quickstart.svg"), root().join("docs/images/quickstart.svg"));
-    if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
-        std::fs::write(&path, &now).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(&path).is_ok_and(|drawing| drawing == now),
-        "run the tests with UPDATE_EXPECT=1"
-    );
+    let drawing = read(workspace.path(), "quickstart.svg");
+    expect_test::expect_file![root().join("docs/images/quickstart.svg")].assert_eq(&drawing);
 }
 
 #[test]

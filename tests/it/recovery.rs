@@ -2,6 +2,7 @@
 
 use serde_json::Value as Json;
 
+use crate::client_programs::assert_says;
 use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 
 /// A crash of n0 after the last request, so that only the final requests can show what it has done.
@@ -25,17 +26,6 @@ fn test_server(workspace: &Workspace, workload: &str, server: &str, options: &st
 /// Tests one server that crashes after the last request.
 fn test_restart(workspace: &Workspace, workload: &str, server: &str, options: &str) -> CommandOutput {
     test_server(workspace, workload, server, &format!("--node-count 1 {LAST_CRASH} {options}"))
-}
-
-#[track_caller]
-fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
-    let text = output.in_one_line() + &output.stderr;
-    assert!(
-        output.code == code && parts.iter().all(|part| text.contains(part)),
-        "{}{}",
-        output.stdout,
-        output.stderr
-    );
 }
 
 /// Asserts that the right server passes, and that it fails with each of these mistakes and texts.

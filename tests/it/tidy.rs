@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use expect_test::expect_file;
 use rumormill::protocol::{all, schema};
 
 use crate::support::root;
@@ -101,26 +102,14 @@ fn there_are_no_leftovers() {
 
 #[test]
 fn the_schema_matches_the_registry() {
-    let path = root().join("scenario.schema.json");
     let now = serde_json::to_string_pretty(&schema(&all())).unwrap() + "\n";
-    if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
-        std::fs::write(&path, &now).unwrap();
-    }
-    let committed = std::fs::read_to_string(&path).unwrap();
-    assert!(committed == now, "scenario.schema.json is out of step: run the tests with UPDATE_EXPECT=1");
+    expect_file![root().join("scenario.schema.json")].assert_eq(&now);
 }
 
 #[test]
 fn the_glossary_matches_the_registry() {
-    let path = root().join("docs/reference/glossary.md");
     let now = rumormill::protocol::glossary::glossary(&all());
-    if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
-        std::fs::write(&path, &now).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(&path).is_ok_and(|page| page == now),
-        "docs/reference/glossary.md is out of step: run the tests with UPDATE_EXPECT=1"
-    );
+    expect_file![root().join("docs/reference/glossary.md")].assert_eq(&now);
     assert!(!now.contains("|  |\n"), "everything has its sentence: {now}");
 }
 
