@@ -34,7 +34,7 @@ use named_file::Source;
 pub(super) use round_trips::equal_ranges;
 
 /// Options that override parts of the scenario.
-#[derive(Default, clap::Args)]
+#[derive(Clone, Default, clap::Args)]
 pub(super) struct Overrides {
     /// Use this seed instead of the scenario's.
     #[arg(long, value_name = "N", value_parser = parse_u64, allow_hyphen_values = true, help_heading = super::CHANGES)]
@@ -42,7 +42,7 @@ pub(super) struct Overrides {
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
     pub(super) set: Vec<String>,
-    /// Measure messages in bytes, too. The same as --set bytes=true.
+    /// Measure messages in bytes, too (--set bytes=true).
     #[arg(long, help_heading = super::CHANGES)]
     pub(super) bytes: bool,
 }

@@ -62,8 +62,6 @@ mod tested_program;
 mod text_file;
 mod topology;
 mod tracing;
-#[cfg(unix)]
-mod variable_options;
 mod view;
 mod why;
 

@@ -183,7 +183,7 @@ fn run_files(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
-    let has_program = !args.external.to_command_line().is_empty();
+    let has_program = args.external.is_given();
     let regression = Regression {
         built_in,
         with_program: has_program.then(|| args.external.apply_to(built_in)),

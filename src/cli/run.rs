@@ -15,7 +15,7 @@ use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::environment::describe_difference;
 use super::tested_program::{RunArgs, program_arguments};
 use super::tracing::{self, RecordOptions, TracedRun};
-use super::{CliResult, Failure, determinism, format_row, print, regress};
+use super::{CliResult, Failure, determinism, format_row, print, program, regress};
 use crate::base::text::file_names::to_os;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
@@ -74,8 +74,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
-    let difference =
-        args.check_determinism.then(|| find_nondeterminism(args, &loaded, &interrupt)).transpose();
+    let difference = args.check_determinism.then(|| find_nondeterminism(&loaded, &interrupt)).transpose();
     if let Ok(Some(Some(difference))) = &difference {
         let json = serde_json::json!({ "deterministic": false, "difference": difference });
         let mut screen = Screen::new(terminal);
@@ -169,7 +168,6 @@ const NOT_COMPARED: &str = ": the runs were not compared";
 
 /// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
 fn find_nondeterminism(
-    args: &Args,
     loaded: &LoadedScenario<'_>,
     interrupt: &Interrupt,
 ) -> Result<Option<String>, Failure> {
@@ -177,7 +175,7 @@ fn find_nondeterminism(
     let [first, second, fresh] = ["first", "again", "fresh"].map(|name| folder.path().join(name));
     write_temporary_trace(loaded, &first, interrupt)?;
     write_temporary_trace(loaded, &second, interrupt)?;
-    trace_in_subprocess(args, loaded, &fresh, interrupt)?;
+    trace_in_subprocess(loaded, &fresh, interrupt)?;
     let reruns = [(&second, "a second run in the same process"), (&fresh, "a run in a fresh process")];
     for (rerun, label) in reruns {
         if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
@@ -197,7 +195,6 @@ fn find_nondeterminism(
 
 /// Traces the same run in a new process of this program.
 fn trace_in_subprocess(
-    args: &Args,
     loaded: &LoadedScenario<'_>,
     trace: &Path,
     interrupt: &Interrupt,
@@ -205,7 +202,8 @@ fn trace_in_subprocess(
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
     command.arg("run").arg(to_os(&loaded.arguments[0])).args(&loaded.arguments[1..]);
-    command.arg("--trace").arg(trace).args(args.run.external.to_command_line());
+    let program_options = program::in_virtual_time().map(program::to_words).unwrap_or_default();
+    command.arg("--trace").arg(trace).args(program_options.iter().map(|word| to_os(word)));
     let to_failure = |error| Failure::file(&program, &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
     while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {

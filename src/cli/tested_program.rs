@@ -175,7 +175,7 @@ pub(super) fn stored_document(loaded: &LoadedScenario<'_>) -> Document {
 
 /// Prints a note if a program is given to a command that runs nothing.
 pub(super) fn note_unused_program(args: &ExternalProgramArgs, reason: &str) {
-    note_unused(&[("--bin", !args.to_command_line().is_empty())], reason);
+    note_unused(&[("--bin", args.is_given())], reason);
 }
 
 /// Prints a note for each option that is given although it has no effect. `options` has each name, and whether it is given.

@@ -4,9 +4,11 @@ use std::path::PathBuf;
 
 use rumormill_core::internal::{DiskModel, SavedDisk};
 
+use super::ExternalProgramArgs;
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM};
+#[cfg(unix)]
 use crate::process::DiskOptions;
 
 /// The size of a disk without `--disk-size`, in bytes.
@@ -75,45 +77,37 @@ fn parse_size(text: &str) -> Result<Size, &'static str> {
     size.ok_or("write a number with kB, MB, GB, KiB, MiB or GiB, from 64KiB to 1024GiB")
 }
 
-impl DiskArgs {
-    /// Returns the options as if they included `--disk`.
-    pub(super) fn switched_on(&self) -> DiskArgs {
-        DiskArgs { disk: self.disk.or(Some(DiskModel::Ordered)), ..self.clone() }
-    }
-
-    /// Returns the options without `--grace`, which needs no disk in real time.
-    pub(in crate::cli) fn without_grace(&self) -> DiskArgs {
-        DiskArgs { grace: None, ..self.clone() }
-    }
-
-    /// Returns the options as a saved failure has them, or `None` without a disk.
-    pub(in crate::cli) fn to_saved(&self) -> Option<SavedDisk> {
-        let mut saved = SavedDisk::new(self.disk?);
-        saved.size = self.disk_size.as_ref().map(|size| size.text.clone());
-        saved.from = self.disk_from.as_ref().map(|folder| from_os(folder.as_os_str()));
-        saved.grace = self.grace;
+impl ExternalProgramArgs {
+    /// Returns the options as a saved failure has them, or `None` without a disk. `--client` implies `--disk`.
+    pub(super) fn to_saved_disk(&self) -> Option<SavedDisk> {
+        let DiskArgs { disk, disk_size, disk_from, grace, .. } = &self.disk;
+        let mut saved = SavedDisk::new(disk.or(self.has_client().then_some(DiskModel::Ordered))?);
+        saved.size = disk_size.as_ref().map(|size| size.text.clone());
+        saved.from = disk_from.as_ref().map(|folder| from_os(folder.as_os_str()));
+        saved.grace = *grace;
         Some(saved)
     }
 
     /// Rejects the options that have no effect without a disk.
-    pub(in crate::cli) fn reject_without_disk(&self) -> Result<(), Failure> {
+    pub(super) fn reject_unused_disk_options(&self) -> Result<(), Failure> {
         let options = [
-            ("--disk-size", self.disk_size.is_some()),
-            ("--disk-from", self.disk_from.is_some()),
-            ("--keep-disks", self.keep_disks.is_some()),
-            ("--grace", self.grace.is_some()),
+            ("--disk-size", self.disk.disk_size.is_some()),
+            ("--disk-from", self.disk.disk_from.is_some()),
+            ("--keep-disks", self.disk.keep_disks.is_some()),
+            ("--grace", self.disk.grace.is_some() && !self.is_real_time()),
         ];
-        match options.iter().find(|(_, is_given)| *is_given && self.disk.is_none()) {
+        match options.iter().find(|(_, is_given)| *is_given && !self.has_disks()) {
             Some((name, _)) => Err(Failure::usage(format!("{name}: the nodes have no disks; add --disk"))),
             None => Ok(()),
         }
     }
 
-    /// Checks the options. Returns `None` without a disk.
-    pub(in crate::cli) fn to_options(&self) -> Result<Option<DiskOptions>, Failure> {
-        self.reject_without_disk()?;
-        let Some(model) = self.disk else { return Ok(None) };
-        if let Some(folder) = &self.disk_from
+    /// Checks the folders that the options name. Returns `None` without a disk.
+    #[cfg(unix)]
+    pub(super) fn to_disk_options(&self) -> Result<Option<DiskOptions>, Failure> {
+        let Some(SavedDisk { model, grace, .. }) = self.to_saved_disk() else { return Ok(None) };
+        let DiskArgs { disk_size, disk_from, keep_disks, .. } = self.disk.clone();
+        if let Some(folder) = &disk_from
             && let Err(error) = std::fs::read_dir(folder)
         {
             return Err(Failure::io(
@@ -121,7 +115,7 @@ impl DiskArgs {
                 &error,
             ));
         }
-        if let Some(folder) = self.keep_disks.as_ref().filter(|folder| folder.exists() && !folder.is_dir()) {
+        if let Some(folder) = keep_disks.as_ref().filter(|folder| folder.exists() && !folder.is_dir()) {
             return Err(Failure::usage(format!(
                 "--keep-disks {}: this is a file; name a folder",
                 folder.display()
@@ -129,10 +123,10 @@ impl DiskArgs {
         }
         Ok(Some(DiskOptions {
             model,
-            size_bytes: self.disk_size.as_ref().map_or(DEFAULT_BYTES, |size| size.bytes),
-            initial_content: self.disk_from.clone(),
-            grace: self.grace,
-            keep_in: self.keep_disks.clone(),
+            size_bytes: disk_size.map_or(DEFAULT_BYTES, |size| size.bytes),
+            initial_content: disk_from,
+            grace,
+            keep_in: keep_disks,
         }))
     }
 }

@@ -10,13 +10,13 @@ use super::failure::FollowUp;
 use super::many_seeds::{self, SeedResults};
 use super::{Args, replay_command};
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::cli::ci::{Case, Suite};
 use crate::cli::early_stop::Batch;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::page::RunPage;
-use crate::cli::program::spawn_failure;
+use crate::cli::program::start_errors::spawn_failure;
 use crate::cli::progress::now;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
@@ -41,6 +41,9 @@ use crate::workload::{Problem, Verdict};
 
 /// Maximum total size of a run's values, in bytes. A response to a read holds all of them, and must fit into a line of 4 MiB.
 const MAX_READ_BYTES: usize = 4_000_000;
+
+/// Time for which a write may be lost without `--grace`.
+const DEFAULT_GRACE: Span = Span::from_secs(1);
 
 /// The settings that the runs of all seeds share.
 struct RealTimeTest<'a> {
@@ -67,7 +70,7 @@ pub(super) fn test(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
-    args.bin.check_nodes()?;
+    args.check_nodes()?;
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
         || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
@@ -90,7 +93,7 @@ pub(super) fn test(
     let protocol_key = format!("protocol.{}", registry_entry.name);
     document.get::<()>(&protocol_key).transpose().map_err(Failure::bad_scenario)?;
     let interrupt = Interrupt::without_forced_exit()?;
-    let nodes = args.bin.nodes(args.node_count);
+    let nodes = args.list_nodes();
     let test = RealTimeTest { args, loaded, nodes, interrupt, terminal };
     suite.name = test.scenario(seeds.start).name;
     if args.seeds.is_some() || args.stop.duration.is_some() {
@@ -113,7 +116,7 @@ impl RealTimeTest<'_> {
     /// Returns the scenario for a seed, with the program in place of the protocol, and with the names of its nodes.
     fn scenario(&self, seed: u64) -> Scenario {
         let base = &self.loaded.scenario;
-        let path = self.args.bin.path();
+        let path = self.args.program.path();
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         let protocol = Choice { name: name.clone(), ..base.protocol.clone() };
         let (nodes, absent) = size_and_absent(&self.nodes);
@@ -129,7 +132,7 @@ impl RealTimeTest<'_> {
         log_seed: Option<u64>,
         tracer: &mut Option<FileTracer>,
     ) -> Result<Option<RecordedRun>, Failure> {
-        let (judge, program) = (self.loaded.registry_entry.judge, &self.args.bin.program()?);
+        let (judge, program) = (self.loaded.registry_entry.judge, &self.args.program.to_program()?);
         let logs = self.args.logs.to_settings()?;
         let logs = log_seed.map(|seed| logs.with_seed(seed)).unwrap_or(logs);
         let scenario = Scenario { seed, ..self.loaded.scenario.clone() };
@@ -167,7 +170,8 @@ impl RealTimeTest<'_> {
         seen.observations = Observations::from_recording(&recording);
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol violations.
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
-        let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, self.args.bin.grace());
+        let grace = self.args.program.disk.grace.unwrap_or(DEFAULT_GRACE);
+        let mut judgement = judge.judged(&self.loaded.scenario, seen, problems, grace);
         evidence.add_to(&mut judgement);
         if judgement.verdict == Verdict::Fail {
             recovery = Recovery::default();

@@ -1,11 +1,11 @@
 //! The options `--clean-env` and `--env`, which choose the environment variables of a program in virtual time.
 
-use std::ffi::OsString;
 use std::fs::Metadata;
 
 use rumormill_core::internal::SavedProgram;
 
-use super::{Failure, shell_word};
+use crate::cli::{Failure, PROGRAM, shell_word};
+#[cfg(unix)]
 use crate::process::ChosenVariables;
 
 /// The variables with which runtimes find libraries. No script mentions them.
@@ -20,12 +20,12 @@ const MAX_SCRIPT_BYTES: u64 = 1 << 20;
 pub(super) struct EnvironmentArgs {
     /// Give the program only PATH, HOME and the variables of --env, so that a failure repeats in every shell. Without it, unrelated
     /// variables change the runs of programs in Go. This needs --virtual.
-    #[arg(long, requires = "in_virtual_time", help_heading = super::PROGRAM)]
-    clean_env: bool,
+    #[arg(long, requires = "in_virtual_time", help_heading = PROGRAM)]
+    pub(super) clean_env: bool,
     /// Give the program an environment variable: NAME passes yours on, and NAME=VALUE sets one. A saved failure keeps what you write
     /// here. This can be repeated, and needs --virtual.
-    #[arg(long, value_name = "NAME[=VALUE]", value_parser = parse_variable, requires = "in_virtual_time", help_heading = super::PROGRAM)]
-    env: Vec<String>,
+    #[arg(long, value_name = "NAME[=VALUE]", value_parser = parse_variable, requires = "in_virtual_time", help_heading = PROGRAM)]
+    pub(super) env: Vec<String>,
 }
 
 fn parse_variable(text: &str) -> Result<String, &'static str> {
@@ -53,43 +53,32 @@ fn mentioned_words(command: &str) -> Vec<String> {
         .collect()
 }
 
-impl EnvironmentArgs {
-    /// Applies the options to the programs of this command, and records them in `saved`. Fails if a variable to pass on is not set.
-    ///
-    /// Servers and clients always have a clean environment, with the variables that their commands and scripts mention.
-    pub(super) fn install(&self, saved: &mut SavedProgram) -> Result<(), Failure> {
-        let mut chosen = ChosenVariables { is_clean: self.clean_env, ..ChosenVariables::default() };
-        if saved.client.is_some() {
-            let commands = [&saved.server, &saved.ready, &saved.setup, &saved.client].into_iter().flatten();
-            chosen
-                .mentioned
-                .extend(commands.chain(&saved.arguments).flat_map(|command| mentioned_words(command)));
-            if !self.clean_env {
-                chosen.mentioned.extend(LIBRARY_PATHS.map(str::to_owned));
-            }
-            (chosen.is_clean, chosen.has_shell) = (true, true);
+/// Returns the variables that the options choose. Fails if a variable to pass on is not set.
+///
+/// Servers and clients always have a clean environment, with the variables that their commands and scripts mention.
+#[cfg(unix)]
+pub(super) fn choose_variables(options: &SavedProgram) -> Result<ChosenVariables, Failure> {
+    let mut chosen = ChosenVariables { is_clean: options.clean_env, ..ChosenVariables::default() };
+    if options.client.is_some() {
+        let commands = super::list_commands(options).map(|(_, command)| command);
+        let arguments = options.arguments.iter().map(String::as_str);
+        chosen.mentioned.extend(commands.chain(arguments).flat_map(mentioned_words));
+        if !options.clean_env {
+            chosen.mentioned.extend(LIBRARY_PATHS.map(str::to_owned));
         }
-        for variable in &self.env {
-            if let Some((name, value)) = variable.split_once('=') {
-                chosen.assigned.push((name.to_owned(), value.to_owned()));
-            } else if std::env::var_os(variable).is_some() {
-                chosen.inherited.insert(variable.clone());
-            } else {
-                let name = shell_word(variable);
-                let text =
-                    format!("--env {name}: this variable is not set; export it, or write --env {name}=VALUE");
-                return Err(Failure::usage(text));
-            }
+        (chosen.is_clean, chosen.has_shell) = (true, true);
+    }
+    for variable in &options.env {
+        if let Some((name, value)) = variable.split_once('=') {
+            chosen.assigned.push((name.to_owned(), value.to_owned()));
+        } else if std::env::var_os(variable).is_some() {
+            chosen.inherited.insert(variable.clone());
+        } else {
+            let name = shell_word(variable);
+            let text =
+                format!("--env {name}: this variable is not set; export it, or write --env {name}=VALUE");
+            return Err(Failure::usage(text));
         }
-        chosen.install();
-        (saved.clean_env, saved.env) = (self.clean_env, self.env.clone());
-        Ok(())
     }
-
-    /// Returns the arguments that pass these options to another process.
-    pub(super) fn to_command_line(&self) -> Vec<OsString> {
-        let mut words = Vec::from_iter(self.clean_env.then(|| "--clean-env".into()));
-        words.extend(self.env.iter().map(|variable| format!("--env={variable}").into()));
-        words
-    }
+    Ok(chosen)
 }

@@ -1,0 +1,242 @@
+//! Converts the options of `test` to a scenario document.
+
+use serde_json::{Map, Value, json};
+
+use super::Args;
+use super::options::{Distribution, ProfileName, ScenarioArgs, Workers};
+use crate::base::time::Span;
+use crate::cli::{Failure, topology};
+use crate::registry::{Protocols, command};
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::maelstrom_timeout;
+use crate::sweep::short_form::ShortForm;
+
+/// Requests per second without `--rate`.
+const DEFAULT_RATE: f64 = 5.0;
+
+/// The kind of the nemesis with which each seed draws its own kinds.
+const SWARM: &str = "swarm";
+
+/// What `--nemesis swarm` stands for if programs have disks.
+const SWARM_WITH_DISKS: [&str; 13] = [
+    SWARM,
+    "partition",
+    "crash",
+    "pause",
+    "flaky",
+    "slow",
+    "crash-all",
+    "kill-all",
+    "crash-in-sync",
+    "kill-in-sync",
+    "slow-sync",
+    "stall",
+    "kill-in-stall",
+];
+
+/// Those of its kinds that do nothing to a single node.
+const KINDS_BETWEEN_NODES: [&str; 3] = ["partition", "flaky", "slow"];
+
+/// About how many faults of one kind such a swarm has at most. Each restart of a server takes much time.
+const MAX_FAULTS_WITH_DISKS: u32 = 16;
+
+/// Upper limit of the default of `--nemesis-delay`, in seconds.
+const MAX_DEFAULT_DELAY_SECONDS: f64 = 5.0;
+
+/// Stands for the name of the workload in the path of a key.
+const WORKLOAD: &str = "*";
+
+impl Args {
+    /// Returns the scenario document. Its errors name the option, such as `--loss`, instead of the scenario key.
+    pub(super) fn to_document(&self, protocols: &Protocols) -> Result<Document, Failure> {
+        let ScenarioArgs { workload, network, clients, faults, transactions, .. } = &self.scenario;
+        let protocol = self.choose_protocol(protocols)?;
+        let protocol_option = if self.scenario.protocol.is_some() { "--protocol" } else { "--workload" };
+        let concurrency = self.count_clients()?;
+        let topology = Document::parse("--topology", &topology::to_json(&network.topology));
+        let topology: Value = topology.and_then(|topology| topology.root().read()).map_err(Failure::usage)?;
+        let models = Some(&transactions.consistency_models).filter(|models| !models.is_empty());
+        let availability = clients.availability.as_ref();
+        let availability =
+            availability.map(|share| if share == "total" { "=1".to_owned() } else { format!(">={share}") });
+        // Each key with the option that its errors name. Null leaves a key out.
+        let mut settings = vec![
+            ("nodes", "--node-count", json!(self.list_nodes().len())),
+            ("protocol", protocol_option, json!({ protocol.name: protocol.settings })),
+            ("topology", "--topology", topology),
+            ("network.latency", "--latency", self.latency()),
+            ("network.loss", "--loss", json!(network.loss)),
+            ("network.duplicate", "--duplicate", json!(network.duplicate)),
+            ("profile", "--profile", json!(self.profile())),
+            ("workload", "--workload", json!({})),
+            ("workload.*.rate", "--rate", json!(clients.rate.unwrap_or(DEFAULT_RATE))),
+            ("workload.*.time_limit", "--time-limit", seconds(clients.time_limit)),
+            ("workload.*.workers", "--workers", json!(self.workers())),
+            ("workload.*.size", "--size", json!(clients.size.map(|size| size.to_string()))),
+            ("workload.*.consistency_models", "--consistency-models", json!(models)),
+            ("workload.*.key_count", "--key-count", json!(transactions.key_count)),
+            ("workload.*.max_txn_length", "--max-txn-length", json!(transactions.max_txn_length)),
+            ("workload.*.max_writes_per_key", "--max-writes-per-key", json!(transactions.max_writes_per_key)),
+            ("concurrency", "--concurrency", json!(concurrency)),
+            ("timeout", "--timeout", clients.timeout.map_or_else(|| self.default_timeout(), seconds)),
+            ("settle", "--settle", seconds(clients.settle)),
+            ("load_ranges", "--vary-load", self.load_ranges(concurrency)),
+            ("expect.availability", "--availability", json!(availability)),
+        ];
+        if !faults.nemesis.is_empty() {
+            let has_disks = self.program.has_disks();
+            let default_delay = has_disks.then(|| (clients.time_limit / 4.0).min(MAX_DEFAULT_DELAY_SECONDS));
+            let is_limited = has_disks && self.nemesis_kinds().contains(&SWARM);
+            settings.extend([
+                ("nemesis.kinds", "--nemesis", json!(self.expand_swarm())),
+                ("nemesis.interval", "--nemesis-interval", seconds(faults.nemesis_interval)),
+                (
+                    "nemesis.delay",
+                    "--nemesis-delay",
+                    json!(faults.nemesis_delay.or(default_delay).map(seconds)),
+                ),
+                ("nemesis.max_faults", "--nemesis", json!(is_limited.then_some(MAX_FAULTS_WITH_DISKS))),
+            ]);
+        }
+        let mut root = json!({ "format": 1, "name": format!("{workload}-{}", protocol.name) });
+        for (path, _, value) in settings.iter().filter(|(.., value)| !value.is_null()) {
+            let keys = path.split('.').map(|key| if key == WORKLOAD { workload } else { key });
+            *keys.fold(&mut root, |object, key| &mut object[key]) = value.clone();
+        }
+        let mut document = Document::parse("the command line", &root.to_string()).map_err(Failure::usage)?;
+        for (path, option, _) in settings {
+            document.set_option_origins(&[(&path.replace(WORKLOAD, workload), option)]);
+        }
+        Ok(document)
+    }
+
+    /// Returns the protocol of `--protocol`, or else the first one of the workload.
+    fn choose_protocol(&self, protocols: &Protocols) -> Result<ShortForm<'_>, Failure> {
+        let ScenarioArgs { workload, protocol, .. } = &self.scenario;
+        let Some(default) = protocols.iter().find(|entry| entry.workload == workload) else {
+            let workloads: Vec<&str> =
+                protocols.one_for_each_workload().map(|entry| entry.workload).collect();
+            let error = ScenarioError::unknown_name("workload", workload, &workloads);
+            return Err(Failure::usage(error.with_position("--workload")));
+        };
+        if workload == command::NAME && !self.program.has_client() {
+            let text = "--workload command: add --client COMMAND, and --server COMMAND for the servers that it tests";
+            return Err(Failure::usage(text));
+        }
+        if protocol.is_some() && self.program.has_client() {
+            let text = "--protocol: with --client the nodes are programs of your own; remove one of the two";
+            return Err(Failure::usage(text));
+        }
+        ShortForm::parse(protocol.as_deref().unwrap_or(default.name))
+            .map_err(|error| Failure::usage(format!("--protocol {error}")))
+    }
+
+    /// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".
+    fn count_clients(&self) -> Result<u32, Failure> {
+        let default = if self.scenario.workload == command::NAME { "1" } else { "1n" };
+        let text = self.scenario.clients.concurrency.as_deref().unwrap_or(default);
+        let nodes = self.list_nodes().len() as u32;
+        let (number, factor) = text.strip_suffix('n').map_or((text, 1), |number| (number, nodes));
+        let error = || format!("--concurrency {text}: write a number, or a multiple of the nodes such as 4n");
+        let clients = number.parse::<u32>().ok().and_then(|number| number.checked_mul(factor));
+        clients.filter(|clients| *clients > 0).ok_or_else(|| Failure::usage(error()))
+    }
+
+    /// Returns the profile of `--profile`. The default is "maelstrom" with `--bin`, and otherwise "ideal".
+    fn profile(&self) -> ProfileName {
+        let default = if self.program.bin.is_some() { ProfileName::Maelstrom } else { ProfileName::Ideal };
+        self.scenario.network.profile.unwrap_or(default)
+    }
+
+    fn workers(&self) -> Workers {
+        // A client program waits for its response, and the others go on meanwhile.
+        let is_rotating = self.program.has_client() || self.profile() == ProfileName::Maelstrom;
+        self.scenario.clients.workers.unwrap_or(if is_rotating { Workers::Rotating } else { Workers::InTurn })
+    }
+
+    /// Returns the mean latency in milliseconds. Servers may answer each other forever, so between them time must pass.
+    fn latency_millis(&self) -> f64 {
+        self.scenario.network.latency.unwrap_or(if self.program.has_client() { 1.0 } else { 0.0 })
+    }
+
+    fn latency(&self) -> Value {
+        let mean = self.latency_millis();
+        match self.scenario.network.latency_dist {
+            Distribution::Constant => json!({ "constant": nanos(mean * 1e6) }),
+            Distribution::Uniform => json!({ "uniform": { "min": "0s", "max": nanos(2.0 * mean * 1e6) } }),
+            Distribution::Exponential => json!({ "exponential": { "mean": nanos(mean * 1e6) } }),
+        }
+    }
+
+    /// Returns how long clients wait for a response without `--timeout`.
+    fn default_timeout(&self) -> Value {
+        let latency = Span::from_nanos((self.latency_millis() * 1e6).round() as u64);
+        let time_limit = Span::from_nanos((self.scenario.clients.time_limit * 1e9) as u64);
+        let timeout = match self.scenario.workload.as_str() {
+            command::NAME => time_limit + Span::from_secs(60),
+            _ if self.program.has_client() => Span::from_secs(5),
+            workload => maelstrom_timeout(workload, latency),
+        };
+        json!(format!("{}ns", timeout.as_nanos()))
+    }
+
+    /// Returns the kinds of random faults in `--nemesis`, which are separated by commas or spaces.
+    ///
+    /// In the profile "maelstrom", `pause` is translated to `suspend`, the name that scenario files use for Maelstrom's pause fault. In the
+    /// profile "ideal" it stays the simulator's own `pause` fault, so that a seed draws the same faults in every version.
+    pub(super) fn nemesis_kinds(&self) -> Vec<&str> {
+        let is_maelstrom = self.profile() == ProfileName::Maelstrom;
+        let translate = |name| if is_maelstrom && name == "pause" { "suspend" } else { name };
+        self.scenario.faults.nemesis.iter().flat_map(|list| list.split_whitespace()).map(translate).collect()
+    }
+
+    /// Returns whether programs have disks, and `--nemesis` leaves all choices to the seed.
+    fn is_swarm_with_disks(&self) -> bool {
+        self.program.has_disks() && self.nemesis_kinds() == [SWARM]
+    }
+
+    /// Returns the kinds of random faults, with those that a swarm with disks stands for.
+    fn expand_swarm(&self) -> Vec<&str> {
+        if !self.is_swarm_with_disks() {
+            return self.nemesis_kinds();
+        }
+        let has_peers = self.list_nodes().len() > 1;
+        let kinds =
+            SWARM_WITH_DISKS.into_iter().filter(|kind| has_peers || !KINDS_BETWEEN_NODES.contains(kind));
+        kinds.chain(self.program.has_client().then_some("pause-clients")).collect()
+    }
+
+    /// Returns the key `load_ranges`, or null if the load is fixed. It has the settings that neither an option nor `--set` gives.
+    fn load_ranges(&self, client_count: u32) -> Value {
+        let ScenarioArgs { workload, clients, transactions, .. } = &self.scenario;
+        // A command need not tolerate other instances of itself.
+        if !clients.vary_load && (!self.is_swarm_with_disks() || workload == command::NAME) {
+            return Value::Null;
+        }
+        // Without a server, the clients of a node share its files, which a store need not tolerate.
+        let share_files = self.program.has_client() && self.program.server.is_none();
+        let may_add_clients = clients.concurrency.is_none() && (clients.vary_load || !share_files);
+        let has_transactions = workload.starts_with("txn-");
+        let ranges = [
+            ("concurrency", may_add_clients, [client_count, client_count.saturating_mul(4).min(1_000_000)]),
+            ("rate", clients.rate.is_none(), [5, 100]),
+            ("key_count", has_transactions && transactions.key_count.is_none(), [1, 10]),
+            ("max_txn_length", has_transactions && transactions.max_txn_length.is_none(), [2, 10]),
+            ("max_writes_per_key", has_transactions && transactions.max_writes_per_key.is_none(), [2, 32]),
+        ];
+        let is_set = |key: &str| {
+            let paths = [format!("{key}="), format!("workload.{workload}.{key}=")];
+            self.overrides.set.iter().any(|assignment| paths.iter().any(|path| assignment.starts_with(path)))
+        };
+        let open = ranges.into_iter().filter(|(key, is_open, _)| *is_open && !is_set(key));
+        open.map(|(key, _, range)| (key.to_owned(), json!(range))).collect::<Map<_, _>>().into()
+    }
+}
+
+fn seconds(seconds: f64) -> Value {
+    nanos(seconds * 1e9)
+}
+
+fn nanos(nanos: f64) -> Value {
+    json!(format!("{}ns", nanos.round()))
+}
