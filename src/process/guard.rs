@@ -9,8 +9,8 @@ use std::process::Command;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::child::Program;
 use super::open_file_limit;
+use super::program::Program;
 
 #[cfg(target_os = "linux")]
 mod supervisor;

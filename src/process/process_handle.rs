@@ -4,13 +4,18 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
+use std::thread::JoinHandle;
+use std::time::Duration;
 
 use rumormill_linux::system::proc::read_proc;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-use super::child::{Guard, Program};
+use super::program::{Guard, Program};
 use super::{guard, java};
 use crate::base::text::file_names::to_os;
+
+/// Maximum wait for the exit and the remaining stderr of a process that has closed its stdout.
+pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A running process. Dropping it kills the process and its children, and waits for its exit.
 #[derive(Debug)]
@@ -114,4 +119,11 @@ impl Drop for ProcessHandle {
     fn drop(&mut self) {
         self.kill();
     }
+}
+
+/// Spawns a thread for work that blocks, such as reading a pipe.
+pub(super) fn spawn_io_thread<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<JoinHandle<T>> {
+    std::thread::Builder::new().spawn(work)
 }

@@ -15,8 +15,8 @@ use super::stepped_process::{
     StepOutput, TimerUpdates,
 };
 use crate::base::id::{Members, NodeId};
-use crate::process::child::EXIT_TIMEOUT;
 use crate::process::line::shorten_line;
+use crate::process::process_handle::EXIT_TIMEOUT;
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::{Program, guard, java, startup};
 

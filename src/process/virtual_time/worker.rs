@@ -6,7 +6,7 @@
 use std::io;
 use std::sync::mpsc::{Sender, channel};
 
-use crate::process::child::spawn_io_thread;
+use crate::process::process_handle::spawn_io_thread;
 
 /// A handle to a thread that turns each request `Q` into a response `A`. The thread ends when the handle is dropped.
 #[derive(Debug)]

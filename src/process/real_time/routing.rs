@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use super::child::MAX_UNREAD_LINES;
 use super::host::WriteOutcome;
-use super::line::Address;
-use super::semaphore::Permit;
 use super::services::ServiceMessage;
-use super::{Body, Runner, RunnerEvent};
+use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::process::Body;
+use crate::process::line::Address;
+use crate::process::semaphore::Permit;
 use crate::sim::backlog::CAPACITY;
 use crate::sim::deliverer::{Deliverers, DeliveryItem};
 use crate::sim::network::{Delivery, RpcDirection};

@@ -6,9 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill_core::internal::{EndedCluster, HeldEvents, Ordeal, Recovery};
 
-use super::{Body, Runner, RunnerEvent};
+use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::process::Body;
 use crate::scenario::Scenario;
 use crate::workload::{Entry, ReadOrWrite};
 

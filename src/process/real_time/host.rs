@@ -5,19 +5,21 @@ use std::time::Duration;
 
 use rumormill_core::internal::{LineKind, MAX_STDERR_CHARS, ProgramFailure};
 
-use super::child::{EXIT_TIMEOUT, MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
-use super::failures::{LastInput, to_process_end};
-use super::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
-use super::process_tree::{CpuUsage, ProcessTimeout};
+use super::child::{MAX_UNREAD_LINES, NodeOutput, RealTimeProcess, StdinError, StdoutEvent};
 use super::rate_limit::MAX_LINES_PER_SECOND;
-use super::semaphore::{MAX_QUEUED_BYTES, Permit};
-use super::startup::StartupStage;
-use super::stderr::{Destination, exit_cause, log_message};
-use super::violations::ViolationKind;
-use super::{NodeHost, Runner, read_clock, time_since};
+use super::{NodeHost, Runner, time_since};
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
+use crate::process::failures::{LastInput, to_process_end};
+use crate::process::line::{Address, ParsedMessage, format_line, parse_line, shorten_line};
+use crate::process::process_handle::EXIT_TIMEOUT;
+use crate::process::process_tree::{CpuUsage, ProcessTimeout};
+use crate::process::read_clock;
+use crate::process::semaphore::{MAX_QUEUED_BYTES, Permit};
+use crate::process::startup::StartupStage;
+use crate::process::stderr::{Destination, exit_cause, log_message};
+use crate::process::violations::ViolationKind;
 use crate::sim::{Observer as _, TraceEvent};
 
 /// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.

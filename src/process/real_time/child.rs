@@ -4,96 +4,25 @@
 //! The output of all nodes goes to one bounded channel. While the channel is full, processes block on writes to stdout.
 
 use std::io::{self, Read, Write};
-use std::path::PathBuf;
 use std::process::ChildStdin;
 use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
-use std::time::Duration;
 
-use rumormill_core::internal::LineKind;
-
-use super::guard;
-use super::line::MAX_EXCERPT_BYTES;
-use super::process_handle::ProcessHandle;
-use super::rate_limit::{LineAction, OutputRateLimiter};
-use super::semaphore::{Permit, Semaphore};
 use rumormill_core::internal::looks_like_error;
 
-use super::stderr::{Destination, copy_stderr};
+use super::rate_limit::{LineAction, OutputRateLimiter};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::wire::LONGEST_LINE;
-use crate::report::node_logs::LogSettings;
-
-/// The program that runs as a node, and how to run it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Program {
-    /// Path of the executable. It runs without a shell.
-    pub path: PathBuf,
-    /// Arguments of the program.
-    pub args: Vec<String>,
-    /// Destination of the program's stderr.
-    pub logs: Logs,
-    /// How the program's child processes are cleaned up when the node or the run ends.
-    pub guard: Guard,
-    /// Which of the program's messages the runner prints to its own stderr.
-    pub wire: Wire,
-}
-
-impl Program {
-    /// Returns what `logs` and `wire` ask for.
-    pub(super) fn log_settings(&self) -> LogSettings {
-        let kinds = [
-            (self.logs == Logs::Stderr).then_some(LineKind::Log),
-            self.wire.sent.then_some(LineKind::Sent),
-            self.wire.received.then_some(LineKind::Received),
-        ];
-        let folder = match &self.logs {
-            Logs::Folder(folder) | Logs::FolderForEachSeed(folder) => Some(folder.clone()),
-            Logs::Nowhere | Logs::Stderr => None,
-        };
-        LogSettings { printed: kinds.into_iter().flatten().collect(), folder, prefix: String::new() }
-    }
-}
-
-/// Selects the messages that the runner prints to its own stderr during the run (`--log-net-send` and `--log-net-recv`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-pub struct Wire {
-    /// Whether to print each message that a node sends.
-    pub sent: bool,
-    /// Whether to print each message that a node receives.
-    pub received: bool,
-}
-
-/// How a node's child processes are cleaned up when the node or the run ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Guard {
-    /// The runner kills the node's process group. Processes that have left the group survive. If the runner itself is killed, a node that
-    /// ignores the end of its stdin survives, too.
-    Nobody,
-    /// A supervisor process for each node kills everything that the node has started. The supervisor is this executable, so its `main` must
-    /// call [`cli::main`](crate::cli::main). Supervisors need Linux; on other systems this variant acts like `Nobody`.
-    ThisProgram,
-}
-
-/// Destination of the nodes' stderr.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Logs {
-    /// The nodes' stderr is discarded.
-    Nowhere,
-    /// The nodes' stderr goes to the runner's stderr, with the time and the node's name before each line.
-    Stderr,
-    /// The nodes' stderr goes to one file for each node in this folder: `n0.log` and so on.
-    Folder(PathBuf),
-    /// The nodes' stderr goes to one file for each node, in a subfolder of this folder for each seed, such as `seed-7/n0.log`.
-    FolderForEachSeed(PathBuf),
-}
+use crate::process::guard;
+use crate::process::line::MAX_EXCERPT_BYTES;
+use crate::process::process_handle::{EXIT_TIMEOUT, ProcessHandle, spawn_io_thread};
+use crate::process::program::Program;
+use crate::process::semaphore::{Permit, Semaphore};
+use crate::process::stderr::{Destination, copy_stderr};
 
 /// Maximum number of lines queued for a process's stdin. A full queue is reported as the violation "does not read".
 pub(super) const MAX_UNREAD_LINES: usize = 10_000;
-
-/// Maximum wait for the exit and the remaining stderr of a process that has closed its stdout.
-pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// An output of a node's process, with the node and its incarnation.
 #[derive(Debug)]
@@ -227,13 +156,6 @@ impl Drop for RealTimeProcess {
     fn drop(&mut self) {
         self.kill();
     }
-}
-
-/// Spawns a thread for work that blocks, such as reading a pipe.
-pub(super) fn spawn_io_thread<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> io::Result<JoinHandle<T>> {
-    std::thread::Builder::new().spawn(work)
 }
 
 fn write_stdin(mut stdin: ChildStdin, lines: std::sync::mpsc::Receiver<(Vec<u8>, Permit)>) {

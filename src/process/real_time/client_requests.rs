@@ -1,13 +1,13 @@
 //! Requests of clients, their timeouts, and the responses of nodes.
 
-use super::line::{Address, in_reply_to, parse_response, with_msg_id};
-use super::open_requests::{RequestKind, SentRequest, describe_late_reply};
 use super::routing::{InFlight, NodeInput};
 use super::{Runner, RunnerEvent};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
+use crate::process::line::{Address, in_reply_to, parse_response, with_msg_id};
+use crate::process::open_requests::{RequestKind, SentRequest, describe_late_reply};
 use crate::sim::client_sessions::SessionAction;
 use crate::sim::network::RpcDirection;
 use crate::sim::{Cause, Observer as _, TraceEvent};

@@ -1,12 +1,13 @@
 //! Requests of nodes to Maelstrom's services, and the responses. No fault affects the services or their links.
 
 use super::host::WriteOutcome;
-use super::line::{Address, with_in_reply_to};
 use super::routing::InFlight;
-use super::semaphore::Permit;
-use super::{Body, Runner, RunnerEvent};
+use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
 use crate::node::service::Service;
+use crate::process::Body;
+use crate::process::line::{Address, with_in_reply_to};
+use crate::process::semaphore::Permit;
 use crate::sim::TraceEvent;
 use crate::sim::network::RpcDirection;
 
