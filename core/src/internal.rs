@@ -5,7 +5,9 @@ pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
 use crate::base::time::Span;
-pub use crate::node::client_hosts::{ClientHostEvent, ClientHosts, DueEvent, HostedRequest};
+pub use crate::node::client_hosts::{
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedRequest,
+};
 pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
@@ -25,14 +27,13 @@ pub use crate::run::summary::programs::{
     format_stderr_tail, looks_like_error,
 };
 pub use crate::run::summary::{describe_answers, describes_state, excuse_refusals, synopsis};
-pub use crate::run::type_erasure::{run_with_guard, stop_evidence};
+pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::sim::aimed_faults::aimed_hits;
-pub use crate::sim::client_hosts::into_running_nodes;
 pub use crate::sim::continuation::with_next_observer;
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;

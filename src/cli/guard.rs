@@ -39,13 +39,13 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     args.files.into_iter().for_each(process::set_open_file_limit);
     #[cfg(target_arch = "x86_64")]
     if args.sockets {
-        process::trap_socket_calls()
+        rumormill_linux::trap_socket_calls()
             .map_err(|error| Failure::io("--sockets needs seccomp filters", &error))?;
     }
     #[cfg(target_arch = "x86_64")]
     if let Some(folder) = &args.disk {
         node.current_dir(folder);
-        process::trap_file_calls().map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
+        rumormill_linux::trap_file_calls().map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
     }
     if args.held {
         let node = args.like.and_then(process::command_of_process).unwrap_or(node);

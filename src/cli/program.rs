@@ -26,7 +26,7 @@ pub(super) mod start_errors;
 use disk::DiskArgs;
 use environment::EnvironmentArgs;
 pub(super) use running::{
-    StartDate, in_virtual_time, is_restricted, require_start, resource_failure, start_date,
+    StartDate, in_virtual_time, inherited_names, is_restricted, require_start, resource_failure, start_date,
 };
 
 // A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --virtual or --client.

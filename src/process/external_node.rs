@@ -1,36 +1,26 @@
 //! A node in any language. Its requests, responses and messages are JSON bodies, as on the wire.
 //!
-//! In virtual time, the process is the node's state: each input is written to the process as a line, and the lines that it prints in
-//! response are the node's effects. In real time, the runner manages the processes and uses only the types of this module.
+//! In virtual time, the process is the node's state, and the node passes each input on to the nodes of its run. In real time, the runner
+//! manages the processes and uses only the types of this module.
 
-use rumormill_core::internal::{ClientHosts, Kernel, ProgramDisks};
-pub(super) use rumormill_linux::PACKET_SENDER;
+use rumormill_core::internal::{ClientHosts, Kernel, KernelEvent, ProgramDisks};
+use rumormill_linux::PACKET_SENDER;
 
-use super::startup::StartupStage;
-use super::virtual_time::{ProgramPool, SharedRunState, SteppedProcess, TIMER_SENDER};
-use crate::base::hash::IndexMap;
-use crate::base::id::{ClientId, NodeId};
-use crate::base::time::Span;
-use crate::node::service::{Answer, Reply};
+use super::system::Task;
+use super::virtual_time::SharedRunState;
+use crate::base::id::NodeId;
+use crate::node::service::Answer;
 pub use crate::node::wire::JsonBody as Body;
-use crate::node::wire::Payload as _;
-use crate::node::{Call, Context, Durability, Interface, Node, Rejection, Source};
+use crate::node::{Call, Context, Durability, Input, Interface, Node, Rejection};
 
 /// A node that runs as an external program.
 #[derive(Debug)]
 pub struct ExternalNode {
-    /// The node's process, and the pool to which the process returns after the run. `None` once the process has exited or hangs.
-    pub(super) process: Option<(SteppedProcess, &'static ProgramPool)>,
-    /// Bodies of the open requests to services, by id. If the node has forwarded a client's request, that client gets the response.
-    pub(super) service_requests: IndexMap<u64, (Body, Option<ClientId>)>,
-    /// Messages of the node to itself, by id.
-    pub(super) self_messages: IndexMap<u64, Body>,
-    /// Counter for the ids in `service_requests` and `self_messages`.
-    pub(super) next_id: u64,
-    pub(super) startup: StartupStage,
-    /// Client requests that are buffered until the node has finished its startup.
-    pub(super) queued_requests: Vec<(ClientId, Body, Call)>,
+    id: NodeId,
+    state: SharedRunState,
 }
+
+pub(super) type NodeContext<'a> = Context<'a, ExternalNode>;
 
 /// The timers of an external program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -39,16 +29,23 @@ pub enum Timer {
     Own(u64),
     /// A wake-up of a traced program at its next deadline. Often only the language runtime wakes up, and the program prints nothing.
     Tick,
-    /// The arrival of a message that the node sent to itself. The field is the key in `self_messages`.
+    /// The arrival of the message with this id, which the node sent to itself.
     Note(u64),
+    /// The start of a task on the node of a server.
+    Task(Task),
+    /// The turn of the client program with this index, which runs on the node.
+    Client(usize),
+}
+
+impl ExternalNode {
+    pub(super) fn count_held_bytes(&self) -> usize {
+        self.state.lock().count_held_bytes(self.id)
+    }
 }
 
 impl Drop for ExternalNode {
     fn drop(&mut self) {
-        // After a panic, the process may be in the middle of a line, so it cannot be used again.
-        if let Some((process, pool)) = self.process.take().filter(|_| !std::thread::panicking()) {
-            pool.release(process);
-        }
+        self.state.lock().machines().release(self.id);
     }
 }
 
@@ -68,56 +65,24 @@ impl Node for ExternalNode {
     const DURABILITY: Durability = Durability::OnSync;
 
     fn start(state: &SharedRunState, (): (), ctx: &mut Context<'_, Self>) -> Self {
-        let mut node = ExternalNode {
-            process: None,
-            service_requests: IndexMap::default(),
-            self_messages: IndexMap::default(),
-            next_id: 0,
-            startup: StartupStage::AwaitsInit,
-            queued_requests: Vec::new(),
-        };
-        if state.has_clients {
-            node.start_server(state, ctx);
-        } else {
-            node.start_process(state, ctx);
-        }
-        node
+        state.lock().start(ctx);
+        ExternalNode { id: ctx.me(), state: state.clone() }
     }
 
     fn on_request(&mut self, request: Body, call: Call, ctx: &mut Context<'_, Self>) {
-        let Source::Client(client) = ctx.source() else {
-            unreachable!("only clients send requests of the workload")
-        };
-        self.send_request(client, request, call, ctx);
+        self.state.lock().handle(Input::Request(request, call), ctx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Body, ctx: &mut Context<'_, Self>) {
-        let sender = message.sender.unwrap_or_else(|| from.to_string());
-        if sender == CLIENT_SENDER {
-            return ctx.config().step_client_on_node(&message.text, ctx);
-        }
-        self.step(&sender, &message.text, ctx);
+        self.state.lock().handle(Input::Message(from, message), ctx);
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
-        match timer {
-            Timer::Own(id) => self.step(TIMER_SENDER, &format!("{{\"type\":\"timer\",\"timer\":{id}}}"), ctx),
-            Timer::Tick => self.step(TIMER_SENDER, "", ctx),
-            Timer::Note(id) => {
-                let Some(message) = self.self_messages.swap_remove(&id) else { return };
-                self.on_message(ctx.me(), message, ctx);
-            }
-        }
+        self.state.lock().handle(Input::Timer(timer), ctx);
     }
 
     fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
-        let Source::Service(service) = ctx.source() else { unreachable!("only services send answers") };
-        let Some((request, client)) = self.service_requests.swap_remove(&id) else { return };
-        let body = super::line::with_in_reply_to(&Reply::from(&answer).body(), &request.text);
-        match client {
-            Some(client) => ctx.config().handle_reply(client, &body, ctx),
-            None => self.step(service.name(), &body, ctx),
-        }
+        self.state.lock().handle(Input::Answer(id, Box::new(answer)), ctx);
     }
 
     fn durable(&self) -> &() {
@@ -129,23 +94,38 @@ impl Node for ExternalNode {
     }
 
     fn kernel(state: &SharedRunState) -> Option<Kernel<Self>> {
-        state.has_sockets.then_some(ExternalNode::run_kernel)
+        state.has_sockets.then_some(run_kernel)
     }
 
     fn program_disks(state: &SharedRunState) -> Option<&dyn ProgramDisks> {
-        Some(state.disks.as_ref()?)
+        Some(state.disks.as_deref()?)
     }
 
     fn client_hosts(state: &SharedRunState) -> Option<&dyn ClientHosts<Self>> {
-        if state.has_clients { Some(state) } else { None }
+        Some(state.client_hosts.as_deref()?)
     }
 }
 
-/// Latency of a message from a node to itself.
-pub(super) const SELF_SEND_LATENCY: Span = Span::from_nanos(1);
+/// Handles an event of a node that is killed. Returns whether it was a packet, which must not wait for the next process.
+fn run_kernel(event: KernelEvent<'_, ExternalNode>, ctx: &mut NodeContext<'_>) -> bool {
+    let (me, mut nodes) = (ctx.me(), ctx.config().lock());
+    if matches!(event, KernelEvent::Kill(_) | KernelEvent::Crash) {
+        nodes.begin_outage(ctx);
+    }
+    match event {
+        KernelEvent::Kill(_) => nodes.machines().kill(me),
+        KernelEvent::Crash => nodes.machines().crash(me),
+        KernelEvent::Wake => nodes.handle(Input::Timer(Timer::Tick), ctx),
+        KernelEvent::Message(message) if is_packet(message) => {
+            nodes.handle(Input::Message(me, message.clone()), ctx);
+            return true;
+        }
+        KernelEvent::Message(_) => {}
+    }
+    false
+}
 
-/// The sender name of messages that are scripts for the shell of a server's node.
-pub(super) const SCRIPT_SENDER: &str = "script";
-
-/// The sender name of messages that let a client program on the node continue.
-pub(super) const CLIENT_SENDER: &str = "client";
+/// Returns whether a message is a packet of a simulated socket.
+pub(super) fn is_packet(message: &Body) -> bool {
+    message.sender.as_deref() == Some(PACKET_SENDER)
+}

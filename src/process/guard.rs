@@ -19,7 +19,7 @@ mod supervisor;
 pub use supervisor::{command_of_process, guard, stop_then_exec};
 
 /// Path of this executable. The path stays valid if the file is replaced during the run.
-const CURRENT_EXE: &str = "/proc/self/exe";
+pub(super) const CURRENT_EXE: &str = "/proc/self/exe";
 
 /// Prefix of the line that a supervisor prints if it cannot spawn its node. The errno follows.
 const SPAWN_ERROR_PREFIX: &[u8] = b"\0cannot be started: ";
@@ -33,43 +33,8 @@ pub(super) fn command(program: &Program) -> Option<Command> {
     Some(command)
 }
 
-/// How a traced process is started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Launch {
-    /// With the program's own command line.
-    Plain,
-    /// With the executable, arguments and environment of the running process with this pid, to skip a slow launcher script.
-    SameAs(i32),
-    /// With simulated sockets.
-    WithSockets,
-}
-
-/// Wraps a program so that its process stops before exec. A tracer can then attach before the program reads the clock.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn program_stopped_at_start(
-    program: &Program,
-    launch: Launch,
-    folder_on_disk: Option<&str>,
-) -> Program {
-    use crate::base::text::file_names::from_os;
-
-    let launch_option = match launch {
-        Launch::Plain => None,
-        Launch::SameAs(pid) => Some(format!("--like={pid}")),
-        Launch::WithSockets => Some("--sockets".to_owned()),
-    };
-    let mut args = vec!["guard".to_owned(), "--held".to_owned()];
-    args.extend(launch_option);
-    args.extend(folder_on_disk.map(|folder| format!("--disk={folder}")));
-    args.extend(file_limit_option());
-    // "0" is a placeholder for the runner's pid, which `--held` does not use.
-    args.extend(["0".to_owned(), "--".to_owned(), from_os(program.path.as_os_str())]);
-    args.extend(program.args.iter().cloned());
-    Program { path: CURRENT_EXE.into(), args, ..program.clone() }
-}
-
 /// Returns the command-line option that makes a supervisor restore the original limit on open files for its node.
-fn file_limit_option() -> Option<String> {
+pub(super) fn file_limit_option() -> Option<String> {
     open_file_limit::original_limit().map(|files| format!("--files={files}"))
 }
 

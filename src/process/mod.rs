@@ -3,6 +3,11 @@
 //! There are two engines: `real_time` lets processes run freely, and `virtual_time` steps them in the simulator, also as `servers` with
 //! client programs. The other modules are what both need: the protocol of nodes, their processes, and the judges.
 
+#![cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    allow(dead_code, reason = "some items serve only `servers` and `virtual_time::traced`")
+)]
+
 use std::time::Instant;
 
 use crate::sweep::lock;
@@ -21,17 +26,18 @@ mod program;
 mod real_time;
 pub(crate) mod scripts;
 mod semaphore;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod servers;
 pub(crate) mod sized_values;
 mod startup;
 mod stderr;
-mod variables;
+pub(crate) mod system;
 mod violations;
 mod virtual_time;
 
 pub use crate::sim::size_and_absent;
 pub use erased_workload::{ErasedWorkload, erase_workload, with_stories};
 pub use external_node::{Body, ExternalNode};
-pub(crate) use guard::Launch;
 #[cfg(target_os = "linux")]
 pub use guard::{command_of_process, guard, stop_then_exec};
 pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
@@ -39,13 +45,9 @@ pub use program::{Guard, Logs, Program, Wire};
 pub(crate) use real_time::{FullRun, run_in_full};
 pub use real_time::{Observed, RealTimeResult, run};
 pub(crate) use rumormill_linux::{DiskOptions, STOP_COUNTS};
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(crate) use rumormill_linux::{trap_file_calls, trap_socket_calls};
-pub(crate) use variables::{ChosenVariables, inherited_variable_names};
 pub(crate) use violations::{is_caused_by_slowness, is_start_failure};
-pub(crate) use virtual_time::StartError;
+pub(crate) use virtual_time::{ChosenVariables, StartError};
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
-pub(crate) use virtual_time::{SHELL, ServerCommands};
 
 // Names in earlier releases.
 #[doc(hidden)]

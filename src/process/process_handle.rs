@@ -19,16 +19,15 @@ pub(super) const EXIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A running process. Dropping it kills the process and its children, and waits for its exit.
 #[derive(Debug)]
-pub(super) enum ProcessHandle {
+pub(crate) enum ProcessHandle {
     /// A child process of the runner: the program itself, or its supervisor.
     Child { child: Child, is_guarded: bool },
     /// A fork of another traced process. The tracer reports the exit of the fork with `set_exit_status`.
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only traced programs are forked")
-    )]
     Fork { pid: Pid, exit_status: Option<ExitStatus> },
 }
+
+/// All environment variables of a process.
+pub(super) type Environment = BTreeMap<OsString, OsString>;
 
 /// The runner's ends of a process's pipes: stdin, stdout and stderr.
 pub(super) type Pipes = (ChildStdin, ChildStdout, ChildStderr);
@@ -37,7 +36,7 @@ impl ProcessHandle {
     /// Starts a program with exactly these environment variables, or with those of this process.
     pub(super) fn spawn(
         program: &Program,
-        variables: Option<BTreeMap<OsString, OsString>>,
+        variables: Option<Environment>,
     ) -> io::Result<(ProcessHandle, Pipes)> {
         let guarded_command = match program.guard {
             Guard::Nobody => None,
@@ -98,7 +97,6 @@ impl ProcessHandle {
     }
 
     /// Stores the exit status of a fork.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(super) fn set_exit_status(&mut self, status: Option<ExitStatus>) {
         if let ProcessHandle::Fork { exit_status, .. } = self {
             *exit_status = status;

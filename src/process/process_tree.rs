@@ -81,7 +81,6 @@ pub(super) struct ProcessTimeout {
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The factor by which waits for a disk may extend the time limit of a traced process.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 const MAX_SLOWDOWN: u32 = 12;
 
 impl ProcessTimeout {
@@ -109,7 +108,6 @@ impl ProcessTimeout {
 
     /// Like [`is_expired`](ProcessTimeout::is_expired), for a process that this thread traces. Such a process is never idle, so only the
     /// CPU time of both counts, and a slow disk does not. The limit also passes after [`MAX_SLOWDOWN`] times as much real time.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(super) fn is_expired_for_tracee(&mut self, process: &ProcessHandle) -> bool {
         if !self.is_expired(process) {
             return false;

@@ -22,6 +22,11 @@ pub struct Program {
 }
 
 impl Program {
+    /// Returns a program that runs under a supervisor, and logs nothing.
+    pub(crate) fn supervised(path: PathBuf, args: Vec<String>) -> Program {
+        Program { path, args, logs: Logs::Nowhere, guard: Guard::ThisProgram, wire: Wire::default() }
+    }
+
     /// Returns what `logs` and `wire` ask for.
     pub(super) fn log_settings(&self) -> LogSettings {
         let kinds = [

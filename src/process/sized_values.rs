@@ -4,7 +4,7 @@
 //! So redundant copies can be counted without help from the program.
 
 use super::Body;
-use super::external_node::PACKET_SENDER;
+use super::external_node::is_packet;
 use crate::base::byte_size::ByteSize;
 use crate::base::figure::Metric;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
@@ -112,7 +112,7 @@ impl CopyCounter {
 
     /// Counts each value whose complete text is in a message.
     fn record_message(&mut self, receiver: NodeId, message: &Body) {
-        self.has_packets |= message.sender.as_deref() == Some(PACKET_SENDER);
+        self.has_packets |= is_packet(message);
         for suffix in message.text.split(SEPARATOR).skip(1) {
             let Some(prefix) = suffix.get(..MIN_LETTERS) else { continue };
             let Some((value, _, letters)) = self.letters_by_prefix.get_full(prefix) else { continue };

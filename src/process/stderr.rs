@@ -25,7 +25,7 @@ const MAX_UNASSIGNED_BYTES: usize = 1 << 20;
 
 /// Where the stderr of a process goes.
 #[derive(Clone, Debug)]
-pub(super) struct Destination {
+pub(crate) struct Destination {
     pub(super) node: NodeId,
     /// The time of the lines that are read next.
     pub(super) now: Time,
@@ -81,7 +81,7 @@ pub(super) fn copy_stderr(
 
 /// Stderr of a process: passed on line by line, with the last lines kept in memory. A fork gets a clone of that of its template.
 #[derive(Clone, Debug, Default)]
-pub(super) struct StderrLog {
+pub(crate) struct StderrLog {
     /// `None` while the process is not assigned to a node.
     destination: Option<Destination>,
     /// What a process wrote before it was assigned to a node.

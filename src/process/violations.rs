@@ -12,7 +12,7 @@ use crate::workload::{Evidence, Problem};
 
 rumormill_core::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
-    pub(super) enum ViolationKind {
+    pub(crate) enum ViolationKind {
         MoreOnALine = "more on a line",
         OtherNodeAsSrc = "another's name",
         WrongInReplyTo = "wrong in_reply_to",
@@ -65,7 +65,7 @@ rumormill_core::identifiers! {
 
 /// All violations of the process protocol in a run, one entry for each kind, in the order of their first occurrence.
 #[derive(Debug, Default)]
-pub(super) struct ViolationLog(Vec<ViolationGroup>);
+pub(crate) struct ViolationLog(Vec<ViolationGroup>);
 
 #[derive(Debug)]
 struct ViolationGroup {

@@ -15,70 +15,58 @@
 use std::fmt;
 use std::io;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 
-use rumormill_linux::system::proc::read_proc;
-use rumormill_linux::{DiskOptions, FIRST_CLIENT_HOST, Incarnation};
-
 use super::erased_workload::ErasedWorkload;
-use super::guard::Launch;
-use super::open_file_limit;
+use super::external_node::ExternalNode;
 use super::semaphore::Semaphore;
-use super::{Logs, Program, lock};
+use super::system::System;
+use super::{Logs, Program, lock, open_file_limit};
 use crate::base::hash::IndexSet;
-use crate::base::id::{Members, NodeId};
+use crate::base::id::Members;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
-use crate::scenario::Date;
+use crate::scenario::Scenario;
+use crate::sim::Setup;
+use crate::workload::Problem;
 
-mod buffering;
-mod child_exit;
-mod client_templates;
-mod commands;
 mod lockstep;
-mod node_clock;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod probe;
-mod run_state;
-mod stalls;
-mod stepped_process;
+mod message_nodes;
+pub(super) mod node_clock;
+pub(super) mod nodes;
+#[cfg_attr(not(target_os = "linux"), path = "virtual_time/unpinned.rs")]
+mod processor;
+pub(super) mod run_state;
+mod scenarios;
+pub(super) mod stepped_process;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod traced;
-/// Stub for platforms on which programs cannot be traced.
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-#[path = "virtual_time/untraced.rs"]
-mod traced;
-/// Without tracing, lockstep is the only way to run a program, so every program is asked whether it speaks the protocol.
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-mod probe {
-    pub(super) fn may_speak_lockstep(_: &[i32]) -> bool {
-        true
-    }
-
-    pub(super) fn has_rdrand(_: i32) -> bool {
-        false
-    }
-}
-#[cfg(target_os = "linux")]
-mod processor;
-/// Stub for platforms on which a thread cannot be pinned to a processor.
-#[cfg(not(target_os = "linux"))]
-#[path = "virtual_time/unpinned.rs"]
-mod processor;
-mod scenarios;
+pub(super) mod traced;
+pub(super) mod variables;
 mod worker;
 
-use client_templates::ClientTemplates;
-use lockstep::Lockstep;
-use scenarios::ExternalProtocol;
-use traced::{Disks, ForkServer, KeptDisks, TracedProcess};
-use worker::Worker;
+/// Where programs cannot be traced, a probe only says so. Lockstep is then the only way to run a program.
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+mod traced {
+    pub(super) fn start_probe(system: &super::System) -> Result<super::Probe, super::StartError> {
+        let reason = match (system.has_sockets, &system.disk) {
+            (true, _) => "cannot have simulated sockets: they need Linux on x86-64",
+            (false, Some(_)) => "cannot have a simulated disk: it needs Linux on x86-64",
+            (false, None) => {
+                "answers init without \"lockstep\": 1. Only Linux on x86-64 can run such a program in virtual time; use one of the \
+                 libraries in contrib/nodes, or leave out --virtual to run it in real time"
+            }
+        };
+        Err(super::StartError::Unready(reason.to_owned()))
+    }
+}
 
-pub(crate) use commands::{SHELL, ServerCommands};
-pub(super) use run_state::{SharedRunState, TIMER_SENDER};
-pub(super) use stepped_process::SteppedProcess;
+use lockstep::LockstepPool;
+use run_state::RunState;
+use scenarios::ExternalProtocol;
+
+pub(super) use nodes::SharedRunState;
+pub(crate) use variables::ChosenVariables;
 
 /// Reason why a program cannot run in virtual time.
 #[derive(Debug)]
@@ -95,13 +83,16 @@ pub(crate) enum StartError {
     /// The process cannot be spawned.
     NotStarted(io::Error),
     /// The process has exited. The text is printed after the program's name.
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only a traced process is run before its first line")
-    )]
     Exited(String),
     /// The process cannot be traced, or does not wait for input. The text is printed after the program's name.
     Unready(String),
+}
+
+impl StartError {
+    /// Returns the error for a start that is not tried, because the system has refused an earlier one with `error`.
+    fn repeating(error: &io::Error) -> StartError {
+        StartError::NotStarted(io::Error::from_raw_os_error(error.raw_os_error().unwrap_or_default()))
+    }
 }
 
 impl From<StartError> for UnsupportedProgram {
@@ -125,54 +116,65 @@ impl fmt::Display for UnsupportedProgram {
 /// An external program that runs in virtual time in place of a built-in protocol, with its idle processes.
 #[derive(Debug)]
 pub struct ProgramPool {
-    program: Program,
-    /// `None` unless the nodes have simulated disks.
-    disk: Option<DiskOptions>,
-    kept_disks: KeptDisks,
-    /// Whether the program is traced or runs in lockstep. May stay unset until the first run, because finding out can take an `init`.
-    mode: OnceLock<StepMode>,
-    /// The traced probe process, or the error from starting it. Kept only until `mode` is set.
-    probe: Mutex<Option<Result<TracedProcess, StartError>>>,
-    /// The date that probes see. They start before a scenario is known.
-    probe_date: Date,
-    /// Whether the executable contains the instruction RDRAND or RDSEED.
-    has_rdrand: bool,
-    runs_python: bool,
+    system: System,
+    /// May stay unset until the first run, because it can take an `init` to find out whether the program speaks the lockstep protocol.
+    launcher: OnceLock<Box<dyn Launcher>>,
+    /// The result of tracing a first process. Kept only until `launcher` is set.
+    probe: Mutex<Option<Result<Probe, StartError>>>,
+    needs_unbuffered_python: bool,
     name: String,
     arguments: String,
-    /// Idle processes that speak the lockstep protocol and can serve as any node.
-    idle_processes: Mutex<Vec<Lockstep>>,
-    /// The thread that spawns processes for the lockstep protocol.
-    spawner: Worker<(), io::Result<Lockstep>>,
     /// Number of open files needed for each node.
     files_per_node: u64,
     file_semaphore: Semaphore,
     /// The resource exhaustion error (processes, files or memory) that made a run fail.
     shortage: OnceLock<io::Error>,
-    /// Whether a run has met a [restriction of the system](rumormill_linux::Caveat::is_system_restriction).
-    is_restricted: AtomicBool,
-    /// What a lockstep program writes to stderr before its first input. A reused process repeats it, so that it logs like a new one.
-    startup_stderr: OnceLock<Vec<u8>>,
     /// Hashes of the scenarios that have run with an observer.
     observed_scenarios: Mutex<IndexSet<u64>>,
-    /// The commands of `--server` and `--client`. With them, `program` is the shell that runs them.
-    commands: Option<ServerCommands>,
-    client_templates: ClientTemplates,
 }
 
-/// How the program shows that it has handled an input.
+/// Provides the processes of all runs of a system: in lockstep, or traced.
+pub(super) trait Launcher: fmt::Debug + Send + Sync {
+    /// Is called once before the first run, when it is certain that this launcher is used.
+    fn prepare(&mut self, _: &System) {}
+
+    /// Creates the nodes of a run.
+    fn begin_run(&'static self, run: RunState, setup: Setup<ExternalNode>, scenario: &Scenario) -> BegunRun;
+
+    fn is_lockstep(&self) -> bool {
+        false
+    }
+
+    /// Returns whether processes can be forked from templates.
+    fn has_fork_server(&self) -> bool {
+        false
+    }
+
+    /// Returns whether a run has warned that the system forbids a call that makes runs repeatable.
+    fn is_restricted(&self) -> bool {
+        false
+    }
+}
+
+/// The setup of a run with its nodes as the configuration, and the problem that has stopped their boot, if any.
+pub(super) type BegunRun = (Setup<ExternalNode>, Option<Problem>);
+
+/// What a traced process has shown before its first input.
 #[derive(Debug)]
-enum StepMode {
-    /// The program speaks the lockstep protocol. If `can_reset`, a later `init` drops all state, so the process can be reused.
-    Lockstep { can_reset: bool },
-    /// The program is traced. A single thread of the simulator traces a process from its start to its end, as ptrace requires.
-    Traced {
-        launch: Launch,
-        /// Keeps the process of `Launch::SameAs` alive, because new processes copy its command line.
-        _launch_source: Option<Box<TracedProcess>>,
-        /// The server that forks processes from templates. `None` if the program cannot be forked.
-        fork_server: Option<ForkServer>,
-    },
+pub(super) struct Probe {
+    may_speak_lockstep: bool,
+    /// Whether the program answers only with the user's PYTHONUNBUFFERED, which it does not get.
+    needs_unbuffered_python: bool,
+    /// Number of processes of one node.
+    process_count: u64,
+    launcher: Box<dyn Launcher>,
+}
+
+impl Probe {
+    fn into_launcher(mut self, system: &System) -> Box<dyn Launcher> {
+        self.launcher.prepare(system);
+        self.launcher
+    }
 }
 
 impl ProgramPool {
@@ -183,7 +185,7 @@ impl ProgramPool {
     /// # Errors
     /// If the program cannot be spawned, exits at once, or needs tracing and cannot be traced.
     pub fn spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
-        Ok(ProgramPool::start(program, arguments, Launch::Plain, None, Date::DEFAULT)?)
+        Ok(ProgramPool::start(System::of_program(program), arguments)?)
     }
 
     rumormill_core::former_name!(gather => spawn_and_probe(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram>);
@@ -194,132 +196,70 @@ impl ProgramPool {
     /// # Errors
     /// As for `spawn_and_probe`, and also if the system cannot simulate sockets.
     pub fn with_sockets(program: Program, arguments: String) -> Result<ProgramPool, UnsupportedProgram> {
-        Ok(ProgramPool::start(program, arguments, Launch::WithSockets, None, Date::DEFAULT)?)
+        Ok(ProgramPool::start(System { has_sockets: true, ..System::of_program(program) }, arguments)?)
     }
 
     /// Creates the pool, and starts one process to probe the program.
-    pub(crate) fn start(
-        program: Program,
-        arguments: String,
-        launch: Launch,
-        disk: Option<DiskOptions>,
-        probe_date: Date,
-    ) -> Result<ProgramPool, StartError> {
-        if launch == Launch::WithSockets && !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
-            let reason = "cannot have simulated sockets: they need Linux on x86-64";
-            return Err(StartError::Unready(reason.to_owned()));
-        }
+    pub(crate) fn start(system: System, arguments: String) -> Result<ProgramPool, StartError> {
         if cfg!(target_os = "linux") && !Path::new("/proc/self").exists() {
             let reason = "cannot run in virtual time, because /proc is not mounted; mount it, for example with mount -t proc proc /proc, or \
                        test in real time: test --bin without --virtual";
             return Err(StartError::Unready(reason.to_owned()));
         }
-        let path = program.path.as_path();
-        let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         open_file_limit::raise_to_hard_limit();
-        let probe_process = match &disk {
-            Some(options) => Ok(start_probe_on_disk(&program, launch, &Disks::new(options), probe_date)?),
-            None => start_probe(&program, launch, probe_date),
+        let probe = match traced::start_probe(&system) {
+            // The program cannot be traced, but it may still speak the lockstep protocol.
+            Err(error @ StartError::Unready(_)) if !system.needs_tracing() => Err(error),
+            result => Ok(result?),
         };
-        let probe_process = match probe_process {
-            Err(error @ (StartError::NotStarted(_) | StartError::Exited(_))) => return Err(error),
-            // After other errors the program cannot be traced, but it may still speak the lockstep protocol.
-            result => result,
-        };
-        let pids = probe_process.as_ref().map(TracedProcess::pids).unwrap_or_default();
-        let may_speak_lockstep = launch != Launch::WithSockets
-            && disk.is_none()
-            && (probe_process.is_err() || probe::may_speak_lockstep(&pids));
-        let lockstep_program = program.clone();
-        let spawner =
-            Worker::start(move |()| Lockstep::start(&lockstep_program)).map_err(StartError::NotStarted)?;
-        let pool = ProgramPool {
-            program,
-            kept_disks: KeptDisks::default(),
-            mode: OnceLock::new(),
+        let mut pool = ProgramPool {
+            launcher: OnceLock::new(),
             probe: Mutex::default(),
-            probe_date,
-            has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
-            runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
-            name,
+            needs_unbuffered_python: probe.as_ref().is_ok_and(|probe| probe.needs_unbuffered_python),
+            name: system.name(),
             arguments,
-            idle_processes: Mutex::default(),
-            spawner,
-            files_per_node: open_file_limit::FILES_PER_NODE
-                + u64::from(disk.is_some())
-                + if may_speak_lockstep { 0 } else { pids.len() as u64 },
+            files_per_node: open_file_limit::FILES_PER_NODE + u64::from(system.disk.is_some()),
             file_semaphore: Semaphore::default(),
             shortage: OnceLock::new(),
-            is_restricted: AtomicBool::new(false),
-            startup_stderr: OnceLock::new(),
             observed_scenarios: Mutex::default(),
-            disk,
-            commands: None,
-            client_templates: ClientTemplates::default(),
+            system,
         };
-        // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
-        if may_speak_lockstep {
-            *lock(&pool.probe) = Some(probe_process);
-        } else if pool.disk.is_some() {
-            // A template could not be shared, because the working directory is on the disk of one run.
-            _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server: None });
-        } else if launch == Launch::WithSockets {
-            let fork_server =
-                probe_process?.can_fork().then(|| ForkServer::start(&pool.program, launch)).flatten();
-            _ = pool.mode.set(StepMode::Traced { launch, _launch_source: None, fork_server });
-        } else {
-            _ = pool.mode.set(pool.choose_traced_mode(probe_process?));
+        match probe {
+            Ok(probe) if !probe.may_speak_lockstep => {
+                pool.files_per_node += probe.process_count;
+                pool.launcher = probe.into_launcher(&pool.system).into();
+            }
+            // Only the answer to `init` shows whether the program speaks lockstep. `init` lists the nodes, which are not known yet.
+            probe => pool.probe = Mutex::new(Some(probe)),
         }
         Ok(pool)
     }
 
-    /// Lets the program, which must be [`SHELL`] with sockets, run these commands.
-    pub(crate) fn with_commands(self, commands: ServerCommands) -> ProgramPool {
-        ProgramPool { name: commands.name(), commands: Some(commands), ..self }
-    }
-
-    /// Returns whether the program runs in lockstep or traced. If not yet known, sends `init` to a probe process to find out.
+    /// Returns what provides the processes. If that is not yet known, sends `init` to a process to find out.
     ///
     /// # Errors
     /// If the program neither speaks the lockstep protocol nor can be traced.
-    fn mode(&self, members: &Members) -> Result<&StepMode, StartError> {
-        let mut traced_probe = lock(&self.probe);
-        if let Some(mode) = self.mode.get() {
-            return Ok(mode);
+    fn launcher(&self, members: &Members) -> Result<&dyn Launcher, StartError> {
+        let mut probe = lock(&self.probe);
+        if let Some(launcher) = self.launcher.get() {
+            return Ok(&**launcher);
         }
-        let mut lockstep_probe = self.spawn_lockstep().map_err(StartError::NotStarted)?;
-        let mode = match lockstep_probe.offer_lockstep(members)? {
-            Some(can_reset) => {
-                *traced_probe = None;
-                if can_reset && let Some(text) = lockstep_probe.find_startup_stderr(members) {
-                    _ = self.startup_stderr.set(text);
-                    self.return_to_pool(lockstep_probe, can_reset);
-                }
-                StepMode::Lockstep { can_reset }
-            }
-            None => {
-                let probe = traced_probe
-                    .take()
-                    .unwrap_or_else(|| start_probe(&self.program, Launch::Plain, self.probe_date))?;
-                self.choose_traced_mode(probe)
+        let launcher = match (LockstepPool::offer(&self.system, members)?, probe.take()) {
+            (Some(pool), _) => Box::new(pool),
+            (None, probe) => {
+                probe.unwrap_or_else(|| traced::start_probe(&self.system))?.into_launcher(&self.system)
             }
         };
-        Ok(self.mode.get_or_init(|| mode))
+        Ok(&**self.launcher.get_or_init(|| launcher))
     }
 
-    /// Chooses how to launch and fork traced processes. `probe_process` must be waiting for its first input line.
-    fn choose_traced_mode(&self, probe_process: TracedProcess) -> StepMode {
-        // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
-        // real program. Later processes then copy the command line of that process, and skip the wrapper.
-        let can_start_like = |pid| start_probe(&self.program, Launch::SameAs(pid), self.probe_date).is_ok();
-        let launch = match probe_process.pids()[..] {
-            [pid] if probe_process.has_started_children() && can_start_like(pid) => Launch::SameAs(pid),
-            _ => Launch::Plain,
-        };
-        let fork_server =
-            probe_process.can_fork().then(|| ForkServer::start(&self.program, launch)).flatten();
-        let launch_source = (launch != Launch::Plain).then(|| Box::new(probe_process));
-        StepMode::Traced { launch, _launch_source: launch_source, fork_server }
+    pub(crate) fn system(&self) -> &System {
+        &self.system
+    }
+
+    /// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. It then needs a pool with that variable.
+    pub(crate) fn needs_unbuffered_python(&self) -> bool {
+        self.needs_unbuffered_python
     }
 
     /// Returns the system error if a run lacked processes, files or memory.
@@ -331,12 +271,7 @@ impl ProgramPool {
 
     /// Returns whether a run has warned that the system forbids a call that makes runs repeatable.
     pub(crate) fn is_restricted(&self) -> bool {
-        self.is_restricted.load(Ordering::Relaxed)
-    }
-
-    /// Returns whether the program is traced and can be forked.
-    fn has_fork_server(&self) -> bool {
-        matches!(self.mode.get(), Some(StepMode::Traced { fork_server: Some(_), .. }))
+        self.launcher.get().is_some_and(|launcher| launcher.is_restricted())
     }
 
     /// Returns a protocol that runs this program as every node in place of `protocol`, and judges it with `judge`.
@@ -347,77 +282,18 @@ impl ProgramPool {
     ) -> &'static dyn Protocol {
         // Leaked once for each program on the command line, and used until the simulator exits.
         let protocol = Box::leak(Box::new(ExternalProtocol { pool: self, protocol, judge }));
-        let has_many_seeds = matches!(self.program.logs, Logs::FolderForEachSeed(_));
+        let program = self.system.node_program();
+        let has_many_seeds = matches!(program.logs, Logs::FolderForEachSeed(_));
         let runs = if has_many_seeds { LoggedRuns::ManySeeds } else { LoggedRuns::OneSeed };
-        self.program.log_settings().attach(protocol, runs)
+        program.log_settings().attach(protocol, runs)
     }
 
     rumormill_core::former_name!(in_place_of => as_protocol(self: &'static Self, protocol: &'static dyn Protocol, judge: &'static dyn ErasedWorkload) -> &'static dyn Protocol);
-
-    /// Returns a process that speaks the lockstep protocol: an idle one if possible, or a new one.
-    fn acquire_lockstep(&self) -> Result<Lockstep, StartError> {
-        let idle_process = lock(&self.idle_processes).pop();
-        idle_process.map_or_else(|| self.spawn_lockstep(), Ok).map_err(StartError::NotStarted)
-    }
-
-    /// Ensures that at least `count` processes are idle. They start up in parallel, because some programs start slowly.
-    fn fill_idle_pool(&self, count: usize) {
-        while lock(&self.idle_processes).len() < count
-            && let Ok(process) = self.spawn_lockstep()
-        {
-            lock(&self.idle_processes).push(process);
-        }
-    }
-
-    fn spawn_lockstep(&self) -> io::Result<Lockstep> {
-        let result = self.spawner.call(());
-        result.unwrap_or_else(|| Err(io::Error::other("the thread that starts processes has ended")))
-    }
-
-    /// Returns the process of a stopped node to the idle pool, if the program can drop its state.
-    pub(super) fn release(&self, process: SteppedProcess) {
-        if let (SteppedProcess::Lockstep(process), Some(StepMode::Lockstep { can_reset })) =
-            (process, self.mode.get())
-        {
-            self.return_to_pool(*process, *can_reset);
-        }
-    }
-
-    /// Keeps a process for reuse if it can reset its state. Otherwise kills the process.
-    fn return_to_pool(&self, mut lockstep: Lockstep, can_reset: bool) {
-        // Read the remaining output first, so that stderr goes to the log of the node that last used this process.
-        if can_reset && lockstep.process.read_output().is_ok() {
-            lockstep.process.stderr_log.reset();
-            lockstep.process.stderr_log.add(self.startup_stderr.get().map_or(&[], Vec::as_slice));
-            lock(&self.idle_processes).push(lockstep);
-        }
-    }
-}
-
-/// Starts a traced process outside of any run, and runs it until it reads its first line.
-fn start_probe(program: &Program, launch: Launch, start_date: Date) -> Result<TracedProcess, StartError> {
-    let _pinned = processor::PinnedCpu::pin();
-    let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
-    let mut process = TracedProcess::spawn(program, launch, incarnation)?;
-    process.run_until_reading().map(|()| process)
-}
-
-/// Starts a traced process with a disk of its own, and runs it until it first waits.
-fn start_probe_on_disk(
-    program: &Program,
-    launch: Launch,
-    disks: &Disks,
-    start_date: Date,
-) -> Result<TracedProcess, StartError> {
-    let _pinned = processor::PinnedCpu::pin();
-    let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
-    let mut process = TracedProcess::spawn_on_disk(program, launch, incarnation, disks)?;
-    process.boot(node_clock::ClockReading::default()).map(|()| process)
 }
 
 /// How the processes of a run are created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SpawnMode {
+pub(crate) enum SpawnMode {
     /// No process is created, because the run would exceed the limit on open files.
     None,
     /// Every process is started anew.

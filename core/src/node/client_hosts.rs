@@ -24,9 +24,21 @@ pub trait ClientHosts<N: Node> {
     /// Returns the nodes whose servers should be ready, but are not.
     fn unready_servers(&self) -> Vec<NodeId>;
 
-    /// Handles an event, also if the node of the context is down. Returns a message that arrives at this node now.
-    fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<N::Message>;
+    /// Handles an event, also if the node of the context is down. Returns an input that arrives at this node now.
+    fn handle(&self, event: ClientHostEvent<N>, ctx: &mut Context<'_, N>) -> Option<HostedInputOf<N>>;
 }
+
+/// An input from the hosts of clients. Either kind waits while its node is paused, and is lost while the node is down.
+#[derive(Clone, Debug)]
+pub enum HostedInput<M, T> {
+    /// A packet.
+    Message(M),
+    /// Work that is due on the node. It reaches `on_timer`, although the node has not set it.
+    Timer(T),
+}
+
+/// The inputs that a node gets from the hosts of clients.
+pub type HostedInputOf<N> = HostedInput<<N as Node>::Message, <N as Node>::Timer>;
 
 /// The next event of the clients' hosts.
 #[derive(Clone, Copy, Debug)]

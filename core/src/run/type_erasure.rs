@@ -466,15 +466,34 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim.report_logs();
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
     let unmet = if has_ended { invariants.check_end(&sim) } else { None };
-    let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };
     let to_problem = |Violation { name, text }| Problem::new(ProblemKind::Invariant.with_detail(name), text);
-    let timer_storm = sim.timer_storm().map(|storm| Problem::new(ProblemKind::TimerStorm, storm.to_string()));
-    let problem =
-        broken.or(unmet).map(to_problem).or(aborted).or(timer_storm).or_else(|| run_end.into_problem());
+    let problem = broken.or(unmet).map(to_problem).or(aborted);
+    let problem = problem.or_else(|| find_abnormal_end(&sim, outcome, max_events));
     if problem.is_none() {
         sim.report_in_flight();
     }
     FinishedRun { sim, problem, reached: invariants.reached() }
+}
+
+/// Runs a simulation until `is_done`, which is asked after each event. Returns the problem that has stopped it before that, if any.
+pub fn run_until<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &mut Sim<'_, N, W>,
+    max_events: u64,
+    mut is_done: impl FnMut() -> bool,
+) -> Option<Problem> {
+    let outcome = catch_node_panic(|| sim.run_with_checks(|_| !is_done())).transpose()?;
+    find_abnormal_end(sim, outcome, max_events)
+}
+
+/// Returns the problem if a panic or a limit has stopped the simulation.
+fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &Sim<'_, N, W>,
+    outcome: std::thread::Result<RunOutcome>,
+    max_events: u64,
+) -> Option<Problem> {
+    let run_end = RunEnd { outcome, running_handler: sim.running_handler(), now: sim.now(), max_events };
+    let timer_storm = sim.timer_storm().map(|storm| Problem::new(ProblemKind::TimerStorm, storm.to_string()));
+    timer_storm.or_else(|| run_end.into_problem())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use super::host::{NodeState, QueuedInput};
 use super::{Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::node::client_hosts::{ClientHostEvent, DueEvent, HostedRequest};
+use crate::node::client_hosts::{ClientHostEvent, DueEvent, HostedInput, HostedInputOf, HostedRequest};
 use crate::node::kernel::KernelEvent;
 use crate::node::{Call, EventOf, Input, Node, Source};
 use crate::workload::{EventCollector, Operation, Phase};
@@ -36,8 +36,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         };
         self.counters.events += u64::from(!is_tick);
-        if let Some(message) = self.notify_client_hosts(id, ClientHostEvent::Due) {
-            self.receive_from_client_host(id, message);
+        if let Some(input) = self.notify_client_hosts(id, ClientHostEvent::Due) {
+            self.receive_from_client_host(id, input);
         }
     }
 
@@ -63,29 +63,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.notify_client_hosts(node, ClientHostEvent::TimedOut(Call::new(operation as u64)));
     }
 
-    /// Delivers, queues or drops a message from a client's host, depending on the receiver's state.
-    pub(super) fn receive_from_client_host(&mut self, id: NodeId, message: N::Message) {
+    /// Delivers, queues or drops an input from a client's host, depending on the receiver's state.
+    pub(super) fn receive_from_client_host(&mut self, id: NodeId, input: HostedInputOf<N>) {
         if self.fault_injector.is_some() {
             self.inject_input_fault(id, InputSource::Request);
         }
         let host = &self.hosts[id.index()];
         if host.queues_inputs() {
-            self.queue_input(id, QueuedInput::FromClientHost(message));
+            self.queue_input(id, QueuedInput::FromClientHost(input));
         } else if matches!(host.state, NodeState::Up(_)) {
-            self.dispatch_input(id, Input::Message(id, message), Source::Peer(id));
-        } else {
+            let input = match input {
+                HostedInput::Message(message) => Input::Message(id, message),
+                HostedInput::Timer(timer) => Input::Timer(timer),
+            };
+            self.dispatch_input(id, input, Source::Peer(id));
+        } else if let HostedInput::Message(message) = input {
             self.notify_kernel(id, KernelEvent::Message(&message));
         }
     }
-}
-
-/// Ends a simulation, and returns the nodes that are running.
-pub fn into_running_nodes<N: Node, W>(sim: Sim<'_, N, W>) -> Vec<(NodeId, N)> {
-    let mut nodes = Vec::new();
-    for (id, host) in (0..).map(NodeId).zip(sim.hosts) {
-        if let NodeState::Up(node) = host.state {
-            nodes.push((id, node));
-        }
-    }
-    nodes
 }

@@ -338,7 +338,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             QueuedInput::Request { operation } => self.receive_request(operation),
             QueuedInput::Timer { timer, generation } => self.fire_timer(id, timer, generation),
             QueuedInput::ServiceResponse(slot) => self.deliver_service_response(slot),
-            QueuedInput::FromClientHost(message) => self.receive_from_client_host(id, message),
+            QueuedInput::FromClientHost(input) => self.receive_from_client_host(id, input),
         }
     }
 }

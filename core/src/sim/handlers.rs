@@ -9,7 +9,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
-use crate::node::client_hosts::ClientHostEvent;
+use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
 use crate::node::kernel::KernelEvent;
 use crate::node::{
     self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
@@ -124,19 +124,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         is_consumed
     }
 
-    /// Gives the hosts of clients an event that concerns a node. Returns the message that they have for this node.
+    /// Gives the hosts of clients an event that concerns a node. Returns the input that they have for this node.
     pub(super) fn notify_client_hosts(
         &mut self,
         id: NodeId,
         event: ClientHostEvent<N>,
-    ) -> Option<N::Message> {
+    ) -> Option<HostedInputOf<N>> {
         let hosts = N::client_hosts(&self.config)?;
         let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        let message = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
+        let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
         // The effects are responses, which do not wait for the node's disk.
         self.drain_outbox(id, outbox);
-        message
+        input
     }
 
     /// Continues a handler whose blocking sync has finished.

@@ -12,6 +12,7 @@ use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::{Span, Time};
 use crate::node::Node;
+use crate::node::client_hosts::HostedInputOf;
 
 /// An input that is queued because its node is paused or killed.
 #[derive(Debug)]
@@ -32,8 +33,8 @@ pub(crate) enum QueuedInput<N: Node> {
     },
     /// A service's response. The number is the slot in which it is stored.
     ServiceResponse(u32),
-    /// A message from the [host of a client program](crate::node::client_hosts).
-    FromClientHost(N::Message),
+    /// An input from the [host of a client program](crate::node::client_hosts).
+    FromClientHost(HostedInputOf<N>),
 }
 
 impl<N: Node> QueuedInput<N> {
@@ -59,7 +60,7 @@ impl<N: Node> Clone for QueuedInput<N> {
                 QueuedInput::Timer { timer: *timer, generation: *generation }
             }
             QueuedInput::ServiceResponse(slot) => QueuedInput::ServiceResponse(*slot),
-            QueuedInput::FromClientHost(message) => QueuedInput::FromClientHost(message.clone()),
+            QueuedInput::FromClientHost(input) => QueuedInput::FromClientHost(input.clone()),
         }
     }
 }

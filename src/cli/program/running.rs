@@ -1,5 +1,6 @@
 //! The program that this command runs in virtual time. A command runs at most one, so its reports, files and errors look it up here.
 
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use rumormill_core::internal::SavedProgram;
@@ -37,6 +38,14 @@ pub(in crate::cli) fn start_date() -> Option<StartDate> {
 /// Returns the program that this command runs in virtual time, if any.
 pub(in crate::cli) fn in_virtual_time() -> Option<&'static SavedProgram> {
     RUNNING.get().map(|running| &running.options)
+}
+
+/// Returns the names of the variables that the program of this command inherits. `None` if the command traces no program.
+pub(in crate::cli) fn inherited_names() -> Option<BTreeSet<String>> {
+    #[cfg(unix)]
+    return RUNNING.get().map(|running| running.pool.system().variables.inherited_names());
+    #[cfg(not(unix))]
+    return None;
 }
 
 /// Returns whether a run has warned that the system forbids a call that makes runs repeatable.

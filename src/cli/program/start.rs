@@ -4,11 +4,13 @@ use std::path::Path;
 
 use rumormill_core::internal::SavedProgram;
 
+use super::environment::choose_variables;
 use super::running::{RUNNING, RunningProgram, StartDate};
 use super::start_errors::{check_program, start_failure};
 use super::{ExternalProgramArgs, format_options, list_commands};
 use crate::cli::{Failure, print_note};
-use crate::process::{Guard, Launch, Logs, Program, ProgramPool, SHELL, ServerCommands, Wire};
+use crate::process::system::{ClientPlace, ClientProgram, Deployment, Role, Software, System};
+use crate::process::{Program, ProgramPool};
 use crate::scenario::Date;
 
 impl ExternalProgramArgs {
@@ -19,43 +21,52 @@ impl ExternalProgramArgs {
         if path.components().count() > 1 {
             check_program(&format!("--bin {}", path.display()), &path)?;
         }
-        Ok(Program { path, args, logs: Logs::Nowhere, guard: Guard::ThisProgram, wire: Wire::default() })
+        Ok(Program::supervised(path, args))
     }
 
-    /// Starts the programs in virtual time, and makes them the running ones of this command.
-    pub(super) fn start_pool(&self) -> Result<&'static ProgramPool, Failure> {
-        let (mut options, mut program) = (self.to_saved(), self.to_program()?);
-        for (option, command) in list_commands(&options) {
+    /// Returns what runs where. `options` are these options, perhaps with further variables.
+    fn to_system(&self, options: &SavedProgram, probe_date: Date) -> Result<System, Failure> {
+        for (option, command) in list_commands(options) {
             if let Some(path) = command.split_whitespace().next().filter(|first| first.contains('/')) {
                 check_program(&format!("{option} {command}"), Path::new(path))?;
             }
         }
-        let ExternalProgramArgs { server, ready, setup, client, args: client_arguments, .. } = self.clone();
-        let commands = client.map(|client| ServerCommands { server, ready, setup, client, client_arguments });
-        if commands.is_some() {
-            (program.path, program.args) = (SHELL.into(), Vec::new());
-        }
-        let disk = self.to_disk_options()?;
-        super::environment::choose_variables(&options)?.install();
-        let launch = if self.sockets || self.has_client() { Launch::WithSockets } else { Launch::Plain };
-        let needs_today = launch == Launch::WithSockets && !self.are_runs_stored;
-        let start_date = self.start_date.map(StartDate::Given);
-        let start_date = start_date.or_else(|| needs_today.then(|| StartDate::Default(coming_midnight())));
+        let ExternalProgramArgs { server, ready, setup, client, args: arguments, .. } = self.clone();
+        let place = if server.is_some() { ClientPlace::OwnHost } else { ClientPlace::Node };
+        let software = match client {
+            Some(run) => Software::Servers(Deployment {
+                role: Role { run: server, ready, setup },
+                clients: ClientProgram { run, arguments, place },
+            }),
+            None => Software::Program(self.to_program()?),
+        };
+        let (disk, variables) = (self.to_disk_options()?, choose_variables(options)?.into());
+        Ok(System { software, has_sockets: self.has_sockets(), disk, variables, probe_date })
+    }
+
+    fn has_sockets(&self) -> bool {
+        self.sockets || self.has_client()
+    }
+
+    /// Starts the programs in virtual time, and makes them the running ones of this command.
+    pub(super) fn start_pool(&self) -> Result<&'static ProgramPool, Failure> {
+        let needs_today = self.has_sockets() && !self.are_runs_stored;
+        let default_date = needs_today.then(|| StartDate::Default(coming_midnight()));
+        let start_date = self.start_date.map(StartDate::Given).or(default_date);
         let date =
             start_date.map_or(Date::DEFAULT, |(StartDate::Given(date) | StartDate::Default(date))| date);
         let start = |options: &SavedProgram| {
-            let arguments = format!(" {}", format_options(options));
-            ProgramPool::start(program.clone(), arguments, launch, disk.clone(), date)
-                .map_err(|error| start_failure(&program.path, error))
+            let system = self.to_system(options, date)?;
+            let path = system.node_program().path;
+            ProgramPool::start(system, format!(" {}", format_options(options)))
+                .map_err(|error| start_failure(&path, error))
         };
+        let mut options = self.to_saved();
         let mut pool = start(&options)?;
-        if pool.adopt_unbuffered_python(launch) {
+        if pool.needs_unbuffered_python() {
             print_note("this program does not flush stdout, so it runs with --env PYTHONUNBUFFERED=1");
             options.env.push("PYTHONUNBUFFERED=1".to_owned());
             pool = start(&options)?;
-        }
-        if let Some(commands) = commands {
-            pool = pool.with_commands(commands);
         }
         // Leaked, since `Protocols` needs a `'static` reference.
         let pool = Box::leak(Box::new(pool));

@@ -3,28 +3,17 @@
 //!
 //! The file is meant to be committed, so it has neither their names nor their values. Only `--clean-env` withholds variables, because a program may need a new one.
 
-use std::collections::BTreeSet;
-
 use rumormill_core::internal::SavedProgram;
 
 use crate::base::hash::stable_hash;
 use crate::base::text::shell_word;
 use crate::cli::load::LoadedScenario;
-use crate::cli::program::in_virtual_time;
+use crate::cli::program::inherited_names;
 use crate::run::Summary;
 use crate::sim::ENGINE;
 
 /// Begins a fingerprint. No name of a variable contains it.
 const FINGERPRINT_MARK: char = '=';
-
-/// Returns the names of the variables that the program of this command inherits. `None` if the command traces no program.
-fn inherited_names() -> Option<BTreeSet<String>> {
-    #[cfg(unix)]
-    let names = Some(crate::process::inherited_variable_names());
-    #[cfg(not(unix))]
-    let names = None;
-    in_virtual_time().and(names)
-}
 
 /// Returns 32 bits for a set of names. Two sets that differ in one name differ by that name's own fingerprint.
 fn fingerprint(names: impl IntoIterator<Item = impl AsRef<str>>) -> u32 {

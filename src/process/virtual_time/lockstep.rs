@@ -15,10 +15,17 @@ use super::stepped_process::{
     StepOutput, TimerUpdates,
 };
 use crate::base::id::{Members, NodeId};
+use crate::base::time::Span;
+use crate::process::external_node::Timer;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::EXIT_TIMEOUT;
 use crate::process::process_tree::ProcessTimeout;
-use crate::process::{Program, guard, java, startup};
+use crate::process::system::System;
+use crate::process::{guard, java, startup};
+
+mod pool;
+
+pub(super) use pool::LockstepPool;
 
 /// Returns environment variables that make the runtimes of many languages deterministic and quick to start. All nodes get the same values.
 pub(super) fn deterministic_env() -> Vec<(&'static str, &'static str)> {
@@ -45,8 +52,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A process that speaks the lockstep protocol.
 #[derive(Debug)]
-pub(in crate::process) struct Lockstep {
-    pub(super) process: Process,
+struct Lockstep {
+    process: Process,
     /// Maximum real time that the process may take to handle the next input.
     timeout: Duration,
 }
@@ -64,8 +71,9 @@ enum InitReply {
 }
 
 impl Lockstep {
-    pub(super) fn start(program: &Program) -> io::Result<Lockstep> {
-        let process = Process::start(program, &deterministic_env())?;
+    fn start(system: &System) -> io::Result<Lockstep> {
+        let process =
+            Process::start(&system.node_program(), system.variables.environment(&deterministic_env()))?;
         Ok(Lockstep { process, timeout: STARTUP_TIMEOUT })
     }
 
@@ -75,7 +83,7 @@ impl Lockstep {
     ///
     /// # Errors
     /// If the program cannot be started.
-    pub(super) fn offer_lockstep(&mut self, members: &Members) -> Result<Option<bool>, StartError> {
+    fn offer_lockstep(&mut self, members: &Members) -> Result<Option<bool>, StartError> {
         let first_node = members.iter().next().unwrap_or(NodeId(0));
         let init_fields = startup::init_fields(first_node, members);
         let line = format!(
@@ -96,7 +104,7 @@ impl Lockstep {
 
     /// Returns what a process that has just accepted lockstep wrote to stderr before it read `init`: all but the lines that a second `init`
     /// causes. The program must be able to reset. Returns `None` if it fails at that second `init`.
-    pub(super) fn find_startup_stderr(&mut self, members: &Members) -> Option<Vec<u8>> {
+    fn find_startup_stderr(&mut self, members: &Members) -> Option<Vec<u8>> {
         let text = self.process.stderr_log.unassigned_text().to_vec();
         if text.is_empty() {
             return Some(text);
@@ -109,16 +117,21 @@ impl Lockstep {
         Some(lines[..lines.len().saturating_sub(init_count)].concat())
     }
 
-    /// Sends a line, and collects the output up to the message `done`.
-    pub(super) fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
+    /// Returns what the program has printed since its last step, which it must not do.
+    fn take_stray_output(&mut self) -> Result<Option<Vec<u8>>, ProcessFailure> {
+        self.process.check_memory()?;
         self.process.log_burst = Default::default();
         self.process.read_output()?;
-        // The program must not print between two inputs.
         let has_stray_output = !self.process.output.is_empty() && self.process.spawn_error().is_none();
-        let stray_output = has_stray_output.then(|| std::mem::take(&mut self.process.output));
+        Ok(has_stray_output.then(|| std::mem::take(&mut self.process.output)))
+    }
+
+    /// Sends a line, and collects the output up to the message `done`.
+    fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         let (lines, timer_updates) = self.exchange(line, parse_done)?;
+        self.process.stderr_log.end_step();
         self.timeout = STEP_TIMEOUT;
-        Ok(StepOutput { stray_output, lines, timer_updates, ..StepOutput::default() })
+        Ok(StepOutput { lines, packets: Vec::new(), timer_updates })
     }
 
     /// Writes `input` to the program, and reads lines until `parse_terminator` accepts one. Returns the earlier lines and its result.
@@ -244,10 +257,18 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
             let error = Some(format!("sent an invalid \"done\" message {excerpt}: {reason}; {advice}"));
             TimerUpdates { error, ..TimerUpdates::default() }
         };
+        let to_span = |millis: f64| Span::from_nanos((millis * 1e6).round() as u64);
         match serde_json::from_str(body.get()) {
             Ok(Body { timers, cancel, .. }) => match timers.iter().find(|(_, millis)| *millis < 0.0) {
                 Some((id, millis)) => invalid_updates(format!("timer {id} is set for {millis} ms")),
-                None => TimerUpdates { timers, cancel, error: None },
+                None => TimerUpdates {
+                    timers: timers
+                        .into_iter()
+                        .map(|(id, millis)| (Timer::Own(id), to_span(millis)))
+                        .collect(),
+                    cancel: cancel.into_iter().map(Timer::Own).collect(),
+                    error: None,
+                },
             },
             Err(error) => {
                 // Omit serde's position, which is relative to the body.
@@ -269,7 +290,8 @@ mod tests {
             parse_done(line.as_bytes()).unwrap()
         };
         let valid = parse(r#"{"type": "done", "timers": [[7, 0.5]], "cancel": [3]}"#);
-        assert_eq!((valid.timers, valid.cancel, valid.error), (vec![(7, 0.5)], vec![3], None));
+        assert_eq!(valid.timers, [(Timer::Own(7), Span::from_nanos(500_000))]);
+        assert_eq!((valid.cancel, valid.error), (vec![Timer::Own(3)], None));
         for (body, reason) in [
             (r#"{"type": "done", "timers": [7]}"#, "invalid type: integer `7`"),
             (r#"{"type": "done", "timer": [[7, 500]]}"#, "unknown field `timer`"),

@@ -28,17 +28,17 @@ struct Period {
 
 /// What the clocks of a node show at one instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct ClockReading {
-    pub(super) monotonic: Time,
+pub(crate) struct ClockReading {
+    pub(crate) monotonic: Time,
     /// How far the wall clock is ahead of the monotonic clock.
-    pub(super) wall_offset_nanos: i64,
+    pub(crate) wall_offset_nanos: i64,
     /// Monotonic time until the clocks next jump or change their rate.
-    pub(super) next_change: Option<Span>,
+    pub(crate) next_change: Option<Span>,
 }
 
 impl ClockReading {
     /// Returns what clocks without a fault show at this time.
-    pub(super) fn correct(time: Time) -> ClockReading {
+    pub(crate) fn correct(time: Time) -> ClockReading {
         ClockReading { monotonic: time, wall_offset_nanos: 0, next_change: None }
     }
 }

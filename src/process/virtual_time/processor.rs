@@ -19,7 +19,7 @@ const MIGRATION_SLEEP: Duration = Duration::from_nanos(1);
 
 /// The processor that this thread is pinned to. Dropping it removes the restriction.
 #[derive(Debug)]
-pub(super) struct PinnedCpu {
+pub(crate) struct PinnedCpu {
     cpu: usize,
     original_affinity: CpuSet,
     pinned_at: Instant,
@@ -33,7 +33,7 @@ impl PinnedCpu {
     }
 
     /// Returns the CPU that this thread is pinned to. Every [`REPIN_INTERVAL`], the kernel first gets a chance to move the thread.
-    pub(super) fn cpu(&mut self) -> usize {
+    pub(crate) fn cpu(&mut self) -> usize {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.original_affinity);
             std::thread::sleep(MIGRATION_SLEEP);

@@ -1,21 +1,20 @@
 //! Runs a scenario in virtual time with an external program in place of the built-in protocol, and judges the run in the same way.
 
 use std::io;
-use std::mem::discriminant;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    HeldEvents, LogSink, Ordeal, Recovery, WarningKind, WithoutLogs, add_warnings, check_simulation,
-    excuse_refusals, run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
+    HeldEvents, LogSink, Ordeal, Recovery, WithoutLogs, add_warnings, check_simulation, excuse_refusals,
+    run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
 };
 use rumormill_linux::system::shortage;
 
-use super::commands::ClientKind;
-use super::run_state::{ProgramDiagnostics, SharedRunState};
+use super::message_nodes::MessageNodes;
+use super::nodes::{ProgramDiagnostics, SharedRunState};
+use super::run_state::RunState;
 use super::storm::MessageStormLimit;
-use super::{ProgramPool, SpawnMode, StepMode, UnsupportedProgram};
+use super::{ProgramPool, SpawnMode, UnsupportedProgram};
 use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
@@ -23,6 +22,7 @@ use crate::base::value::Value;
 use crate::cancellation::{self, Cancellation};
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, Grace, add_violations, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
+use crate::process::system::{ClientKind, System};
 use crate::process::{ExternalNode, Observed, lock, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
@@ -65,13 +65,6 @@ pub(super) struct ExternalProtocol {
     pub(super) judge: &'static dyn ErasedWorkload,
 }
 
-/// The kinds of the warnings about a change outside the disks, and about where the disks are kept.
-#[derive(Hash)]
-enum DiskWarning {
-    Outside,
-    Kept,
-}
-
 /// What a run yields besides its summary and its events.
 #[derive(Clone, Copy, Default)]
 struct Extras<'a> {
@@ -84,8 +77,8 @@ impl Protocol for ExternalProtocol {
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
-        check_clients(&scenario, self.pool, document)?;
-        match &self.pool.disk {
+        check_clients(&scenario, &self.pool.system, document)?;
+        match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,
             Some(_) => {}
@@ -96,14 +89,13 @@ impl Protocol for ExternalProtocol {
         }
         let to_error =
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).with_position("--virtual");
-        let mode = self.pool.mode(&scenario.members()).map_err(UnsupportedProgram::from).map_err(to_error)?;
-        if matches!(mode, StepMode::Lockstep { .. })
-            && scenario.start_date.is_some_and(|date| date != Date::DEFAULT)
-        {
+        let launcher =
+            self.pool.launcher(&scenario.members()).map_err(UnsupportedProgram::from).map_err(to_error)?;
+        if launcher.is_lockstep() && scenario.start_date.is_some_and(|date| date != Date::DEFAULT) {
             let text = "a program that speaks the lockstep protocol is told no date; remove the date, or set it in the program";
             return Err(document.locate_error(ScenarioError::at("start_date", text)));
         }
-        if matches!(mode, StepMode::Lockstep { .. }) {
+        if launcher.is_lockstep() {
             scenario
                 .reject_stalls(document, "this program speaks the lockstep protocol, so remove the fault")?;
         }
@@ -160,24 +152,24 @@ impl Protocol for ExternalProtocol {
 }
 
 /// Rejects the workload `command` and pauses of clients without `--client`, and more client programs than can run.
-fn check_clients(scenario: &Scenario, pool: &ProgramPool, document: &Document) -> Result<(), ScenarioError> {
+fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> Result<(), ScenarioError> {
     const NEEDS_CLIENT: &str = "only the programs of --client can be paused; remove this fault";
     let pause = scenario.faults.iter().position(|fault| matches!(fault.fault, FaultKind::PauseClients(_)));
     let draws_pauses =
         scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::PauseClients));
-    let error = match (&pool.commands, ClientKind::for_workload(&scenario.workload.name)) {
-        (None, ClientKind::Command) => {
+    let error = match (system.has_client_programs(), ClientKind::for_workload(&scenario.workload.name)) {
+        (false, ClientKind::Command) => {
             ScenarioError::at("workload", "`command` needs --client COMMAND in place of --bin")
         }
-        (None, _) if draws_pauses => ScenarioError::at("nemesis.kinds", NEEDS_CLIENT),
-        (None, _) if pause.is_some() => {
+        (false, _) if draws_pauses => ScenarioError::at("nemesis.kinds", NEEDS_CLIENT),
+        (false, _) if pause.is_some() => {
             ScenarioError::at(format!("faults.{}", pause.unwrap_or_default()), NEEDS_CLIENT)
         }
-        (Some(_), _) if scenario.client_count() > MAX_CLIENT_PROGRAMS => ScenarioError::at(
+        (true, _) if scenario.client_count() > MAX_CLIENT_PROGRAMS => ScenarioError::at(
             "concurrency",
             format!("each client is a process, so at most {MAX_CLIENT_PROGRAMS} are allowed"),
         ),
-        (None, ClientKind::Lines) | (Some(_), _) => return Ok(()),
+        (false, ClientKind::Lines) | (true, _) => return Ok(()),
     };
     Err(document.locate_error(error))
 }
@@ -230,7 +222,7 @@ impl ExternalProtocol {
         extras: Extras<'_>,
     ) -> (Summary, Vec<InjectionPoint>) {
         let pool = self.pool;
-        let client_count = if pool.commands.is_some() { scenario.client_count() } else { 0 };
+        let client_count = if pool.system.has_client_programs() { scenario.client_count() } else { 0 };
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;
         let limit = open_file_limit::raise_to_hard_limit() - rumormill_linux::system::count_spare_files();
@@ -240,7 +232,9 @@ impl ExternalProtocol {
         let (spawn_mode, available_files) = match is_compared {
             _ if run_files > limit => (SpawnMode::None, limit),
             false if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),
-            _ if pool.has_fork_server() => (SpawnMode::New, limit.saturating_sub(template_files)),
+            _ if pool.launcher.get().is_some_and(|launcher| launcher.has_fork_server()) => {
+                (SpawnMode::New, limit.saturating_sub(template_files))
+            }
             _ => (SpawnMode::New, limit),
         };
         let permit = pool.file_semaphore.acquire(run_files, available_files);
@@ -272,8 +266,15 @@ impl ExternalProtocol {
         spawn_mode: SpawnMode,
     ) -> ((Summary, Vec<InjectionPoint>), Option<io::Error>) {
         let setup = Setup { reseed, ..self.judge.setup(scenario) };
-        let state = SharedRunState::new(self.pool, spawn_mode, self.judge, &setup, scenario, log.cloned());
-        let (setup, boot_problem) = state.boot(Setup { config: state.clone(), ..setup });
+        let (system, launcher) = (&self.pool.system, self.pool.launcher(&setup.members));
+        let run = RunState::new(system, self.judge, &setup, spawn_mode, log.cloned());
+        let (setup, boot_problem) = match launcher {
+            Ok(launcher) => launcher.begin_run(run, setup, scenario),
+            Err(error) => {
+                (Setup { config: MessageNodes::share(run, Box::new(error), &setup), ..setup }, None)
+            }
+        };
+        let (state, has_clients) = (setup.config.clone(), system.has_client_programs());
         let (members, faults) = (setup.members.clone(), setup.faults.clone());
         let (regions, has_deviations) = (setup.network.regions.clone(), !setup.deviations.is_empty());
         let mut held = if observer.is_some() { HeldEvents::new(&members) } else { HeldEvents::default() };
@@ -292,10 +293,11 @@ impl ExternalProtocol {
         let mut storm_limit = MessageStormLimit::new(members.present_count());
         let cancellation = Cancellation::new();
         let mut check_abort = |sim: &Sim<'_, _>| {
+            let sent_bytes = state.lock().run().sent_bytes;
             let problem = boot_problem.clone().or_else(|| cancellation.check());
             problem
-                .or_else(|| storm_limit.check(sim, state.sent_bytes()))
-                .or_else(|| state.find_reason_to_stop(sim.now()))
+                .or_else(|| storm_limit.check(sim, sent_bytes))
+                .or_else(|| state.lock().find_reason_to_stop(sim.now()))
         };
         let FinishedRun { sim, problem: abort_reason, .. } =
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
@@ -311,21 +313,21 @@ impl ExternalProtocol {
             wipes: observed.wipes.clone(),
             storm_end,
             has_deviations,
-            has_client_programs: state.has_clients,
+            has_client_programs: has_clients,
         };
         let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim));
         let mut evidence = EngineEvidence {
             operation_indices: sim.operation_indices(),
             problems: Vec::new(),
             untouched_faults: rumormill_core::internal::untouched_faults(&sim),
-            warning_kinds: state.violation_warning_kinds(),
+            warning_kinds: state.lock().run().violations.warning_kinds(),
         };
         evidence
             .problems
             .extend(abort_reason.iter().map(|reason| (reason.clone(), stop_evidence(&sim, reason, settled))));
         let mut client_warnings =
-            Vec::from_iter(state.has_clients.then(|| excuse_refusals(&mut summary)).flatten());
-        client_warnings.extend(state.explain_clients(sim.history(), sim.now()));
+            Vec::from_iter(has_clients.then(|| excuse_refusals(&mut summary)).flatten());
+        client_warnings.extend(state.lock().explain_clients(sim.history(), sim.now()));
         let mut recovery = Recovery::default();
         let is_complete = abort_reason.is_none() && injection_window.is_none();
         if is_complete && summary.verdict != Verdict::Fail {
@@ -337,15 +339,14 @@ impl ExternalProtocol {
             });
         }
         if recovery.has_failed() {
-            client_warnings = state.explain_clients(sim.history(), sim.now());
+            client_warnings = state.lock().explain_clients(sim.history(), sim.now());
         }
         client_warnings.extend(recovery.warning.take());
-        let ProgramDiagnostics { mut problems, warnings, mut caveats, mut incidents, child_exits, shortage } =
-            state.finish();
-        evidence.problems.splice(..0, state.violation_evidence());
+        let ProgramDiagnostics { mut problems, warnings, mut incidents, shortage } = state.finish();
+        evidence.problems.splice(..0, state.lock().run().violations.evidence());
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = is_complete
-            && !state.has_clients
+            && !has_clients
             && !recovery.has_failed()
             && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false);
         drop(sim);
@@ -356,22 +357,15 @@ impl ExternalProtocol {
         evidence.add_to(&mut summary);
         recovery.judge(&mut summary);
         add_violations(&mut summary, problems.clone());
-        incidents.has_client_programs = state.has_clients;
+        incidents.has_client_programs = has_clients;
         if is_aborted {
             summary.problems = problems;
         }
-        caveats.retain(|(_, caveat)| !caveat.is_minor() || summary.verdict != Verdict::Pass);
-        let is_restricted = caveats.iter().any(|(_, caveat)| caveat.is_system_restriction());
-        self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
-        let caveats = caveats.iter().map(|(node, caveat)| {
-            (format!("{node} {}", caveat.describe()), WarningKind::of(&discriminant(caveat)))
-        });
-        let outside_disk =
-            state.describe_change_outside_disk().map(|text| (text, WarningKind::of(&DiskWarning::Outside)));
-        let mut later_warnings = Vec::from_iter(caveats.chain(outside_disk).chain(client_warnings));
+        let mut later_warnings = state.lock().machines().list_caveats(summary.verdict);
+        later_warnings.extend(client_warnings);
         let newer_warnings = later_warnings.len() as u64;
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
-        child_exits.explain(&mut summary, &mut later_warnings, &mut incidents);
+        state.lock().machines().explain_exits(&mut summary, &mut later_warnings, &mut incidents);
         summary.set_programs(incidents);
         set_disk_counters(&mut summary, disk_counters);
         let mut summary = Summary { storm_end, settled, warnings, digest, missed, aimed_hits, ..summary };
@@ -381,12 +375,7 @@ impl ExternalProtocol {
             summary.check_endless_messages(|| sends_forever).with_warnings(newer_warnings, scenario);
         // No figure counts this warning, because a bound on a figure can be what fails the run.
         if summary.fingerprint(scenario).is_some() {
-            add_warnings(&mut summary, state.describe_gaps());
-            if let Some(disks) = &state.disks {
-                summary.stories.extend(disks.describe_losses());
-                let kept = self.pool.kept_disks.keep(disks, scenario.seed, digest.to_string());
-                add_warnings(&mut summary, kept.map(|text| (text, WarningKind::of(&DiskWarning::Kept))));
-            }
+            state.lock().machines().explain_failure(&mut summary, scenario.seed);
         }
         recovery.extend_run(&mut summary, held, observer);
         ((summary, injection_points), shortage::take().or(shortage))
@@ -394,7 +383,7 @@ impl ExternalProtocol {
 
     /// Returns how much the programs of a run may lose.
     fn grace(&self, sim: &Sim<'_, ExternalNode>) -> Grace {
-        let Some(period) = self.pool.disk.as_ref().and_then(|disk| disk.grace) else {
+        let Some(period) = self.pool.system.disk.as_ref().and_then(|disk| disk.grace) else {
             return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
         };
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));

@@ -4,26 +4,19 @@ use std::io::{self, ErrorKind, Read, Write as _};
 use std::process::{ChildStderr, ChildStdin, ChildStdout};
 use std::time::Duration;
 
-use rumormill_core::internal::ThreadStall;
-use rustix::io::ioctl_fionbio;
-
+use rumormill_linux::MAX_BYTES_IN_FLIGHT;
 use rumormill_linux::system::proc::{find_field, read_proc};
 use rumormill_linux::system::shortage;
-use rumormill_linux::{Caveat, ChildExit, Gap, MAX_BYTES_IN_FLIGHT, StallPace};
+use rustix::io::ioctl_fionbio;
 
-use super::lockstep::Lockstep;
-use super::node_clock::ClockReading;
-use super::processor::pin_thread;
-use super::traced::TracedProcess;
 use crate::base::id::NodeId;
+use crate::base::time::Span;
 use crate::node::wire::LONGEST_LINE;
-use crate::process::external_node::Body;
+use crate::process::external_node::{Body, NodeContext, Timer};
 use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;
-use crate::process::process_handle::EXIT_TIMEOUT;
-use crate::process::process_handle::{Pipes, ProcessHandle};
+use crate::process::process_handle::{EXIT_TIMEOUT, Environment, Pipes, ProcessHandle};
 use crate::process::stderr::{StderrLog, exit_cause};
-use crate::process::variables::environment;
 use crate::process::{Program, guard, read_clock};
 
 /// Maximum real time that a program may take to handle one input.
@@ -55,73 +48,79 @@ const MAX_RESIDENT_KIB: u64 = 2 << 20;
 /// `check_memory` reads the memory usage only once in this many calls, because reading is slow.
 const MEMORY_CHECK_PERIOD: u32 = 64;
 
-/// The process of a node.
-#[derive(Debug)]
-pub(in crate::process) enum SteppedProcess {
-    /// The program speaks the lockstep protocol.
-    Lockstep(Box<Lockstep>),
-    /// The program is traced.
-    Traced(Box<TracedProcess>),
-}
-
 /// The input of one step. Every step also advances the program's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StepInput<'a> {
+pub(crate) enum StepInput<'a> {
     /// No input: only the clock advances.
     Time,
     Line(&'a [u8]),
+    /// Commands for the shell of a server's node.
+    Script(&'a str),
     /// A serialized packet for one of the program's simulated sockets.
     Packet(&'a str),
 }
 
+impl<'a> StepInput<'a> {
+    /// Returns the line or the packet, for logs.
+    pub(super) fn as_message(self) -> Option<&'a [u8]> {
+        match self {
+            StepInput::Line(line) => Some(line),
+            StepInput::Packet(packet) => Some(packet.as_bytes()),
+            StepInput::Time | StepInput::Script(_) => None,
+        }
+    }
+}
+
 /// The output of a program for one input.
 #[derive(Debug, Default)]
-pub(super) struct StepOutput {
-    /// Output that the program printed before the input was sent.
-    pub(super) stray_output: Option<Vec<u8>>,
+pub(crate) struct StepOutput {
     /// The printed lines, one message each.
-    pub(super) lines: Vec<Vec<u8>>,
+    pub(crate) lines: Vec<Vec<u8>>,
     /// What the program has sent through simulated sockets, with the receivers.
-    pub(super) packets: Vec<(NodeId, Body)>,
-    pub(super) timer_updates: TimerUpdates,
-    /// Caveats that first arose in this step.
-    pub(super) caveats: Vec<Caveat>,
-    pub(super) child_exits: Vec<ChildExit>,
-    /// The stalls that began in this step.
-    pub(super) stalls: Vec<ThreadStall>,
+    pub(crate) packets: Vec<(NodeId, Body)>,
+    pub(crate) timer_updates: TimerUpdates,
 }
+
+pub(crate) type StepResult = Result<StepOutput, ProcessFailure>;
 
 /// The timers that a program sets and cancels at the end of a step.
 #[derive(Debug, Default)]
-pub(super) struct TimerUpdates {
-    /// Timers to set: their ids, and the time until they fire in milliseconds.
-    pub(super) timers: Vec<(u64, f64)>,
-    /// Ids of timers to cancel.
-    pub(super) cancel: Vec<u64>,
+pub(crate) struct TimerUpdates {
+    /// Timers to set, each with the time until it fires.
+    pub(super) timers: Vec<(Timer, Span)>,
+    pub(super) cancel: Vec<Timer>,
     /// What is wrong with the `done` message, phrased to follow a subject. If set, no timer is set or cancelled.
     pub(super) error: Option<String>,
 }
 
+impl TimerUpdates {
+    /// Sets or cancels the single timer of a traced program.
+    pub(super) fn tick(delay: Option<Span>) -> TimerUpdates {
+        match delay {
+            Some(delay) => TimerUpdates { timers: vec![(Timer::Tick, delay)], ..TimerUpdates::default() },
+            None => TimerUpdates { cancel: vec![Timer::Tick], ..TimerUpdates::default() },
+        }
+    }
+
+    pub(crate) fn apply(&self, ctx: &mut NodeContext<'_>) {
+        // Cancel first, because a timer may be cancelled and set again in one step.
+        self.cancel.iter().for_each(|timer| ctx.cancel_timer(*timer));
+        self.timers.iter().for_each(|(timer, delay)| ctx.set_timer(*timer, *delay));
+    }
+}
+
 /// Reason why a program failed to handle an input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ProcessFailure {
+pub(crate) enum ProcessFailure {
     /// The process has ended, or has closed its stdin or stdout.
     Ended,
     /// The process did not finish in time.
     Hangs,
     /// The process polls: it wakes up more often per second of virtual time than allowed.
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only traced programs are checked for polling")
-    )]
     Polls,
     /// The process has printed more for one input than allowed.
     Floods,
     /// The process has sent more through its sockets at one instant than may be in flight.
-    #[cfg_attr(
-        not(all(target_os = "linux", target_arch = "x86_64")),
-        expect(dead_code, reason = "only traced programs have simulated sockets")
-    )]
     FloodsSockets,
     /// The process has written more to stderr for one input than allowed.
     FloodsStderr,
@@ -129,98 +128,31 @@ pub(super) enum ProcessFailure {
     OutOfMemory,
 }
 
-impl SteppedProcess {
-    pub(super) fn is_lockstep(&self) -> bool {
-        matches!(self, SteppedProcess::Lockstep(_))
-    }
-
-    /// Sets the program's clocks, delivers the input, and returns the output once the program has handled it.
-    pub(super) fn step(
-        &mut self,
-        clocks: ClockReading,
-        input: StepInput<'_>,
-    ) -> Result<StepOutput, ProcessFailure> {
-        match (self, input) {
-            (SteppedProcess::Lockstep(lockstep), StepInput::Line(line)) => {
-                lockstep.process.check_memory().and_then(|()| lockstep.step(line))
-            }
-            (SteppedProcess::Lockstep(_), StepInput::Time | StepInput::Packet(_)) => {
-                unreachable!("in lockstep every input is a line")
-            }
-            (SteppedProcess::Traced(traced), input) => traced.step(clocks, input),
-        }
-    }
-
-    /// Sets how threads stall in the next step, if at all. Only those of a traced program do.
-    pub(super) fn set_stall_pace(&mut self, pace: Option<StallPace>) {
-        if let SteppedProcess::Traced(traced) = self {
-            traced.set_stall_pace(pace);
-        }
-    }
-
-    /// Returns the gaps that the program has met since the last call, also in a step that has failed.
-    pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
-        match self {
-            SteppedProcess::Lockstep(_) => Vec::new(),
-            SteppedProcess::Traced(traced) => traced.take_gaps(),
-        }
-    }
-
-    /// Pins the process to the processor that the simulator uses for this run.
-    pub(super) fn pin_to(&mut self, processor: usize) {
-        if self.process().processor.replace(processor) == Some(processor) {
-            return;
-        }
-        match self {
-            // The main thread alone determines the output, so other threads are not pinned.
-            SteppedProcess::Lockstep(lockstep) => {
-                lockstep.process.handle.pid().into_iter().for_each(|pid| pin_thread(pid, processor));
-            }
-            SteppedProcess::Traced(traced) => traced.pin_to(processor),
-        }
-    }
-
-    pub(super) fn process(&mut self) -> &mut Process {
-        match self {
-            SteppedProcess::Lockstep(lockstep) => &mut lockstep.process,
-            SteppedProcess::Traced(traced) => &mut traced.process,
-        }
-    }
-
-    /// Describes a failure. The text continues a sentence that begins with the program's name.
-    pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
-        match self {
-            SteppedProcess::Lockstep(lockstep) => lockstep.process.describe_failure(failure),
-            SteppedProcess::Traced(traced) => traced.describe_failure(failure),
-        }
-    }
-}
-
 /// A process with its pipes and unread output.
 #[derive(Debug)]
-pub(super) struct Process {
-    pub(super) handle: ProcessHandle,
+pub(crate) struct Process {
+    pub(crate) handle: ProcessHandle,
     pub(super) stdin: ChildStdin,
     pub(super) stdout: ChildStdout,
     /// Output that has been read from the pipe and not been parsed.
-    pub(super) output: Vec<u8>,
+    pub(crate) output: Vec<u8>,
     /// Number of bytes that have been read from stdout and stderr.
     pub(super) bytes_read: u64,
     /// What the process has written to stderr since its last input.
     pub(super) log_burst: LogVolume,
     /// The processor that the process is pinned to.
-    processor: Option<usize>,
+    pub(super) processor: Option<usize>,
     /// Number of calls of `check_memory` so far.
     memory_checks: u32,
     pub(super) stderr: ChildStderr,
-    pub(super) stderr_log: StderrLog,
+    pub(crate) stderr_log: StderrLog,
     pub(super) last_input: LastInput,
 }
 
 impl Process {
     /// Starts the program, with pipes that never block this thread.
-    pub(super) fn start(program: &Program, variables: &[(&str, &str)]) -> io::Result<Process> {
-        let (handle, pipes) = ProcessHandle::spawn(program, Some(environment(variables)))?;
+    pub(super) fn start(program: &Program, variables: Environment) -> io::Result<Process> {
+        let (handle, pipes) = ProcessHandle::spawn(program, Some(variables))?;
         Process::new(handle, pipes)
     }
 
@@ -272,7 +204,7 @@ impl Process {
     }
 
     /// Returns why the program could not be started, if its supervisor reported an error.
-    pub(super) fn spawn_error(&self) -> Option<io::Error> {
+    pub(crate) fn spawn_error(&self) -> Option<io::Error> {
         self.output.split(|byte| *byte == b'\n').find_map(guard::parse_spawn_error)
     }
 

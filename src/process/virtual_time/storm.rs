@@ -59,9 +59,7 @@ impl MessageStormLimit {
             bytes_by_sender[envelope.src.index()] += message_bytes(message);
         });
         for (id, bytes) in (0..).map(NodeId).zip(&mut bytes_by_sender) {
-            let Some(node) = sim.node(id) else { continue };
-            let to_services = node.service_requests.values().map(|(request, _)| request);
-            *bytes += node.self_messages.values().chain(to_services).map(message_bytes).sum::<usize>();
+            *bytes += sim.node(id).map_or(0, ExternalNode::count_held_bytes);
         }
         if bytes_by_sender.iter().sum::<usize>() <= MAX_BYTES_IN_FLIGHT {
             return None;

@@ -1,29 +1,37 @@
-//! A node whose unchanged program runs under a [`Tracer`]. This file passes lines in and out, and enforces the limits.
+//! Unchanged programs, which run under a [`Tracer`]. This folder and `servers` exist only where there is one: on Linux on x86-64.
 //!
-//! The node has handled an input when no thread can continue. The nearest timeout of a thread then becomes a timer in the simulator.
+//! This file passes lines in and out of a process, and enforces the limits. The process has handled an input when no thread can continue.
+//! The nearest timeout of a thread then becomes a timer in the simulator.
 
-use std::net::SocketAddrV4;
-use std::process::ExitStatus;
 use std::time::Duration;
 
-use rumormill_linux::{ATOMIC_WRITE_BYTES, Caveat, Gap, Progress, StallPace, StepEvents, Tracer};
-pub(in crate::process) use rumormill_linux::{Disks, KeptDisks, OrphanedSockets, SharedHost};
+use rumormill_core::internal::ThreadStall;
+use rumormill_linux::{ATOMIC_WRITE_BYTES, Caveat, ChildExit, OrphanedSockets, Progress, StepEvents, Tracer};
 
 use super::node_clock::ClockReading;
 use super::stepped_process::{
-    MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, StepInput, StepOutput,
-    TimerUpdates,
+    MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, StepInput,
 };
+use crate::base::id::NodeId;
 use crate::base::time::Span;
+use crate::process::Body;
 use crate::process::process_tree::ProcessTimeout;
-use crate::process::variables::inherits_unnamed;
 
+mod buffering;
+mod child_exit;
+mod client_templates;
 mod fork_server;
+mod machines;
+mod pool;
+mod probe;
+mod stalls;
 mod startup;
 
-pub(super) use fork_server::ForkServer;
+pub(crate) use machines::TracedMachines;
+pub(super) use pool::start_probe;
 
 use fork_server::KeepAlive;
+use startup::{Invocation, Launch};
 
 /// Nanoseconds by which each input advances the program's clock, so that inputs of the same instant see different times.
 const CLOCK_OFFSET_STEP_NANOS: u64 = 50;
@@ -38,9 +46,9 @@ const LIMIT_CHECK_PERIOD: u32 = 64;
 
 /// A traced process.
 #[derive(Debug)]
-pub(in crate::process) struct TracedProcess {
-    pub(super) process: Process,
-    tracer: Tracer,
+pub(crate) struct TracedProcess {
+    pub(crate) process: Process,
+    pub(crate) tracer: Tracer,
     /// Input that did not fit into the pipe yet, because the program has not read the earlier lines.
     pending_input: Vec<u8>,
     /// Start of the current one-second window for counting wake-ups, in nanoseconds of virtual time.
@@ -52,75 +60,45 @@ pub(in crate::process) struct TracedProcess {
     step_timeout: Duration,
     /// See [`retry_waits`](TracedProcess::retry_waits).
     has_waits_to_retry: bool,
+    may_stall: bool,
     /// If this process was forked from a template process, a handle that keeps the template running.
     keep_alive: Option<KeepAlive>,
 }
 
+/// What a traced process has done with one input.
+pub(crate) struct TracedOutput {
+    pub(crate) lines: Vec<Vec<u8>>,
+    /// What the program has sent through simulated sockets, with the receivers.
+    pub(crate) packets: Vec<(NodeId, Body)>,
+    /// The time until the program next wants to wake up.
+    pub(crate) wake_up: Option<Span>,
+    /// Caveats that first arose in this step.
+    caveats: Vec<Caveat>,
+    pub(crate) child_exits: Vec<ChildExit>,
+    /// The stalls that began in this step.
+    stalls: Vec<ThreadStall>,
+}
+
 impl TracedProcess {
-    /// Pins all threads to this processor.
-    pub(super) fn pin_to(&self, processor: usize) {
-        self.tracer.pin_to(processor);
-    }
-
-    /// Returns the ids of the node's process and of its descendants.
-    pub(super) fn pids(&self) -> Vec<i32> {
-        self.tracer.pids()
-    }
-
-    pub(super) fn has_started_children(&self) -> bool {
-        self.tracer.has_started_children()
-    }
-
-    pub(super) fn can_fork(&self) -> bool {
-        self.tracer.can_fork()
-    }
-
-    pub(super) fn first_child_status(&self) -> Option<ExitStatus> {
-        self.tracer.first_child_status()
-    }
-
-    pub(super) fn listeners(&self) -> Vec<SocketAddrV4> {
-        self.tracer.listeners()
-    }
-
-    pub(super) fn is_reading_stdin(&self) -> bool {
-        self.tracer.is_reading_stdin()
-    }
-
     /// Gives each input as much real time as a start. Any input may let a script start a program.
-    pub(super) fn allow_long_steps(&mut self) {
+    pub(crate) fn allow_long_steps(&mut self) {
         self.step_timeout = STARTUP_TIMEOUT;
     }
 
     /// Lets blocked threads try again in the next step, because a process of another tracer may have released a lock.
-    pub(super) fn retry_waits(&mut self) {
+    pub(crate) fn retry_waits(&mut self) {
         self.tracer.retry_waits();
         self.has_waits_to_retry = true;
     }
 
     /// Kills the node's processes, and returns their closed sockets if these are simulated.
-    pub(super) fn into_orphans(mut self) -> Option<OrphanedSockets> {
+    pub(crate) fn into_orphans(mut self) -> Option<OrphanedSockets> {
         self.kill();
         self.tracer.take_orphans()
     }
 
-    /// Continues the connections that the node's previous process has left.
-    pub(super) fn adopt(&mut self, orphans: OrphanedSockets) {
-        self.tracer.adopt(orphans);
-    }
-
-    /// Sets how threads stall in the next step, if at all.
-    pub(super) fn set_stall_pace(&mut self, pace: Option<StallPace>) {
-        self.tracer.set_stall_pace(pace);
-    }
-
-    /// Returns the gaps that the program has met since the last call.
-    pub(super) fn take_gaps(&mut self) -> Vec<Gap> {
-        self.tracer.take_gaps()
-    }
-
     /// Describes a failure, in words that follow the program's name, such as "was still busy after ...".
-    pub(super) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
+    pub(crate) fn describe_failure(&mut self, failure: ProcessFailure) -> String {
         if self.tracer.has_ended() {
             self.kill();
         }
@@ -139,12 +117,11 @@ impl TracedProcess {
     }
 
     /// Sets the clocks, delivers the input, and runs the program until it is idle.
-    /// The output sets the node's timer 0 to the time at which the program next wants to wake up.
-    pub(super) fn step(
+    pub(crate) fn step(
         &mut self,
         clocks: ClockReading,
         input: StepInput<'_>,
-    ) -> Result<StepOutput, ProcessFailure> {
+    ) -> Result<TracedOutput, ProcessFailure> {
         self.process.check_memory_of(|_| self.tracer.pids())?;
         self.input_count += u64::from(input != StepInput::Time);
         self.process.log_burst = Default::default();
@@ -161,6 +138,7 @@ impl TracedProcess {
         match input {
             StepInput::Time => {}
             StepInput::Line(line) => self.pending_input.extend_from_slice(line),
+            StepInput::Script(script) => self.pending_input.extend_from_slice(script.as_bytes()),
             StepInput::Packet(body) => self.tracer.receive_packet(body),
         }
         let has_new_input =
@@ -172,22 +150,16 @@ impl TracedProcess {
             // The sleeps of polling threads are extended while there is no input. `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
         }
-        let mut timer_updates = TimerUpdates::default();
-        match self.tracer.first_deadline() {
-            Some(deadline) => {
-                // A change of the clocks may bring the deadline nearer, so the node wakes up just after it.
-                let next_change = clocks.next_change.map_or(u64::MAX, |delay| delay.as_nanos() + 1);
-                let delay_ms = deadline.saturating_sub(program_time).clamp(1, next_change) as f64 / 1e6;
-                timer_updates.timers.push((0, delay_ms));
-            }
-            None => timer_updates.cancel.push(0),
-        }
-        let StepEvents { packets, mut caveats, child_exits, stalls } = self.tracer.take_events();
-        caveats.retain(|caveat| *caveat != Caveat::InheritedVariables || inherits_unnamed());
+        // A change of the clocks may bring the deadline nearer, so the node wakes up just after it.
+        let next_change = clocks.next_change.map_or(u64::MAX, |delay| delay.as_nanos() + 1);
+        let to_delay =
+            |deadline: u64| Span::from_nanos(deadline.saturating_sub(program_time).clamp(1, next_change));
+        let wake_up = self.tracer.first_deadline().map(to_delay);
+        let StepEvents { packets, caveats, child_exits, stalls } = self.tracer.take_events();
         let lines = self.take_lines()?;
         // The end of a stall is no sign of polling.
         self.wakeups_in_window = self.wakeups_in_window.saturating_sub(stalls.len() as u32);
-        Ok(StepOutput { stray_output: None, stalls, packets, lines, timer_updates, caveats, child_exits })
+        Ok(TracedOutput { lines, packets, wake_up, caveats, child_exits, stalls })
     }
 
     /// Handles each timeout or timer that is due, and runs the program after each. Fails if the program wakes up too often.

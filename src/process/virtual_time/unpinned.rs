@@ -4,14 +4,14 @@ use std::convert::Infallible;
 
 /// Stub of the processor that a thread is pinned to. The type has no values.
 #[derive(Debug)]
-pub(super) struct PinnedCpu(Infallible);
+pub(crate) struct PinnedCpu(Infallible);
 
 impl PinnedCpu {
     pub(super) fn pin() -> Option<PinnedCpu> {
         None
     }
 
-    pub(super) fn cpu(&mut self) -> usize {
+    pub(crate) fn cpu(&mut self) -> usize {
         match self.0 {}
     }
 }

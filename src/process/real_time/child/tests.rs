@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use super::*;
-use crate::process::rate_limit::MAX_LINES_PER_SECOND;
+use crate::process::real_time::rate_limit::MAX_LINES_PER_SECOND;
 
 /// Returns the outputs that are reported for a process that writes these chunks.
 fn read_events(chunks: &[&[u8]]) -> Vec<String> {

@@ -12,11 +12,9 @@ use std::time::SystemTime;
 
 use rumormill_linux::{Fork, ForkPoint, Incarnation, Template};
 
-use super::TracedProcess;
+use super::{Invocation, Launch, TracedProcess};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::process::Program;
-use crate::process::guard::Launch;
 use crate::process::process_handle::ProcessHandle;
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::virtual_time::processor::PinnedCpu;
@@ -38,7 +36,7 @@ const MAX_TEMPLATE_ADVANCES: usize = 8;
 
 /// A handle to the fork server. A single thread traces all templates, as ptrace requires.
 #[derive(Debug)]
-pub(in crate::process) struct ForkServer(Worker<Incarnation, Option<ForkedProcess>>);
+pub(super) struct ForkServer(Worker<Incarnation, Option<ForkedProcess>>);
 
 /// A forked process, which is stopped.
 #[derive(Debug)]
@@ -55,10 +53,9 @@ pub(super) type KeepAlive = Arc<()>;
 impl ForkServer {
     /// Starts the fork server for a program. Returns `None` if the system refuses to start a thread.
     #[expect(clippy::disallowed_methods, reason = "the times of files are real")]
-    pub(in crate::process::virtual_time) fn start(program: &Program, launch: Launch) -> Option<ForkServer> {
+    pub(super) fn start(invocation: &Invocation) -> Option<ForkServer> {
         let mut server = ForkServerState {
-            program: program.clone(),
-            launch,
+            invocation: invocation.clone(),
             templates: IndexMap::default(),
             requested_incarnations: IndexSet::default(),
             requested_starts: IndexSet::default(),
@@ -72,7 +69,7 @@ impl ForkServer {
     }
 
     /// Forks a process for this incarnation. Returns `None` if the program cannot be forked.
-    pub(in crate::process::virtual_time) fn fork(&self, incarnation: Incarnation) -> Option<TracedProcess> {
+    pub(super) fn fork(&self, incarnation: Incarnation) -> Option<TracedProcess> {
         TracedProcess::from_fork(self.0.call(incarnation)??).ok()
     }
 }
@@ -89,8 +86,7 @@ struct CachedTemplate {
 }
 
 struct ForkServerState {
-    program: Program,
-    launch: Launch,
+    invocation: Invocation,
     templates: IndexMap<TemplateKey, CachedTemplate>,
     /// The incarnations requested so far. Only recorded if the program's startup depends on the seed.
     requested_incarnations: IndexSet<Incarnation>,
@@ -116,7 +112,7 @@ impl ForkServerState {
         let (shared_key, seed_key) =
             ((node, restart_count, None, start_date), (node, restart_count, Some(seed), start_date));
         // A template starts more slowly than a plain process, and many tests of servers need only one long run.
-        if self.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
+        if self.invocation.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
             return None;
         }
         self.retire_if_stale(shared_key);
@@ -126,7 +122,7 @@ impl ForkServerState {
                 // The template must not depend on which seed asks first.
                 let incarnation = Incarnation { seed: 0, ..incarnation };
                 ForkTemplate::start(
-                    TracedProcess::spawn(&self.program, self.launch, incarnation).ok()?,
+                    TracedProcess::spawn(&self.invocation, incarnation, None).ok()?,
                     fork_point,
                 )
             };

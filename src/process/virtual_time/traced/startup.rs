@@ -1,6 +1,7 @@
 //! Startup of a traced process, from its first instruction until it reads its first line. After that the process can take part in a run.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rumormill_core::internal::format_stderr_tail;
@@ -10,14 +11,18 @@ use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
 use super::fork_server::ForkedProcess;
+use crate::base::id::NodeId;
 use crate::base::text::file_names::from_os;
+use crate::process::ChosenVariables;
 use crate::process::Program;
-use crate::process::guard::{Launch, program_stopped_at_start};
+use crate::process::guard::{CURRENT_EXE, file_limit_option};
 use crate::process::process_tree::ProcessTimeout;
 use crate::process::virtual_time::StartError::{self, Exited, NotStarted, Unready};
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::node_clock::ClockReading;
+use crate::process::virtual_time::processor::PinnedCpu;
 use crate::process::virtual_time::stepped_process::{Process, ProcessFailure, STARTUP_TIMEOUT, STEP_TIMEOUT};
+use crate::scenario::Date;
 
 /// Real time between two checks whether a process has finished starting.
 const POLL_INTERVAL: Duration = Duration::from_micros(250);
@@ -54,59 +59,87 @@ const PTRACE_DENIED: &str = "cannot run in virtual time: the system denies rumor
 const SOCKETS_DENIED: &str = "cannot have simulated sockets: they need Linux 5.6 or later, and the right to trace a process and copy its files; \
                               in Docker use --security-opt seccomp=unconfined";
 
+/// What is started as a traced process, and how.
+#[derive(Clone, Debug)]
+pub(crate) struct Invocation {
+    pub(crate) program: Program,
+    pub(super) launch: Launch,
+    pub(super) variables: Arc<ChosenVariables>,
+}
+
+/// How a traced process is started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Launch {
+    /// With the program's own command line.
+    Plain,
+    /// With the executable, arguments and environment of the running process with this pid, to skip a slow launcher script.
+    SameAs(i32),
+    /// With simulated sockets.
+    WithSockets,
+}
+
+impl Invocation {
+    /// Wraps the program so that its process stops before exec. A tracer can then attach before the program reads the clock.
+    fn to_held_program(&self, folder_on_disk: Option<&str>) -> Program {
+        let mut args = vec!["guard".to_owned(), "--held".to_owned()];
+        match self.launch {
+            Launch::Plain => {}
+            Launch::SameAs(pid) => args.push(format!("--like={pid}")),
+            Launch::WithSockets => args.push("--sockets".to_owned()),
+        }
+        args.extend(folder_on_disk.map(|folder| format!("--disk={folder}")));
+        args.extend(file_limit_option());
+        // "0" is a placeholder for the runner's pid, which `--held` does not use.
+        args.extend(["0".to_owned(), "--".to_owned(), from_os(self.program.path.as_os_str())]);
+        args.extend(self.program.args.iter().cloned());
+        Program { path: CURRENT_EXE.into(), args, ..self.program.clone() }
+    }
+}
+
 impl TracedProcess {
-    /// Starts the program. The process sees virtual time from its first instruction on. All later calls must come from the same
-    /// thread, as ptrace requires.
-    ///
-    /// # Errors
-    /// If the program cannot be started or traced.
-    pub(in crate::process::virtual_time) fn spawn(
-        program: &Program,
-        launch: Launch,
-        incarnation: Incarnation,
+    /// Starts a process outside of any run, and runs it until it waits for input.
+    pub(super) fn start_alone(
+        invocation: &Invocation,
+        start_date: Date,
+        disks: Option<&Disks>,
     ) -> Result<TracedProcess, StartError> {
-        TracedProcess::spawn_with(program, launch, incarnation, None)
+        let _pinned = PinnedCpu::pin();
+        let incarnation = Incarnation { start_date, ..Incarnation::first(NodeId(0)) };
+        let mut process = TracedProcess::spawn(invocation, incarnation, disks)?;
+        match disks {
+            Some(_) => process.boot(ClockReading::default())?,
+            None => process.run_until_reading()?,
+        }
+        Ok(process)
     }
 
-    /// Like `spawn`, for a process that uses the disk of its node. It begins with [`boot`](TracedProcess::boot).
+    /// Starts the program, with the disk of its node if there are `disks`. The process sees virtual time from its first instruction on.
+    /// All later calls must come from the same thread, as ptrace requires.
     ///
     /// # Errors
-    /// Also if the disk cannot be created.
-    pub(in crate::process::virtual_time) fn spawn_on_disk(
-        program: &Program,
-        launch: Launch,
+    /// If the program cannot be started or traced, or the disk cannot be created.
+    pub(crate) fn spawn(
+        invocation: &Invocation,
         incarnation: Incarnation,
-        disks: &Disks,
+        disks: Option<&Disks>,
     ) -> Result<TracedProcess, StartError> {
-        TracedProcess::spawn_with(
-            program,
-            launch,
-            incarnation,
-            Some(Mount::new(disks, incarnation).map_err(NotStarted)?),
-        )
-    }
-
-    fn spawn_with(
-        program: &Program,
-        launch: Launch,
-        incarnation: Incarnation,
-        disk: Option<Mount>,
-    ) -> Result<TracedProcess, StartError> {
+        let disk = disks.map(|disks| Mount::new(disks, incarnation)).transpose().map_err(NotStarted)?;
         let folder = disk.as_ref().map(|disk| from_os(disk.start_folder().as_os_str()));
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let (name, address) = (incarnation.node.to_string(), node_address(incarnation.node).to_string());
-        if launch == Launch::WithSockets {
+        if invocation.launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
         if let Some(folder) = &folder {
             variables.extend(DISK_ENV);
             variables.push(("PWD", folder));
         }
-        let held_program = program_stopped_at_start(program, launch, folder.as_deref());
-        let process = Process::start(&held_program, &variables).map_err(NotStarted)?;
+        let held_program = invocation.to_held_program(folder.as_deref());
+        let process = Process::start(&held_program, invocation.variables.environment(&variables))
+            .map_err(NotStarted)?;
         let mut traced_process =
             TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, disk))?;
-        if launch == Launch::WithSockets {
+        if invocation.launch == Launch::WithSockets {
             traced_process
                 .tracer
                 .simulate_sockets()
@@ -165,12 +198,13 @@ impl TracedProcess {
             input_count: 0,
             step_timeout: STEP_TIMEOUT,
             has_waits_to_retry: false,
+            may_stall: false,
             keep_alive: None,
         })
     }
 
     /// Makes the process part of a run whose nodes share `host`. A restarted node sees the current date already while it starts.
-    pub(in crate::process::virtual_time) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
+    pub(crate) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
         self.tracer.share_host(host);
         if self.tracer.incarnation().restart_count > 0 {
             self.tracer.set_wall_offset(
@@ -183,7 +217,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
-    pub(in crate::process::virtual_time) fn run_until_reading(&mut self) -> Result<(), StartError> {
+    pub(crate) fn run_until_reading(&mut self) -> Result<(), StartError> {
         let timeout = &mut ProcessTimeout::start(STARTUP_TIMEOUT);
         self.tracer.update_file_time();
         self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
@@ -204,7 +238,7 @@ impl TracedProcess {
     ///
     /// # Errors
     /// If the program ends, or computes for too long.
-    pub(in crate::process::virtual_time) fn boot(&mut self, clocks: ClockReading) -> Result<(), StartError> {
+    pub(crate) fn boot(&mut self, clocks: ClockReading) -> Result<(), StartError> {
         self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(clocks.monotonic.as_nanos());
         self.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT))
@@ -212,7 +246,7 @@ impl TracedProcess {
     }
 
     /// Runs the program until it first waits. No virtual time passes.
-    pub(in crate::process::virtual_time) fn run_until_waiting(&mut self) -> Result<(), ProcessFailure> {
+    pub(crate) fn run_until_waiting(&mut self) -> Result<(), ProcessFailure> {
         self.tracer.update_file_time();
         self.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT))
     }
@@ -233,7 +267,7 @@ impl TracedProcess {
             ),
             (None, failure) => self.describe_failure(failure),
         };
-        let text = match list_gaps(&self.take_gaps()) {
+        let text = match list_gaps(&self.tracer.take_gaps()) {
             Some(gaps) => format!("{text}\nit {gaps}"),
             None => text,
         };

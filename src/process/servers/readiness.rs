@@ -4,21 +4,17 @@ use std::net::SocketAddrV4;
 
 use rumormill_core::internal::ProcessEnd;
 
-use super::{Event, ProgramRunState, Servers, write_to_log};
+use super::scripts::{advise_on_shell_status, parse_task_end};
+use super::{Event, Servers, write_to_log};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::{format_span, format_time};
 use crate::base::time::{Span, Time};
-use crate::node::Context;
-use crate::process::external_node::{Body, ExternalNode, SCRIPT_SENDER};
+use crate::process::external_node::{NodeContext, Timer};
 use crate::process::failures::to_process_end;
-use crate::process::startup::StartupStage;
 use crate::process::stderr::StderrLog;
+use crate::process::system::{Role, Task};
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::commands::{Task, advise_on_shell_status};
-use crate::process::virtual_time::run_state::{SharedRunState, TIMER_SENDER};
 use crate::process::virtual_time::stepped_process::ProcessFailure;
-use crate::process::virtual_time::traced::TracedProcess;
-use crate::process::virtual_time::{SteppedProcess, UnsupportedProgram};
 use crate::report::short::describe_end;
 
 /// Maximum virtual time of a stage.
@@ -55,7 +51,7 @@ pub(super) struct Server {
     /// Without `--ready`, the time from which it counts as ready.
     ready_at: Option<Time>,
     probe_count: u32,
-    running_task_count: u32,
+    pub(super) running_task_count: u32,
     /// The output of the task that runs.
     task_output: StderrLog,
     /// The exit status and the output of the last run of `--ready` that has failed.
@@ -67,60 +63,44 @@ pub(super) struct Server {
     log: Vec<String>,
 }
 
-impl ExternalNode {
-    /// Starts the shell of a node and its server, or continues with those that have booted.
-    pub(in crate::process) fn start_server(
-        &mut self,
-        state: &SharedRunState,
-        ctx: &mut Context<'_, ExternalNode>,
-    ) {
-        let (me, now, mut shared) = (ctx.me(), ctx.host_time(), state.lock());
-        match shared.servers().stage {
-            Stage::Failed => return,
-            Stage::Running | Stage::Recovering => self.startup = StartupStage::Ready,
-            Stage::Starting | Stage::SettingUp | Stage::Syncing => {}
+impl Server {
+    /// Says why the server does not count as ready.
+    fn describe_unready(&self, role: &Role) -> String {
+        match (&role.ready, &self.failed_probe) {
+            (None, _) => {
+                "its server listens on no port. If that is as intended, say with --ready when it is ready"
+                    .to_owned()
+            }
+            (Some(_), None) => "--ready did not end. Give that command a timeout of its own".to_owned(),
+            (Some(_), Some((status, _))) => {
+                format!(
+                    "--ready exited with status {status}, and the server {}",
+                    describe_listeners(&self.listeners)
+                )
+            }
         }
-        if let Some(process) = shared.servers().take_booted(ctx) {
-            self.process = Some((process, shared.pool));
-            drop(shared);
-            return self.step(TIMER_SENDER, "", ctx);
-        }
-        let log = shared.stderr_destination(ctx);
-        match shared.next_process(me, log) {
-            Ok(process) => self.process = Some((process, shared.pool)),
-            Err(error) => return shared.report_start_error(me, now, error.into()),
-        }
-        let commands = shared.servers().commands;
-        let script = commands.node_script(me, &shared.members);
-        shared.servers().note_start(me, now);
-        drop(shared);
-        self.step(SCRIPT_SENDER, &script, ctx);
     }
 }
 
 impl Servers {
-    fn note_start(&mut self, node: NodeId, now: Time) {
-        let Server { is_awaited, has_client_packets, .. } = self.servers[node.index()];
+    pub(super) fn note_start(&mut self, node: NodeId, now: Time) {
+        let Server { is_awaited, has_client_packets, .. } = self.nodes[node.index()];
         let is_awaited = is_awaited || self.stage == Stage::Starting;
-        self.servers[node.index()] = Server { is_awaited, has_client_packets, ..Server::default() };
+        self.nodes[node.index()] = Server { is_awaited, has_client_packets, ..Server::default() };
         if is_awaited {
             self.agenda.add(now + FIRST_PROBE_DELAY, Event::Probe(node, 0));
         }
     }
 
-    /// Returns the input with which a node begins a task.
-    pub(super) fn begin_task(&mut self, node: NodeId, task: Task) -> Body {
-        self.servers[node.index()].running_task_count += 1;
-        Body { sender: Some(SCRIPT_SENDER.to_owned()), ..Body::new(self.commands.task_script(task)) }
+    /// Returns the timer with which a node begins a task.
+    pub(super) fn begin_task(&mut self, node: NodeId, task: Task) -> Timer {
+        self.nodes[node.index()].running_task_count += 1;
+        Timer::Task(task)
     }
 
-    pub(super) fn begin_probe(&mut self, node: NodeId, count: u32, now: Time) -> Option<Body> {
-        let server = &mut self.servers[node.index()];
-        if self.commands.ready.is_none()
-            || server.is_ready
-            || !server.is_awaited
-            || server.probe_count != count
-        {
+    pub(super) fn begin_probe(&mut self, node: NodeId, count: u32, now: Time) -> Option<Timer> {
+        let (server, role) = (&mut self.nodes[node.index()], self.deployment.role_of(node));
+        if role.ready.is_none() || server.is_ready || !server.is_awaited || server.probe_count != count {
             return None;
         }
         server.probe_count += 1;
@@ -133,7 +113,7 @@ impl Servers {
         let is_gone = |node: NodeId| {
             self.faults.iter().any(|fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node)))
         };
-        let is_unready = |node: &NodeId| !self.servers[node.index()].is_ready && !is_gone(*node);
+        let is_unready = |node: &NodeId| !self.nodes[node.index()].is_ready && !is_gone(*node);
         self.first_nodes.iter().copied().filter(is_unready).collect()
     }
 
@@ -144,7 +124,7 @@ impl Servers {
             return;
         }
         for node in nodes {
-            let server = &mut self.servers[node.index()];
+            let server = &mut self.nodes[node.index()];
             server.is_awaited = true;
             self.agenda.add(now, Event::Probe(node, server.probe_count));
         }
@@ -152,45 +132,33 @@ impl Servers {
         self.agenda.add(self.recovery_deadline, Event::Deadline(Stage::Recovering));
     }
 
-    fn begin_stage(&mut self, stage: Stage, task: Task, node_count: usize, now: Time) {
+    fn begin_stage(&mut self, stage: Stage, task: Task, nodes: Vec<NodeId>, now: Time) {
         self.stage = stage;
         self.agenda.add(now + MAX_WAIT, Event::Deadline(stage));
-        for node in self.first_nodes.iter().take(node_count) {
-            self.servers[node.index()].is_awaited = true;
-            self.agenda.add(now, Event::Task(*node, task));
+        for node in nodes {
+            self.nodes[node.index()].is_awaited = true;
+            self.agenda.add(now, Event::Task(node, task));
         }
+    }
+
+    /// Returns the nodes that run their role's `setup`: the first one of the role, or each if they have no server and so share nothing.
+    fn list_nodes_to_set_up(&self) -> Vec<NodeId> {
+        let role_of = |node: &NodeId| self.deployment.role_of(*node);
+        let first_with = |role: &Role| self.first_nodes.iter().find(|node| std::ptr::eq(role_of(node), role));
+        let is_set_up = |node: &&NodeId| {
+            let role = role_of(node);
+            role.setup.is_some() && (role.run.is_none() || first_with(role) == Some(node))
+        };
+        self.first_nodes.iter().filter(is_set_up).copied().collect()
     }
 
     fn awaited_nodes(&self) -> Vec<NodeId> {
         (0..)
             .map(NodeId)
-            .zip(&self.servers)
+            .zip(&self.nodes)
             .filter(|(_, server)| server.is_awaited)
             .map(|(node, _)| node)
             .collect()
-    }
-
-    /// Returns whether children of this node may be tasks, whose failures say nothing about the server.
-    pub(in super::super) fn runs_tasks_on(&self, node: NodeId) -> bool {
-        self.boot_time.is_none() || self.servers[node.index()].running_task_count > 0
-    }
-
-    /// Says why a server does not count as ready.
-    fn describe_unready(&self, node: NodeId) -> String {
-        let server = &self.servers[node.index()];
-        match (&self.commands.ready, &server.failed_probe) {
-            (None, _) => {
-                "its server listens on no port. If that is as intended, say with --ready when it is ready"
-                    .to_owned()
-            }
-            (Some(_), None) => "--ready did not end. Give that command a timeout of its own".to_owned(),
-            (Some(_), Some((status, _))) => {
-                format!(
-                    "--ready exited with status {status}, and the server {}",
-                    describe_listeners(&server.listeners)
-                )
-            }
-        }
     }
 }
 
@@ -203,13 +171,6 @@ pub(super) fn describe_listeners(listeners: &[SocketAddrV4]) -> String {
     } else {
         format!("listens on {}", names.join(", "))
     }
-}
-
-/// Returns how the server of a node has ended. One that exits with status 0 may have left a daemon.
-fn find_end_of_server(process: &TracedProcess) -> Option<ProcessEnd> {
-    let status =
-        process.first_child_status().filter(|status| !status.success() || process.pids().len() == 1)?;
-    Some(to_process_end(Some(status)))
 }
 
 /// Returns advice for a program that has ended with this log, after a semicolon, or "".
@@ -228,58 +189,50 @@ fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
     }
 }
 
-impl ProgramRunState {
-    pub(super) fn report_start_error(&mut self, node: NodeId, now: Time, error: UnsupportedProgram) {
-        match error {
-            UnsupportedProgram::NotStarted(error) => self.report_spawn_failure(node, now, error),
-            UnsupportedProgram::Unready(text) => self.report_violation(node, now, ViolationKind::Ended, text),
-        }
-    }
-
-    /// Returns whether the server of a node has ended, although its shell still runs.
-    pub(in super::super) fn has_server_ended(&self, process: &SteppedProcess) -> bool {
-        let has_server = self.servers.as_ref().is_some_and(Servers::has_server);
-        has_server
-            && matches!(process, SteppedProcess::Traced(process) if find_end_of_server(process).is_some())
+impl Servers {
+    /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
+    pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
+        let shell =
+            self.machines.processes.get(&node).filter(|_| self.deployment.role_of(node).run.is_some())?;
+        let status = shell
+            .tracer
+            .first_child_status()
+            .filter(|status| !status.success() || shell.tracer.pids().len() == 1)?;
+        Some(to_process_end(Some(status)))
     }
 
     /// Follows a server after a step. `lines` are the output of its tasks.
-    pub(in super::super) fn observe_server(
-        &mut self,
-        process: &mut SteppedProcess,
-        lines: &[Vec<u8>],
-        ctx: &Context<'_, ExternalNode>,
-    ) {
-        let (me, now, servers) = (ctx.me(), ctx.host_time(), self.servers());
-        let SteppedProcess::Traced(process) = process else { return };
-        let (stage, commands, server) = (servers.stage, servers.commands, &mut servers.servers[me.index()]);
-        server.listeners = process.listeners();
+    pub(super) fn observe_server(&mut self, lines: &[Vec<u8>], ctx: &NodeContext<'_>) {
+        let (me, now, stage, role) =
+            (ctx.me(), ctx.host_time(), self.stage, self.deployment.role_of(ctx.me()));
+        let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
+        server.listeners = process.tracer.listeners();
         if server.is_awaited {
             server.log = process.process.stderr_log.last_lines();
         }
-        if commands.server.is_none() && !server.is_ready {
+        if role.run.is_none() && !server.is_ready {
             (server.is_ready, server.is_awaited) = (true, false);
-        } else if commands.ready.is_none() && server.ready_at.is_none() && !server.listeners.is_empty() {
+        } else if role.ready.is_none() && server.ready_at.is_none() && !server.listeners.is_empty() {
             server.ready_at = Some(now + LISTENING_TIME);
-            servers.agenda.add(now + LISTENING_TIME, Event::Listened(me));
+            self.agenda.add(now + LISTENING_TIME, Event::Listened(me));
         }
         for line in lines {
-            if let Some((task, status)) = Task::parse_end(line) {
+            if let Some((task, status)) = parse_task_end(line) {
                 self.end_task(me, task, status, now);
                 continue;
             }
-            self.servers().servers[me.index()].task_output.add(&[line, &b"\n"[..]].concat());
+            self.nodes[me.index()].task_output.add(&[line, &b"\n"[..]].concat());
             if stage == Stage::SettingUp {
-                write_to_log(self.stderr_destination(ctx), &"setup", line);
+                write_to_log(self.run.stderr_destination(ctx), &"setup", line);
             }
         }
         // The node has just started, or a sync has ended.
-        self.servers().wake_clients_on(me, now);
+        self.wake_clients_on(me, now);
         self.advance_stage(now);
     }
 
     pub(super) fn note_listening(&mut self, node: NodeId, now: Time) {
-        let server = &mut self.servers().servers[node.index()];
+        let server = &mut self.nodes[node.index()];
         // Otherwise the server has been restarted since.
         if server.ready_at == Some(now) {
             (server.is_ready, server.is_awaited) = (true, false);
@@ -288,8 +241,7 @@ impl ProgramRunState {
     }
 
     fn end_task(&mut self, node: NodeId, task: Task, status: i32, now: Time) {
-        let servers = self.servers();
-        let (commands, server) = (servers.commands, &mut servers.servers[node.index()]);
+        let (server, role) = (&mut self.nodes[node.index()], self.deployment.role_of(node));
         server.running_task_count = server.running_task_count.saturating_sub(1);
         let output = std::mem::take(&mut server.task_output).last_lines();
         match (task, status) {
@@ -297,7 +249,7 @@ impl ProgramRunState {
             (Task::Ready, 0) => (server.is_ready, server.is_awaited) = (true, false),
             (Task::Ready, _) => {
                 if let Some(advice) =
-                    advise_on_shell_status(commands.ready.as_deref().unwrap_or_default(), status)
+                    advise_on_shell_status(role.ready.as_deref().unwrap_or_default(), status)
                 {
                     let text = format!("--ready exited with status {status} on {node}{advice}");
                     let logs = vec![("--ready printed".to_owned(), output)];
@@ -307,16 +259,16 @@ impl ProgramRunState {
                 let delay = (1..server.probe_count).fold(FIRST_PROBE_DELAY, |delay, _| {
                     Span::from_nanos(delay.as_nanos() * 3 / 2).min(MAX_PROBE_DELAY)
                 });
-                servers.agenda.add(now + delay, Event::Probe(node, server.probe_count));
+                self.agenda.add(now + delay, Event::Probe(node, server.probe_count));
             }
             (Task::Setup, 0) | (Task::Sync, _) => server.is_awaited = false,
             (Task::Setup, _) => {
                 let mut advice = advise_on_end(
-                    commands.setup.as_deref().unwrap_or_default(),
+                    role.setup.as_deref().unwrap_or_default(),
                     ProcessEnd::Exited(status),
                     &output,
                 );
-                if advice.is_empty() && commands.ready.is_none() && commands.server.is_some() {
+                if advice.is_empty() && role.ready.is_none() && role.run.is_some() {
                     advice = "; if the server was not ready for it yet, add --ready".to_owned();
                 }
                 let text = format!("--setup exited with status {status} on {node}{advice}");
@@ -331,40 +283,37 @@ impl ProgramRunState {
 
     /// Begins the next stage if the present one waits for no node.
     pub(super) fn advance_stage(&mut self, now: Time) {
-        let servers = self.servers();
-        let all = servers.first_nodes.len();
-        let is_starting = |node: &NodeId| !servers.servers[node.index()].is_ready;
-        match servers.stage {
+        let is_starting = |node: &NodeId| !self.nodes[node.index()].is_ready;
+        match self.stage {
             Stage::Running | Stage::Failed => {}
-            Stage::Starting if servers.first_nodes.iter().any(is_starting) => {}
-            _ if servers.servers.iter().any(|server| server.is_awaited) => {}
-            Stage::Starting if all == 0 => servers.stage = Stage::Running,
-            Stage::Starting if servers.commands.setup.is_some() => {
-                // Nodes without a server share nothing, so each is set up.
-                let node_count = if servers.has_server() { 1 } else { all };
-                servers.begin_stage(Stage::SettingUp, Task::Setup, node_count, now);
+            Stage::Starting if self.first_nodes.iter().any(is_starting) => {}
+            _ if self.nodes.iter().any(|server| server.is_awaited) => {}
+            Stage::Starting if self.first_nodes.is_empty() => self.stage = Stage::Running,
+            Stage::Starting if !self.list_nodes_to_set_up().is_empty() => {
+                self.begin_stage(Stage::SettingUp, Task::Setup, self.list_nodes_to_set_up(), now);
             }
-            Stage::Starting | Stage::SettingUp => servers.begin_stage(Stage::Syncing, Task::Sync, all, now),
+            Stage::Starting | Stage::SettingUp => {
+                self.begin_stage(Stage::Syncing, Task::Sync, self.first_nodes.clone(), now)
+            }
             Stage::Syncing => {
-                servers.stage = Stage::Running;
+                self.stage = Stage::Running;
                 // The simulation of the start can be stopped only after an event.
-                servers.agenda.add(now, Event::Deadline(Stage::Syncing));
+                self.agenda.add(now, Event::Deadline(Stage::Syncing));
             }
             Stage::Recovering => {
-                (servers.stage, servers.requests_wait_until) = (Stage::Running, now);
+                (self.stage, self.requests_wait_until) = (Stage::Running, now);
                 // A server that got ready at the last moment may still have to find its leader.
-                if servers.repeats_until > Time::ZERO {
-                    servers.repeats_until = servers.repeats_until.max(now + servers.timeout);
+                if self.repeats_until > Time::ZERO {
+                    self.repeats_until = self.repeats_until.max(now + self.timeout);
                 }
             }
         }
     }
 
     pub(super) fn miss_deadline(&mut self, stage: Stage, now: Time) {
-        let servers = self.servers();
-        let nodes = servers.awaited_nodes();
-        let Some(&node) = nodes.first().filter(|_| servers.stage == stage) else { return };
-        let (server, limit) = (&servers.servers[node.index()], format_span(MAX_WAIT));
+        let nodes = self.awaited_nodes();
+        let Some(&node) = nodes.first().filter(|_| self.stage == stage) else { return };
+        let (server, limit) = (&self.nodes[node.index()], format_span(MAX_WAIT));
         let mut logs = vec![(format!("The log of {node} ends with"), server.log.clone())];
         let also = match &nodes[1..] {
             [] => String::new(),
@@ -379,7 +328,7 @@ impl ProgramRunState {
                 logs.push(("--ready last printed".to_owned(), output));
                 let text = format!(
                     "{node} did not get ready within {limit}{also}: {}",
-                    servers.describe_unready(node)
+                    server.describe_unready(self.deployment.role_of(node))
                 );
                 self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
             }
@@ -393,36 +342,25 @@ impl ProgramRunState {
             Stage::Recovering => {
                 let text = format!(
                     "after its restart, {node} did not get ready within --settle and another {limit}{also}: {}",
-                    servers.describe_unready(node)
+                    server.describe_unready(self.deployment.role_of(node))
                 );
-                servers.outcomes.warnings.push(text);
-                servers.outcomes.logs_of_failure.append(&mut logs);
-                servers.stage = Stage::Running;
+                self.outcomes.warnings.push(text);
+                self.outcomes.logs_of_failure.append(&mut logs);
+                self.stage = Stage::Running;
             }
             Stage::Running | Stage::Failed => {}
         }
     }
 
     /// Reports a server that has ended, or has broken a limit.
-    pub(in super::super) fn report_server_failure(
-        &mut self,
-        node: NodeId,
-        now: Time,
-        process: &mut SteppedProcess,
-        failure: ProcessFailure,
-    ) {
-        let end = match process {
-            SteppedProcess::Traced(process) => {
-                find_end_of_server(process).filter(|_| failure == ProcessFailure::Ended)
-            }
-            SteppedProcess::Lockstep(_) => None,
-        };
-        let words = end.map_or_else(|| process.describe_failure(failure), describe_end);
-        process.process().stderr_log.flush();
-        let log = process.process().stderr_log.last_lines();
-        let start_count = self.nodes[node.index()].start_count;
-        let servers = self.servers();
-        let command = servers.commands.server.as_deref().unwrap_or_default();
+    pub(super) fn report_server_failure(&mut self, node: NodeId, now: Time, failure: ProcessFailure) {
+        let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
+        let shell = &mut self.machines.processes[&node];
+        let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
+        shell.process.stderr_log.flush();
+        let log = shell.process.stderr_log.last_lines();
+        let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
+        let command = self.deployment.role_of(node).run.as_deref().unwrap_or_default();
         let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
         if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
             advice = "; --server must keep running. If there is no server, as with SQLite, leave it out"
@@ -430,14 +368,10 @@ impl ProgramRunState {
         } else if advice.is_empty() && log.is_empty() {
             advice = ", and its log is empty; let it log to stdout or stderr".to_owned();
         }
-        let (kind, text) = if servers.boot_time.is_none() {
+        let (kind, text) = if self.run.boot_time.is_none() {
             (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))
         } else {
-            let restart = if start_count > 1 && !servers.servers[node.index()].is_ready {
-                " after its restart"
-            } else {
-                ""
-            };
+            let restart = if start_count > 1 && !server.is_ready { " after its restart" } else { "" };
             (
                 ViolationKind::ServerEnded,
                 format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)),

@@ -2,17 +2,19 @@
 
 use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 
-use super::super::{ProgramRunState, write_to_log};
-use super::{Client, ClientProcess};
+use super::client_processes::ClientProcess;
+use super::clients::Client;
+use super::scripts::advise_on_shell_status;
+use super::{Servers, write_to_log};
 use crate::base::rounded::format_time;
-use crate::node::{Context, ErrorCode, Rejection};
+use crate::node::{ErrorCode, Rejection};
 use crate::process::ErasedWorkload;
-use crate::process::external_node::{Body, ExternalNode};
+use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;
 use crate::process::line::{parse_response, shorten_line, type_tag};
-use crate::process::stderr::{Destination, exit_cause, log_message};
+use crate::process::stderr::{Destination, exit_cause};
+use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::commands::{ClientKind, advise_on_shell_status};
 use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::short::describe_end;
 
@@ -39,27 +41,15 @@ fn parse_client_line(
     parse_response(judge, &body).map_err(|(_, text)| text)
 }
 
-impl ProgramRunState {
-    pub(super) fn handle_client_line(
-        &mut self,
-        index: usize,
-        line: &[u8],
-        ctx: &mut Context<'_, ExternalNode>,
-    ) {
+impl Servers {
+    pub(super) fn handle_client_line(&mut self, index: usize, line: &[u8], ctx: &mut NodeContext<'_>) {
         if line.trim_ascii().is_empty() {
             return;
         }
-        let (me, now, judge) = (ctx.me(), ctx.host_time(), self.judge);
-        let name = self.servers().clients[index].name;
-        log_message(
-            self.log_sink.as_deref(),
-            now,
-            LineKind::Sent,
-            me,
-            &[format!("{name}: ").as_bytes(), line].concat(),
-        );
-        let servers = self.servers();
-        let client = &mut servers.clients[index];
+        let (me, now, judge) = (ctx.me(), ctx.host_time(), self.run.judge);
+        let name = self.clients[index].name;
+        self.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
+        let client = &mut self.clients[index];
         let log = |client: &Client| {
             client.process.as_ref().map(|process| process.traced.process.stderr_log.last_lines())
         };
@@ -73,7 +63,7 @@ impl ProgramRunState {
         };
         match parsed {
             Ok((tag, result)) => {
-                servers.outcomes.has_response = true;
+                self.outcomes.has_response = true;
                 match &result {
                     Err(rejection) if !describes_state(rejection.code) => {
                         let text = shorten_line(rejection.text.as_bytes());
@@ -82,14 +72,14 @@ impl ProgramRunState {
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
                         }
-                        servers.note_setback(index, words, log, now);
+                        self.note_setback(index, words, log, now);
                     }
                     Ok(_) | Err(_) => {
                         client.failure_count = 0;
-                        servers.outcomes.add_success(tag);
+                        self.outcomes.add_success(tag);
                     }
                 }
-                servers.end_request(index, result, ctx);
+                self.end_request(index, result, ctx);
             }
             Err(words) => {
                 let request = client.request.as_ref().map(|request| request.body.text.clone());
@@ -109,11 +99,11 @@ impl ProgramRunState {
         index: usize,
         mut process: ClientProcess,
         failure: ProcessFailure,
-        ctx: &mut Context<'_, ExternalNode>,
+        ctx: &mut NodeContext<'_>,
     ) {
         let (me, now) = (ctx.me(), ctx.host_time());
         if let Some(error) = process.traced.process.spawn_error() {
-            return self.report_spawn_failure(me, now, error);
+            return self.run.report_spawn_failure(error, ctx);
         }
         // A client may answer, and exit at once.
         let output = if failure == ProcessFailure::Ended {
@@ -124,9 +114,9 @@ impl ProgramRunState {
         let description = process.traced.describe_failure(failure);
         let pipes = &mut process.traced.process;
         let (end, log) = (to_process_end(pipes.handle.exit_status()), pipes.stderr_log.last_lines());
-        let name = self.servers().clients[index].name;
+        let name = self.clients[index].name;
         // A stack trace would fill a diagram, so observers get only its cause.
-        let destination = self.stderr_destination(ctx);
+        let destination = self.run.stderr_destination(ctx);
         let cause = exit_cause(&log).map(|cause| format!(": {}", shorten_line(cause.trim().as_bytes())));
         let words = describe_end(end) + &cause.unwrap_or_default();
         write_to_log(
@@ -137,14 +127,13 @@ impl ProgramRunState {
         if failure == ProcessFailure::Ended && end != ProcessEnd::Exited(0) {
             write_to_log(destination, &name, words.as_bytes());
         }
-        self.servers().clients[index].process = Some(process);
+        self.clients[index].process = Some(process);
         self.kill_client(index, now);
         for line in output.split(|byte| *byte == b'\n') {
             self.handle_client_line(index, line, ctx);
         }
-        let servers = self.servers();
         let advice = match end {
-            ProcessEnd::Exited(status) => advise_on_shell_status(&servers.commands.client, status),
+            ProcessEnd::Exited(status) => advise_on_shell_status(&self.deployment.clients.run, status),
             ProcessEnd::Signaled(_) | ProcessEnd::ClosedPipes | ProcessEnd::Stopped => None,
         };
         if failure != ProcessFailure::Ended || advice.is_some() {
@@ -158,30 +147,30 @@ impl ProgramRunState {
                 vec![(format!("The stderr of {name} ends with"), log)],
             );
         }
-        if servers.client_kind == ClientKind::Command {
+        if self.client_kind == ClientKind::Command {
             let status = match end {
                 ProcessEnd::Exited(status) => status,
                 ProcessEnd::Signaled(signal) => 128 + signal,
                 ProcessEnd::ClosedPipes | ProcessEnd::Stopped => 1,
             };
             if status != 0 {
-                servers.outcomes.logs_of_failure.push((format!("The output of {name} ends with"), log));
+                self.outcomes.logs_of_failure.push((format!("The output of {name} ends with"), log));
             }
-            return servers.end_request(
+            return self.end_request(
                 index,
                 Ok(Body::new(format!("{{\"type\": \"run_ok\", \"status\": {status}}}"))),
                 ctx,
             );
         }
-        if !servers.clients[index].request.as_ref().is_some_and(|request| request.is_written) {
+        if !self.clients[index].request.as_ref().is_some_and(|request| request.is_written) {
             return;
         }
-        servers.outcomes.add_exit(name, &words, now);
-        servers.note_setback(index, words.clone(), log, now);
-        if !servers.will_repeat(index, Some(ErrorCode::Crash), now) {
-            servers.back_off(index, now);
+        self.outcomes.add_exit(name, &words, now);
+        self.note_setback(index, words.clone(), log, now);
+        if !self.will_repeat(index, Some(ErrorCode::Crash), now) {
+            self.back_off(index, now);
         }
-        servers.end_request(
+        self.end_request(
             index,
             Err(Rejection { code: ErrorCode::Crash, text: format!("the client {words}") }),
             ctx,

@@ -4,10 +4,10 @@
 //! gets the user's variables, on which it may rely, but none that only describes the shell, the terminal, the locale or the session.
 //! A clean environment has the same names and lengths in every shell.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::process::process_handle::Environment;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
 ///
@@ -32,7 +32,7 @@ fn describes_session(name: &OsStr) -> bool {
 }
 
 /// The variables that the command line has chosen for its programs.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct ChosenVariables {
     /// Whether programs inherit only `PATH`, `HOME` and the variables in `inherited` and `mentioned`.
     pub(crate) is_clean: bool,
@@ -46,55 +46,49 @@ pub(crate) struct ChosenVariables {
     pub(crate) assigned: Vec<(String, String)>,
 }
 
-static CHOSEN: OnceLock<ChosenVariables> = OnceLock::new();
-
 impl ChosenVariables {
-    /// Applies the choice to all programs that this process starts in virtual time.
-    pub(crate) fn install(self) {
-        _ = CHOSEN.set(self);
+    /// Returns the choice with PYTHONUNBUFFERED, if the user has set that variable and it is removed although no option asks for that.
+    pub(super) fn with_withheld_unbuffered_python(&self) -> Option<ChosenVariables> {
+        const NAME: &str = "PYTHONUNBUFFERED";
+        let is_named = self.inherited.contains(NAME) || self.assigned.iter().any(|(name, _)| name == NAME);
+        let is_set = std::env::var_os(NAME).is_some_and(|value| !value.is_empty());
+        let assigned = [&self.assigned[..], &[(NAME.to_owned(), "1".to_owned())]].concat();
+        (is_set && !is_named && !self.is_clean).then(|| ChosenVariables { assigned, ..self.clone() })
     }
-}
 
-fn chosen() -> &'static ChosenVariables {
-    CHOSEN.get_or_init(ChosenVariables::default)
-}
+    fn list_inherited(&self) -> impl Iterator<Item = (OsString, OsString)> {
+        std::env::vars_os().filter(|(name, _)| {
+            let is_in = |names: &BTreeSet<String>| name.to_str().is_some_and(|name| names.contains(name));
+            let is_wanted = !self.is_clean || is_in(&self.mentioned);
+            let is_fixed = FIXED_VARIABLES.iter().any(|(fixed, _)| name == fixed);
+            is_in(&self.inherited) || (is_wanted && !is_fixed && !describes_session(name))
+        })
+    }
 
-const UNBUFFERED_PYTHON: &str = "PYTHONUNBUFFERED";
+    /// Returns the names of the variables that a program inherits from this process, apart from those that every clean environment has.
+    pub(crate) fn inherited_names(&self) -> BTreeSet<String> {
+        self.list_inherited().map(|(name, _)| name.to_string_lossy().into_owned()).collect()
+    }
 
-static IS_PYTHON_UNBUFFERED: AtomicBool = AtomicBool::new(false);
-
-/// Returns whether the user has set PYTHONUNBUFFERED, and it is removed although no option asks for that.
-pub(super) fn has_unused_unbuffered_python() -> bool {
-    let is_named = chosen().inherited.contains(UNBUFFERED_PYTHON)
-        || chosen().assigned.iter().any(|(name, _)| name == UNBUFFERED_PYTHON);
-    !is_named
-        && !chosen().is_clean
-        && std::env::var_os(UNBUFFERED_PYTHON).is_some_and(|value| !value.is_empty())
-}
-
-/// Chooses whether the programs that start from now on get `PYTHONUNBUFFERED=1`.
-pub(super) fn set_unbuffered_python(is_unbuffered: bool) {
-    IS_PYTHON_UNBUFFERED.store(is_unbuffered, Ordering::Relaxed);
-}
-
-/// Returns whether programs inherit variables that the user has not named.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub(super) fn inherits_unnamed() -> bool {
-    !chosen().is_clean
-}
-
-fn inherited_variables() -> impl Iterator<Item = (OsString, OsString)> {
-    std::env::vars_os().filter(|(name, _)| {
-        let is_in = |names: &BTreeSet<String>| name.to_str().is_some_and(|name| names.contains(name));
-        let is_wanted = !chosen().is_clean || is_in(&chosen().mentioned);
-        let is_fixed = FIXED_VARIABLES.iter().any(|(fixed, _)| name == fixed);
-        is_in(&chosen().inherited) || (is_wanted && !is_fixed && !describes_session(name))
-    })
-}
-
-/// Returns the names of the variables that a program inherits from this process, apart from those that every clean environment has.
-pub(crate) fn inherited_variable_names() -> BTreeSet<String> {
-    inherited_variables().map(|(name, _)| name.to_string_lossy().into_owned()).collect()
+    /// Returns all variables of a program. Those of the simulator, `own`, replace inherited ones.
+    pub(super) fn environment(&self, own: &[(&str, &str)]) -> Environment {
+        let to_owned = |(name, value): &(&str, &str)| (OsString::from(name), OsString::from(value));
+        let mut variables: Environment = FIXED_VARIABLES.iter().map(to_owned).collect();
+        variables.extend(self.list_inherited());
+        if self.is_clean {
+            variables.extend(padded_folders());
+        }
+        variables.extend(own.iter().map(to_owned));
+        if self.has_shell {
+            // A shell keeps any value that names its working folder.
+            let folder =
+                own.iter().find(|(name, _)| *name == "PWD").map(|(_, folder)| OsString::from(folder));
+            let folder = folder.or_else(|| Some(std::env::current_dir().ok()?.into()));
+            variables.extend(folder.map(|folder| ("PWD".into(), with_slashes(folder, 256))));
+        }
+        variables.extend(self.assigned.iter().map(|(name, value)| (name.into(), value.into())));
+        variables
+    }
 }
 
 /// Returns `PATH` and `HOME` with their meaning, but with slashes at the end, so that their lengths are the same for most users.
@@ -113,37 +107,14 @@ fn with_slashes(mut path: OsString, alignment: usize) -> OsString {
     path
 }
 
-/// Returns all variables of a program. Those of the simulator, `own`, replace inherited ones.
-pub(super) fn environment(own: &[(&str, &str)]) -> BTreeMap<OsString, OsString> {
-    let to_owned = |(name, value): &(&str, &str)| (OsString::from(name), OsString::from(value));
-    let mut variables: BTreeMap<_, _> = FIXED_VARIABLES.iter().map(to_owned).collect();
-    variables.extend(inherited_variables());
-    if chosen().is_clean {
-        variables.extend(padded_folders());
-    }
-    variables.extend(own.iter().map(to_owned));
-    if IS_PYTHON_UNBUFFERED.load(Ordering::Relaxed) {
-        variables.insert(UNBUFFERED_PYTHON.into(), "1".into());
-    }
-    if chosen().has_shell {
-        // A shell keeps any value that names its working folder.
-        let folder = own.iter().find(|(name, _)| *name == "PWD").map(|(_, folder)| OsString::from(folder));
-        let folder = folder.or_else(|| Some(std::env::current_dir().ok()?.into()));
-        variables.extend(folder.map(|folder| ("PWD".into(), with_slashes(folder, 256))));
-    }
-    variables.extend(chosen().assigned.iter().map(|(name, value)| (name.into(), value.into())));
-    variables
-}
-
 /// Sorts the variables of a command, and pads them, so that they and the arguments have a fixed total size.
 ///
 /// Both are stored on the stack, so their size shifts stack addresses, from which some programs seed random numbers.
-#[cfg(target_os = "linux")]
-pub(super) fn pad_stack(node: &mut std::process::Command) {
+pub(crate) fn pad_stack(node: &mut std::process::Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total size in bytes is rounded up to a multiple of this.
     const ALIGNMENT: usize = 1 << 16;
-    let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
+    let mut variables: Environment = std::env::vars_os().collect();
     variables.extend(node.get_envs().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned()))));
     variables.remove(OsStr::new(PADDING));
     // Each string takes a NUL terminator and a pointer. The program's path is stored a second time, without a pointer.

@@ -1,27 +1,22 @@
 //! Client programs: each gets one request at a time as a line, and is started again after a timeout or an exit.
 //!
-//! A client has a host of its own. Only without `--server` it runs on its node, with that node's disk and faults.
+//! A client has a host of its own, or runs on its node (`ClientPlace`).
 
 use rumormill_core::internal::{HostedRequest, describes_state};
+use rumormill_linux::FIRST_CLIENT_HOST;
 
 use super::agenda::EventId;
+use super::client_processes::ClientProcess;
 use super::outcomes::Setback;
-use super::{Event, ProgramRunState, Servers};
+use super::{Event, Servers};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
-use crate::node::{Call, Context, ErrorCode, Rejection};
-use crate::process::external_node::{Body, ExternalNode};
+use crate::node::{Call, ErrorCode, Rejection};
+use crate::process::external_node::{Body, NodeContext};
 use crate::process::line::{shorten_line, type_tag};
-use crate::process::virtual_time::FIRST_CLIENT_HOST;
-use crate::process::virtual_time::commands::ClientKind;
-use crate::process::virtual_time::run_state::SharedRunState;
+use crate::process::system::ClientKind;
 use crate::sim::fault::FaultKind;
-
-mod processes;
-mod responses;
-
-use processes::ClientProcess;
 
 /// Virtual time before a client is started again after an exit, or repeats a final read. It doubles with each failure in a row.
 const FIRST_BACKOFF: Span = Span::from_millis(100);
@@ -38,34 +33,34 @@ const SLOW_RETRY_DELAY: Span = Span::from_secs(5);
 /// A place for one client process at a time.
 pub(super) struct Client {
     /// The number in its name and its address.
-    number: u32,
+    pub(super) number: u32,
     worker: u32,
     pub(super) node: NodeId,
     /// The client of the history that it acts for.
-    name: ClientId,
-    process: Option<ClientProcess>,
-    start_count: u32,
+    pub(super) name: ClientId,
+    pub(super) process: Option<ClientProcess>,
+    pub(super) start_count: u32,
     has_had_final_request: bool,
-    request: Option<OpenRequest>,
+    pub(super) request: Option<OpenRequest>,
     /// Number of exits and repeated final reads since the last response.
-    failure_count: u32,
+    pub(super) failure_count: u32,
     /// The time before which it gets no request.
-    backoff_until: Time,
-    wake_up: Option<EventId>,
+    pub(super) backoff_until: Time,
+    pub(super) wake_up: Option<EventId>,
 }
 
-struct OpenRequest {
+pub(super) struct OpenRequest {
     call: Call,
-    body: Body,
-    is_written: bool,
-    is_final: bool,
+    pub(super) body: Body,
+    pub(super) is_written: bool,
+    pub(super) is_final: bool,
     retry_count: u32,
     /// The timeout of the present attempt, if another one may follow.
     overdue: Option<EventId>,
 }
 
 impl Client {
-    fn host(&self) -> NodeId {
+    pub(super) fn host(&self) -> NodeId {
         NodeId(FIRST_CLIENT_HOST + self.number)
     }
 }
@@ -83,7 +78,7 @@ impl Servers {
             return index;
         }
         // A worker keeps its number when shrinking removes other workers.
-        let is_usual = worker % self.servers.len() as u32 == node.0
+        let is_usual = worker % self.nodes.len() as u32 == node.0
             && self.clients.iter().all(|client| client.number != worker);
         let next_number = self.clients.iter().map(|client| client.number + 1).fold(self.workers, u32::max);
         self.clients.push(Client {
@@ -119,7 +114,7 @@ impl Servers {
     pub(super) fn wake_clients_on(&mut self, node: NodeId, now: Time) {
         for (index, client) in self.clients.iter().enumerate() {
             let is_active = client.process.is_some() || client.request.is_some();
-            if self.commands.server.is_none() && client.node == node && is_active {
+            if self.has_clients_on_nodes() && client.node == node && is_active {
                 self.agenda.add(now, Event::Client(index));
             }
         }
@@ -138,7 +133,7 @@ impl Servers {
         (0..self.clients.len()).filter(is_waiting).collect()
     }
 
-    fn back_off(&mut self, index: usize, now: Time) {
+    pub(super) fn back_off(&mut self, index: usize, now: Time) {
         let client = &mut self.clients[index];
         let doubled = Span::from_nanos(FIRST_BACKOFF.as_nanos() << client.failure_count.min(8));
         client.backoff_until =
@@ -147,11 +142,11 @@ impl Servers {
     }
 
     /// Ends the request of a client, or schedules it again if it is a final read that has failed.
-    fn end_request(
+    pub(super) fn end_request(
         &mut self,
         index: usize,
         result: Result<Body, Rejection>,
-        ctx: &mut Context<'_, ExternalNode>,
+        ctx: &mut NodeContext<'_>,
     ) {
         if let Err(rejection) = &result
             && self.will_repeat(index, Some(rejection.code), ctx.host_time())
@@ -177,7 +172,7 @@ impl Servers {
     }
 
     /// Returns whether the request of a client is repeated after an attempt that has ended now, with this error or with a timeout.
-    fn will_repeat(&self, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
+    pub(super) fn will_repeat(&self, index: usize, error: Option<ErrorCode>, now: Time) -> bool {
         let Some(request) = self.clients[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
         };
@@ -212,99 +207,87 @@ impl Servers {
     }
 
     /// Records why the request of a client has had no success.
-    fn note_setback(&mut self, index: usize, words: String, log: Vec<String>, now: Time) {
+    pub(super) fn note_setback(&mut self, index: usize, words: String, log: Vec<String>, now: Time) {
         let Client { name, node, request: Some(request), .. } = &self.clients[index] else { return };
         let setback = Setback { client: *name, node: *node, at: now, words, log };
         self.outcomes.add_setback(type_tag(&request.body.text), setback);
     }
-}
 
-impl SharedRunState {
-    /// Lets a client that runs on the context's node continue. `index` is the text of the message from [`run_next_event`].
-    ///
-    /// [`run_next_event`]: ProgramRunState::run_next_event
-    pub(in crate::process) fn step_client_on_node(&self, index: &str, ctx: &mut Context<'_, ExternalNode>) {
-        let Ok(index) = index.parse() else { return };
-        let shared = &mut *self.lock();
-        shared.step_client(index, None, ctx);
+    /// Lets a client that runs on the context's node continue.
+    pub(super) fn step_client_on_node(&mut self, index: usize, ctx: &mut NodeContext<'_>) {
+        self.step_client(index, None, ctx);
         // The others may wait for a lock that it has released. One that then answers has released its own.
-        let mut waiting = shared.servers().list_waiting_beside(index, ctx.host_time());
+        let mut waiting = self.list_waiting_beside(index, ctx.host_time());
         while !waiting.is_empty() {
             for other in &waiting {
-                shared.step_client(*other, None, ctx);
+                self.step_client(*other, None, ctx);
             }
-            let still_waiting = shared.servers().list_waiting_beside(index, ctx.host_time());
+            let still_waiting = self.list_waiting_beside(index, ctx.host_time());
             waiting = if still_waiting.len() < waiting.len() { still_waiting } else { Vec::new() };
         }
-        shared.start_syncs(ctx);
+        self.machines.start_syncs(ctx);
     }
-}
 
-impl ProgramRunState {
-    pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &Context<'_, ExternalNode>) {
+    pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &NodeContext<'_>) {
         let HostedRequest { request: body, call, client: name, worker, is_final } = request;
-        let servers = self.servers();
-        let index = servers.find_idle_client(worker.0 % servers.workers, ctx.me());
+        let index = self.find_idle_client(worker.0 % self.workers, ctx.me());
         let request = OpenRequest { call, body, is_written: false, is_final, retry_count: 0, overdue: None };
-        servers.schedule_attempt(index, request, ctx.host_time());
-        let client = &mut servers.clients[index];
+        self.schedule_attempt(index, request, ctx.host_time());
+        let client = &mut self.clients[index];
         client.name = name;
         let is_first_final = is_final && !std::mem::replace(&mut client.has_had_final_request, true);
         // A library may wait for a connection that a fault has broken for longer than the timeout. That says nothing about the server.
-        if is_first_final && servers.has_server() && !servers.faults.is_empty() {
+        if is_first_final && !self.has_clients_on_nodes() && !self.faults.is_empty() {
             self.kill_client(index, ctx.host_time());
         }
     }
 
     /// Kills the client that has not answered a call in time.
-    pub(super) fn give_up_request(&mut self, call: &Call, ctx: &Context<'_, ExternalNode>) {
+    pub(super) fn give_up_request(&mut self, call: &Call, ctx: &NodeContext<'_>) {
         let has_call = |client: &Client| client.request.as_ref().is_some_and(|request| request.call == *call);
-        let Some(index) = self.servers().clients.iter().position(has_call) else { return };
+        let Some(index) = self.clients.iter().position(has_call) else { return };
         self.kill_silent_client(index, ctx.host_time());
-        self.servers().take_request(index);
-        self.servers().wake_clients_on(ctx.me(), ctx.host_time());
+        self.take_request(index);
+        self.wake_clients_on(ctx.me(), ctx.host_time());
     }
 
     /// Repeats a final read with a new process, because its client has not answered in time.
-    pub(super) fn repeat_overdue_request(&mut self, index: usize, ctx: &Context<'_, ExternalNode>) {
+    pub(super) fn repeat_overdue_request(&mut self, index: usize, ctx: &NodeContext<'_>) {
         let now = ctx.host_time();
-        if self.servers().will_repeat(index, None, now) {
+        if self.will_repeat(index, None, now) {
             self.kill_silent_client(index, now);
-            self.servers().repeat_request(index, now);
-            self.servers().wake_clients_on(ctx.me(), now);
+            self.repeat_request(index, now);
+            self.wake_clients_on(ctx.me(), now);
         }
     }
 
     /// Kills a client that has got its request, and records that it has not answered.
     fn kill_silent_client(&mut self, index: usize, now: Time) {
-        let servers = self.servers();
-        let client = &servers.clients[index];
+        let client = &self.clients[index];
         let is_written = client.request.as_ref().is_some_and(|request| request.is_written);
         if let Some(ClientProcess { traced, .. }) = client.process.as_ref().filter(|_| is_written) {
             let log = traced.process.stderr_log.last_lines();
             let words = match &traced.process.output[..] {
-                [] if traced.is_reading_stdin() => {
+                [] if traced.tracer.is_reading_stdin() => {
                     "waited for the next request without a response to this one; print one line for each request, and flush stdout".to_owned()
                 }
-                [] => format!("printed no response within {} (--timeout)", format_span(servers.timeout)),
+                [] => format!("printed no response within {} (--timeout)", format_span(self.timeout)),
                 output => format!("printed {} without an end of line", shorten_line(output)),
             };
-            if servers.client_kind == ClientKind::Command {
-                servers
-                    .outcomes
+            if self.client_kind == ClientKind::Command {
+                self.outcomes
                     .logs_of_failure
                     .push((format!("The output of {} ends with", client.name), log.clone()));
             }
-            servers.note_setback(index, words, log, now);
+            self.note_setback(index, words, log, now);
             self.kill_client(index, now);
         }
     }
 
     /// Kills the clients that run on a node which goes down.
-    pub(in super::super) fn kill_clients_on_node(&mut self, ctx: &mut Context<'_, ExternalNode>) {
-        let Some(servers) = self.servers.as_mut().filter(|servers| !servers.has_server()) else { return };
-        let me = ctx.me();
-        for client in servers.clients.iter_mut().filter(|client| client.node == me) {
+    pub(super) fn kill_clients_on_node(&mut self, ctx: &mut NodeContext<'_>) {
+        let (me, are_on_nodes) = (ctx.me(), self.has_clients_on_nodes());
+        for client in self.clients.iter_mut().filter(|client| are_on_nodes && client.node == me) {
             client.process = None;
             if let Some(request) = client.request.take_if(|request| request.is_written) {
                 ctx.reject(request.call, ErrorCode::Crash, "the client went down with its node");

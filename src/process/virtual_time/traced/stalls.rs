@@ -14,7 +14,7 @@ use crate::sim::fault::{Fault, FaultKind};
 
 /// The stalls of one node during a whole run.
 #[derive(Clone, Debug)]
-pub(super) struct NodeStalls {
+pub(crate) struct NodeStalls {
     key: Key,
     /// The node's `stall` faults, sorted by their start.
     periods: Vec<Period>,
@@ -48,7 +48,7 @@ impl NodeStalls {
     }
 
     /// Returns how threads stall now, if at all. Of several faults the newest applies. `now` must not decrease.
-    pub(super) fn pace_at(&mut self, now: Time) -> Option<StallPace> {
+    pub(crate) fn pace_at(&mut self, now: Time) -> Option<StallPace> {
         while let Some(period) = self.periods.get(self.begun_count).filter(|period| period.time.start <= now)
         {
             self.active.push(period.clone());

@@ -2,15 +2,16 @@
 
 use rumormill_core::internal::WarningKind;
 
+use super::Servers;
 use super::readiness::describe_listeners;
-use super::{ProgramRunState, Servers};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
+use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::commands::ClientKind;
+use crate::process::virtual_time::nodes::Warnings;
 
 /// Virtual time without faults after which a run ends, if requests have failed and no client has printed a response.
 const MAX_SILENCE: Span = Span::from_secs(10);
@@ -97,13 +98,13 @@ impl Servers {
 
     /// Returns a sentence on how a client reaches a node, after a full stop, or "".
     fn advise_on_connecting(&self, node: NodeId) -> String {
-        let listeners = self.listeners_of(node);
+        let listeners = &self.nodes[node.index()].listeners;
         let words = describe_listeners(listeners);
-        if !self.has_server() {
+        if self.has_clients_on_nodes() {
             String::new()
         } else if !listeners.is_empty() && listeners.iter().all(|address| address.ip().is_loopback()) {
             format!(". Clients have hosts of their own, but {node} only {words}: let it listen on 0.0.0.0")
-        } else if self.servers[node.index()].has_client_packets {
+        } else if self.nodes[node.index()].has_client_packets {
             format!(". {node} {words}")
         } else {
             format!(
@@ -111,47 +112,39 @@ impl Servers {
             )
         }
     }
-}
 
-impl ProgramRunState {
     /// Reports a run in which requests have failed, and none has succeeded.
     pub(super) fn report_no_success(&mut self, now: Time) {
-        let servers = self.servers();
-        let outcomes = &servers.outcomes;
-        let can_fail = servers.has_only_failed_without_faults() && servers.client_kind == ClientKind::Lines;
+        let outcomes = &self.outcomes;
+        let can_fail = self.has_only_failed_without_faults() && self.client_kind == ClientKind::Lines;
         let Some((request_type, (_, first))) = outcomes.setbacks.first().filter(|_| can_fail) else { return };
         let Setback { client, node, at, words, log } = first;
         let text = format!(
             "no request succeeded. At {}, after `{request_type}`, the client {client} {}{}",
             format_time(*at),
             words.trim_end_matches('.'),
-            servers.advise_on_connecting(*node)
+            self.advise_on_connecting(*node)
         );
         let (node, logs) = (*node, vec![(format!("The stderr of {client} ends with"), log.clone())]);
         self.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 
     /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
-    pub(super) fn explain_clients(
-        &mut self,
-        ended: Time,
-        unanswered: &[NodeId],
-    ) -> Vec<(String, WarningKind)> {
+    pub(super) fn explain_outcomes(&mut self, ended: Time, unanswered: &[NodeId]) -> Warnings {
         self.report_no_success(ended);
-        if self.first_violation().is_some() {
+        if self.run.first_violation().is_some() {
             return Vec::new();
         }
-        let servers = self.servers();
-        let log = std::mem::take(&mut servers.outcomes.logs_of_failure).into_iter().next();
+        let log = std::mem::take(&mut self.outcomes.logs_of_failure).into_iter().next();
         let Outcomes { successes, setbacks, last_setbacks, exit_count, first_exit, warnings, .. } =
-            &servers.outcomes;
+            &self.outcomes;
         let mut warnings: Vec<_> =
             warnings.iter().map(|text| (text.clone(), Concern::UnreadyServer)).collect();
         if let Some((node, (at, text))) =
             unanswered.iter().find_map(|node| Some((node, last_setbacks.get(node)?)))
         {
             let advice = match successes.is_empty() {
-                true => servers.advise_on_connecting(*node),
+                true => self.advise_on_connecting(*node),
                 false => ". --settle gives servers more time to recover".to_owned(),
             };
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
@@ -170,7 +163,7 @@ impl ProgramRunState {
             warnings.push((text, Concern::ClientExits));
         }
         if let Some((heading, lines)) = log {
-            self.incidents.add_quote(heading, lines);
+            self.run.incidents.add_quote(heading, lines);
         }
         warnings.into_iter().map(|(text, concern)| (text, WarningKind::of(&concern))).collect()
     }

@@ -1,0 +1,398 @@
+//! Runs with `--client`: nodes are servers that speak no JSON, and client programs carry out the requests. All of them are traced.
+//!
+//! The servers start in a simulation of their own (`boot`), which ends when they are ready (`readiness`). The scenario's time 0 is that
+//! instant, so its times do not depend on how long a start takes. Clients (`clients`), their packets, and all packets before time 0 are
+//! events of an [`Agenda`], which the simulator merges with its own queue.
+
+use std::fmt::Display;
+use std::sync::Mutex;
+
+use rumormill_core::internal::{
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, LogQueue, RECOVERY_TIME,
+};
+
+use super::external_node::{Body, ExternalNode, NodeContext, Timer};
+use super::lock;
+use super::stderr::{Destination, StderrLog};
+use super::system::{ClientKind, ClientPlace, Deployment, Task};
+use super::violations::ViolationKind;
+use super::virtual_time::nodes::{Machines, Nodes, Warnings};
+use super::virtual_time::run_state::RunState;
+use super::virtual_time::stepped_process::{ProcessFailure, StepInput};
+use super::virtual_time::traced::{TracedMachines, TracedProcess};
+use super::virtual_time::{StartError, UnsupportedProgram};
+use crate::base::hash::IndexMap;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Reseed;
+use crate::base::time::{Span, Time};
+use crate::node::{Input, InputOf};
+use crate::scenario::Scenario;
+use crate::sim::Setup;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::network::{Delivery, Network, NetworkConfig, Order, Profile};
+use crate::workload::{Entry, Outcome, Phase, Problem};
+
+mod agenda;
+mod boot;
+mod client_processes;
+mod clients;
+mod outcomes;
+mod readiness;
+mod responses;
+mod scripts;
+
+pub(super) use boot::boot;
+
+use agenda::Agenda;
+use clients::Client;
+use outcomes::Outcomes;
+use readiness::{MAX_WAIT, Server, Stage};
+
+/// Time that a packet of the agenda takes in addition to the network's latency. So a client that retries without a pause lets time pass.
+const MIN_LATENCY: Span = Span::from_nanos(100_000);
+
+/// The servers and clients of a run.
+pub(super) struct Servers {
+    run: RunState,
+    machines: TracedMachines,
+    deployment: &'static Deployment,
+    client_kind: ClientKind,
+    stage: Stage,
+    /// The nodes that run before time 0.
+    first_nodes: Vec<NodeId>,
+    /// Their processes, until the simulation of the scenario takes them over.
+    booted: IndexMap<NodeId, TracedProcess>,
+    /// The server of each node, by index.
+    nodes: Vec<Server>,
+    clients: Vec<Client>,
+    /// Number of clients that take turns.
+    workers: u32,
+    timeout: Span,
+    faults: Vec<Fault>,
+    storm_end: Time,
+    agenda: Agenda<Event>,
+    /// Draws the latency of the agenda's packets. It loses none.
+    links: Network,
+    requests_wait_until: Time,
+    /// The time by which the servers must have recovered from the faults.
+    recovery_deadline: Time,
+    /// The time until which a final read is repeated.
+    repeats_until: Time,
+    outcomes: Outcomes,
+}
+
+enum Event {
+    /// A packet arrives at a node or at the host of a client.
+    Packet(NodeId, Body),
+    /// The client with this index gets its request, or its clock advances.
+    Client(usize),
+    /// The client with this index has not answered an attempt at a final read in time.
+    Overdue(usize),
+    /// A node begins a task.
+    Task(NodeId, Task),
+    /// A node runs its `ready`, unless it has done so more often than this.
+    Probe(NodeId, u32),
+    /// A server may have listened on a port for long enough to count as ready.
+    Listened(NodeId),
+    /// The time for this stage is over.
+    Deadline(Stage),
+    /// The final reads are about to begin.
+    Settled,
+}
+
+impl Servers {
+    pub(super) fn new(
+        deployment: &'static Deployment,
+        mut run: RunState,
+        machines: TracedMachines,
+        scenario: &Scenario,
+        setup: &Setup<ExternalNode>,
+    ) -> Servers {
+        let joins = setup.faults.iter().filter(|fault| matches!(fault.fault, FaultKind::Join(_)));
+        let late_nodes = NodeSet::from_nodes(joins.filter_map(Fault::hosts).flat_map(NodeSet::iter));
+        let ids = (0..setup.members.id_count()).map(NodeId);
+        (run.boot_time, run.boot_logs) = (None, ids.clone().map(|_| LogQueue::default()).collect());
+        let mut agenda = Agenda::default();
+        agenda.add(Time::ZERO + MAX_WAIT, Event::Deadline(Stage::Starting));
+        Servers {
+            run,
+            machines,
+            deployment,
+            client_kind: ClientKind::for_workload(&scenario.workload.name),
+            stage: Stage::Starting,
+            first_nodes: setup.members.iter().filter(|node| !late_nodes.contains(*node)).collect(),
+            booted: IndexMap::default(),
+            nodes: ids.map(|_| Server::default()).collect(),
+            clients: Vec::new(),
+            workers: setup.workers.max(1),
+            timeout: setup.timeout,
+            faults: setup.faults.clone(),
+            storm_end: setup.storm_end,
+            agenda,
+            links: new_links(setup, None),
+            requests_wait_until: Time::ZERO,
+            recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
+            repeats_until: Time::ZERO,
+            outcomes: Outcomes::default(),
+        }
+    }
+
+    fn has_clients_on_nodes(&self) -> bool {
+        self.deployment.clients.place == ClientPlace::Node
+    }
+
+    /// Gives the shell of a node and its children an input, and follows what they do with it.
+    fn step(&mut self, input: StepInput<'_>, ctx: &mut NodeContext<'_>) {
+        let (me, is_booting) = (ctx.me(), self.run.boot_time.is_none());
+        if !is_booting {
+            self.machines.allow_stalls(me);
+        }
+        let result = self.machines.run_process(&mut self.run, input, ctx);
+        let output = match self.find_end_of_server(me).map(|_| Err(ProcessFailure::Ended)).or(result) {
+            Some(Ok(mut output)) => {
+                // The failures of tasks say nothing about the server.
+                if is_booting || self.nodes[me.index()].running_task_count > 0 {
+                    output.child_exits.clear();
+                }
+                let output = self.machines.end_step(output, ctx);
+                self.observe_server(&output.lines, ctx);
+                output
+            }
+            Some(Err(failure)) => {
+                if self.machines.is_to_blame(&mut self.run, failure, ctx) {
+                    self.report_server_failure(me, ctx.host_time(), failure);
+                }
+                self.machines.kill(me);
+                return self.step(StepInput::Time, ctx);
+            }
+            None => self.machines.step_orphans(&self.run, input, ctx),
+        };
+        for (receiver, packet) in output.packets {
+            self.run.record_packet(&packet, ctx);
+            if !is_booting && receiver.index() < self.nodes.len() {
+                ctx.send(receiver, packet);
+            } else {
+                self.schedule_packet(me, receiver, packet, ctx.host_time());
+            }
+        }
+        output.timer_updates.apply(ctx);
+    }
+
+    /// Lets a packet travel in the agenda, and not in the simulator's network. One to an unknown address is dropped.
+    fn schedule_packet(&mut self, sender: NodeId, receiver: NodeId, packet: Body, now: Time) {
+        let exists = receiver.index() < self.nodes.len() || self.find_client(receiver).is_some();
+        if exists && let Delivery::Once(due) = self.links.route(sender, receiver, now) {
+            self.agenda.add(due + MIN_LATENCY, Event::Packet(receiver, packet));
+        }
+    }
+
+    /// Returns the index of the client that an event is for.
+    fn client_of(&self, event: &Event) -> Option<usize> {
+        match event {
+            Event::Client(index) | Event::Overdue(index) => Some(*index),
+            Event::Packet(receiver, _) => self.find_client(*receiver),
+            Event::Task(..) | Event::Probe(..) | Event::Listened(_) | Event::Deadline(_) | Event::Settled => {
+                None
+            }
+        }
+    }
+
+    /// Returns the node that an event concerns. For a client that is its server.
+    fn node_of(&self, event: &Event) -> NodeId {
+        match (self.client_of(event), event) {
+            (Some(index), _) => self.clients[index].node,
+            (
+                None,
+                Event::Packet(node, _) | Event::Task(node, _) | Event::Probe(node, _) | Event::Listened(node),
+            ) => *node,
+            (None, Event::Client(_) | Event::Overdue(_) | Event::Deadline(_) | Event::Settled) => NodeId(0),
+        }
+    }
+
+    /// Handles the first event of the agenda. Returns the input that it has for the node of the context.
+    fn run_next_event(&mut self, ctx: &mut NodeContext<'_>) -> Option<HostedInputOf<ExternalNode>> {
+        let (now, event) = (ctx.host_time(), self.agenda.take_first()?);
+        let client = self.client_of(&event);
+        if let Some(end) = client.and_then(|index| self.end_of_pause(index, now)) {
+            self.agenda.add(end, event);
+            return None;
+        }
+        match (event, client) {
+            (Event::Packet(_, packet), None) => return Some(HostedInput::Message(packet)),
+            (Event::Packet(_, packet), Some(index)) => self.step_client(index, Some(&packet.text), ctx),
+            // A client on a node runs only when the node does.
+            (Event::Client(index), _) if self.has_clients_on_nodes() => {
+                return Some(HostedInput::Timer(Timer::Client(index)));
+            }
+            (Event::Client(index), _) => self.step_client(index, None, ctx),
+            (Event::Overdue(index), _) => self.repeat_overdue_request(index, ctx),
+            (Event::Listened(node), _) => self.note_listening(node, now),
+            (Event::Task(node, task), _) => return Some(HostedInput::Timer(self.begin_task(node, task))),
+            (Event::Probe(node, count), _) => {
+                return self.begin_probe(node, count, now).map(HostedInput::Timer);
+            }
+            (Event::Deadline(stage), _) => self.miss_deadline(stage, now),
+            (Event::Settled, _) => {
+                if !self.has_only_failed_without_faults() {
+                    self.repeats_until = self.recovery_deadline;
+                }
+                self.await_restarted_servers(now);
+            }
+        }
+        None
+    }
+
+    fn report_start_error(&mut self, error: StartError, ctx: &NodeContext<'_>) {
+        match error.into() {
+            UnsupportedProgram::NotStarted(error) => self.run.report_spawn_failure(error, ctx),
+            UnsupportedProgram::Unready(text) => self.run.report_violation(ViolationKind::Ended, text, ctx),
+        }
+    }
+
+    /// Reports a problem that ends the run, with the logs that explain it. Later ones are its consequences, and are left out.
+    fn report_with_logs(
+        &mut self,
+        node: NodeId,
+        time: Time,
+        kind: ViolationKind,
+        text: String,
+        logs: Vec<(String, Vec<String>)>,
+    ) {
+        if self.run.first_violation().is_some() {
+            return;
+        }
+        let time = self.run.to_scenario_time(time);
+        self.run.violations.add_sentence(node, time, kind, text);
+        for (heading, lines) in logs {
+            self.run.incidents.add_quote(heading, lines);
+        }
+    }
+}
+
+/// Adds text to the log of a node, with a label before each line.
+fn write_to_log(destination: Destination, label: &dyn Display, text: &[u8]) {
+    let mut log = StderrLog::default();
+    log.assign_to(destination);
+    for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
+        log.add(&[format!("{label}: ").as_bytes(), line, b"\n"].concat());
+    }
+}
+
+fn new_links(setup: &Setup<ExternalNode>, reseed: Option<Reseed>) -> Network {
+    let config =
+        NetworkConfig { latency: setup.network.latency, order: Order::Fifo, ..NetworkConfig::default() };
+    Network::new(&config, Profile::Ideal, &setup.members, setup.seed, reseed)
+}
+
+impl Nodes for Servers {
+    fn run(&mut self) -> &mut RunState {
+        &mut self.run
+    }
+
+    fn machines(&mut self) -> &mut dyn Machines {
+        &mut self.machines
+    }
+
+    /// Starts the shell of a node and its server, or continues with those that have booted.
+    fn start(&mut self, ctx: &mut NodeContext<'_>) {
+        let me = ctx.me();
+        if self.stage == Stage::Failed {
+            return;
+        }
+        if self.take_over_booted(ctx) {
+            return self.step(StepInput::Time, ctx);
+        }
+        if let Err(error) = self.machines.start(&mut self.run, ctx) {
+            return self.report_start_error(error, ctx);
+        }
+        self.machines.processes[&me].allow_long_steps();
+        self.note_start(me, ctx.host_time());
+        let script = scripts::for_node(self.deployment.role_of(me), me, &self.run.members);
+        self.step(StepInput::Script(&script), ctx);
+    }
+
+    fn handle(&mut self, input: InputOf<ExternalNode>, ctx: &mut NodeContext<'_>) {
+        match input {
+            Input::Message(_, packet) => self.step(StepInput::Packet(&packet.text), ctx),
+            Input::Timer(Timer::Tick) => self.step(StepInput::Time, ctx),
+            Input::Timer(Timer::Task(task)) => {
+                self.step(
+                    StepInput::Script(&scripts::for_task(self.deployment.role_of(ctx.me()), task)),
+                    ctx,
+                );
+            }
+            Input::Timer(Timer::Client(index)) => self.step_client_on_node(index, ctx),
+            // Requests go to the hosts of clients.
+            Input::Request(..)
+            | Input::Timer(Timer::Own(_) | Timer::Note(_))
+            | Input::Answer(..)
+            | Input::Topology => {}
+        }
+    }
+
+    fn begin_outage(&mut self, ctx: &mut NodeContext<'_>) {
+        self.kill_clients_on_node(ctx);
+        // A fault at time 0 begins before the node takes over the process with which it has booted.
+        self.take_over_booted(ctx);
+    }
+
+    /// Only the thread that traces a process can end it.
+    fn finish(&mut self) {
+        self.clients.clear();
+        self.booted.clear();
+    }
+
+    fn find_reason_to_stop(&mut self, now: Time) -> Option<Problem> {
+        if self.is_hopeless(now) {
+            self.report_no_success(now);
+        }
+        self.run.first_violation()
+    }
+
+    fn explain_clients(&mut self, history: &[Entry<Body, Body>], ended: Time) -> Warnings {
+        let has_failed = |entry: &&Entry<Body, Body>| {
+            entry.phase == Phase::Final && !matches!(entry.outcome, Outcome::Ok(_))
+        };
+        let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
+        self.explain_outcomes(ended, &unanswered)
+    }
+}
+
+impl ClientHosts<ExternalNode> for Mutex<Servers> {
+    fn next_due(&self) -> Option<DueEvent> {
+        let servers = lock(self);
+        let (at, event) = servers.agenda.first()?;
+        Some(DueEvent { at, node: servers.node_of(event), is_tick: servers.client_of(event).is_some() })
+    }
+
+    fn requests_wait_until(&self) -> Time {
+        lock(self).requests_wait_until
+    }
+
+    fn repeats_final_requests_until(&self) -> Time {
+        lock(self).repeats_until
+    }
+
+    fn begin_check(&self, now: Time) {
+        let mut servers = lock(self);
+        servers.repeats_until = Time::ZERO;
+        servers.await_restarted_servers(now);
+    }
+
+    fn unready_servers(&self) -> Vec<NodeId> {
+        lock(self).list_unready()
+    }
+
+    fn handle(
+        &self,
+        event: ClientHostEvent<ExternalNode>,
+        ctx: &mut NodeContext<'_>,
+    ) -> Option<HostedInputOf<ExternalNode>> {
+        match event {
+            ClientHostEvent::Request(request) => lock(self).accept_request(request, ctx),
+            ClientHostEvent::TimedOut(call) => lock(self).give_up_request(&call, ctx),
+            ClientHostEvent::Due => return lock(self).run_next_event(ctx),
+        }
+        None
+    }
+}

@@ -1,0 +1,84 @@
+//! The simulation in which servers start, before time 0 of the scenario, and the handover of their processes to the scenario.
+
+use std::sync::Mutex;
+
+use rumormill_core::internal::{log_queue, run_until};
+
+use super::agenda::Agenda;
+use super::readiness::{MAX_WAIT, Stage};
+use super::{Event, Servers, new_links};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::time::{Span, Time};
+use crate::cancellation::Cancellation;
+use crate::process::external_node::{ExternalNode, NodeContext};
+use crate::process::lock;
+use crate::process::system::ClientKind;
+use crate::process::virtual_time::BegunRun;
+use crate::sim::{Setup, Sim, WhenBusy};
+use crate::workload::Phase;
+
+/// Starts the servers, and runs them until they are ready and set up.
+pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
+    let count = setup.members.id_count();
+    let is_absent = |node: &NodeId| !lock(servers).first_nodes.contains(node);
+    let boot_setup: Setup<ExternalNode> = Setup {
+        members: Members::all(count).without(&NodeSet::from_nodes((0..count).map(NodeId).filter(is_absent))),
+        // One wait for each of the stages before time 0.
+        end: Time::ZERO + MAX_WAIT + MAX_WAIT + MAX_WAIT,
+        max_events: setup.max_events,
+        ..Setup::new(setup.seed, count, setup.config.clone())
+    };
+    lock(servers).advance_stage(Time::ZERO);
+    let (mut sim, cancellation) = (Sim::new(boot_setup, ()), Cancellation::new());
+    let problem = run_until(&mut sim, setup.max_events, || {
+        let servers = lock(servers);
+        servers.stage == Stage::Running
+            || servers.run.first_violation().is_some()
+            || cancellation.check().is_some()
+    });
+    let setup = lock(servers).end_boot(sim.now().since(Time::ZERO), setup);
+    (setup, cancellation.check().or(problem))
+}
+
+impl Servers {
+    /// Returns the setup for the scenario. If the servers are not ready, it is empty.
+    fn end_boot(&mut self, boot_time: Span, mut setup: Setup<ExternalNode>) -> Setup<ExternalNode> {
+        if let Some(disks) = &self.machines.disks {
+            self.first_nodes.iter().for_each(|node| disks.end_syncs_of(*node));
+        }
+        self.run.boot_time = Some(boot_time);
+        if self.stage != Stage::Running || self.run.first_violation().is_some() {
+            (self.stage, self.agenda) = (Stage::Failed, Agenda::default());
+            let (operations, faults, deviations) = (Vec::new(), Vec::new(), Vec::new());
+            return Setup { operations, faults, deviations, end: Time::ZERO, ..setup };
+        }
+        // Otherwise the processes would end with the nodes of this simulation.
+        self.booted = std::mem::take(&mut self.machines.processes);
+        self.agenda.move_earlier(boot_time);
+        self.links = new_links(&setup, setup.reseed);
+        if setup.operations.iter().any(|operation| operation.phase == Phase::Final) {
+            self.agenda.add(setup.end, Event::Settled);
+        }
+        if self.client_kind == ClientKind::Command {
+            setup.end = Time::ZERO;
+        }
+        // A client is a process, so a request waits for its client.
+        if setup.when_busy == WhenBusy::StandIn {
+            setup.when_busy = WhenBusy::Waits;
+        }
+        setup
+    }
+
+    /// Gives the context's node the process with which it has booted, and passes on what that has logged. Returns whether there was one.
+    pub(super) fn take_over_booted(&mut self, ctx: &NodeContext<'_>) -> bool {
+        let lines = self.run.boot_logs[ctx.me().index()].take();
+        if let Some(queue) = log_queue(ctx) {
+            for line in lines {
+                queue.push(ctx.host_time(), line.node, &line.text);
+            }
+        }
+        let Some(process) = self.booted.swap_remove(&ctx.me()) else { return false };
+        self.machines.processes.insert(ctx.me(), process);
+        true
+    }
+}

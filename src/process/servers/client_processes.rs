@@ -1,0 +1,182 @@
+//! The processes of clients: their start, their clocks, their steps and their packets.
+
+use rumormill_core::internal::LineKind;
+use rumormill_linux::{FIRST_CLIENT_HOST, OrphanedSockets};
+
+use super::clients::OpenRequest;
+use super::{Event, Servers, scripts, write_to_log};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::process::external_node::{Body, NodeContext};
+use crate::process::system::ClientKind;
+use crate::process::virtual_time::node_clock::ClockReading;
+use crate::process::virtual_time::stepped_process::StepInput;
+use crate::process::virtual_time::traced::{TracedOutput, TracedProcess};
+use crate::process::virtual_time::{SpawnMode, StartError};
+
+/// Virtual time that a sync takes on the host of a client.
+const SYNC_TIME: Span = Span::from_millis(1);
+
+/// The `restart_count` of the first client on a node. Together with the node it gives a process its id, which must differ from the shell's.
+const FIRST_START_ON_NODE: u32 = 512;
+
+pub(super) struct ClientProcess {
+    pub(super) traced: TracedProcess,
+    /// The instant from which its monotonic clock counts. So that clock does not jump after the startup, which a template runs at time 0.
+    origin: Time,
+}
+
+impl ClientProcess {
+    fn to_own_clocks(&self, clocks: ClockReading) -> ClockReading {
+        ClockReading {
+            monotonic: Time::ZERO + clocks.monotonic.since(self.origin),
+            wall_offset_nanos: clocks.wall_offset_nanos.saturating_add_unsigned(self.origin.as_nanos()),
+            ..clocks
+        }
+    }
+}
+
+impl Servers {
+    /// Sends the packets of a client. Those of a client on a node go nowhere, because it shares its address with other processes.
+    fn send_client_packets(&mut self, index: usize, packets: Vec<(NodeId, Body)>, now: Time) {
+        if self.has_clients_on_nodes() {
+            return;
+        }
+        for (receiver, packet) in packets {
+            if let Some(server) = self.nodes.get_mut(receiver.index()) {
+                server.has_client_packets = true;
+            }
+            self.schedule_packet(self.clients[index].host(), receiver, packet, now);
+        }
+    }
+
+    /// Ends the processes of a client, and closes its connections.
+    pub(super) fn kill_client(&mut self, index: usize, now: Time) {
+        let clocks = self.read_client_clocks(index, now);
+        let Some(process) = self.clients[index].process.take() else { return };
+        let monotonic = process.to_own_clocks(clocks).monotonic;
+        // Links of clients lose nothing, so the sockets need not stay to retransmit.
+        if let Some(mut orphans) = process.traced.into_orphans() {
+            self.send_client_packets(index, orphans.step(monotonic, None).0, now);
+        }
+    }
+
+    /// Returns the clocks of the host on which a client runs.
+    fn read_client_clocks(&self, index: usize, now: Time) -> ClockReading {
+        match self.has_clients_on_nodes() {
+            true => self.run.read_clocks(self.clients[index].node, now),
+            false => ClockReading::correct(now + self.run.boot_time.unwrap_or(Span::ZERO)),
+        }
+    }
+
+    fn spawn_client(&mut self, index: usize, clocks: ClockReading) -> Result<ClientProcess, StartError> {
+        let (pool, client) = (self.machines.pool, &self.clients[index]);
+        let mut shell = pool.invocation.clone();
+        let script = scripts::for_client(
+            &self.deployment.clients,
+            self.client_kind,
+            client.number,
+            client.node,
+            &self.run.members,
+        );
+        shell.program.args = vec!["-c".to_owned(), script];
+        let (node, restart_count) = if self.has_clients_on_nodes() {
+            let on_node = self.clients.iter().filter(|other| other.node == client.node);
+            (client.node, FIRST_START_ON_NODE + on_node.map(|other| other.start_count).sum::<u32>())
+        } else {
+            // Only a first start reads the date of time 0 while it starts, which lets its template run further.
+            (client.host(), client.start_count + u32::from(self.client_kind == ClientKind::Command))
+        };
+        self.clients[index].start_count += 1;
+        let incarnation = self.machines.incarnation(node, restart_count);
+        // A process with a disk cannot be forked, so clients that may start often have none.
+        let has_disk = node.0 < FIRST_CLIENT_HOST || self.client_kind == ClientKind::Command;
+        let mut traced = match self.machines.disks.as_ref().filter(|_| has_disk) {
+            None if self.run.spawn_mode == SpawnMode::Fork => {
+                pool.client_templates.spawn(&shell, incarnation)?
+            }
+            disks => TracedProcess::spawn(&shell, incarnation, disks)?,
+        };
+        traced.join_run(self.machines.host.clone(), clocks);
+        traced.allow_long_steps();
+        Ok(ClientProcess { traced, origin: clocks.monotonic })
+    }
+
+    /// Gives a client a packet, or its request, or only the time. Starts its process if the request needs one.
+    pub(super) fn step_client(&mut self, index: usize, packet: Option<&str>, ctx: &mut NodeContext<'_>) {
+        let (me, now) = (ctx.me(), ctx.host_time());
+        let clocks = self.read_client_clocks(index, now);
+        let (kind, client) = (self.client_kind, &mut self.clients[index]);
+        let is_due = |request: &&mut OpenRequest| {
+            !request.is_written && packet.is_none() && now >= client.backoff_until
+        };
+        let line = client.request.as_mut().filter(is_due).map(|request| {
+            request.is_written = true;
+            format!("{}\n", request.body.text)
+        });
+        let (name, host) = (client.name, client.host());
+        let (mut process, startup) = match client.process.take() {
+            Some(process) => (process, Ok(())),
+            None if line.is_none() => {
+                let packets = packet.map(|packet| OrphanedSockets::none(host).step(now, Some(packet)).0);
+                return self.send_client_packets(index, packets.unwrap_or_default(), now);
+            }
+            None => match self.spawn_client(index, clocks) {
+                Ok(mut process) => {
+                    let startup = process.traced.run_until_waiting();
+                    (process, startup)
+                }
+                Err(error) => return self.report_start_error(error, ctx),
+            },
+        };
+        let input = match (&line, packet) {
+            (Some(line), _) if kind == ClientKind::Lines => {
+                self.run.log(LineKind::Received, format!("{name}: {line}").as_bytes(), ctx);
+                StepInput::Line(line.as_bytes())
+            }
+            (_, Some(packet)) => StepInput::Packet(packet),
+            (_, None) => StepInput::Time,
+        };
+        if let Some(processor) = self.run.processor.as_mut().filter(|_| line.is_some()) {
+            process.traced.tracer.pin_to(processor.cpu());
+        }
+        if self.has_clients_on_nodes() {
+            process.traced.retry_waits();
+            process.traced.tracer.set_stall_pace(self.machines.stalls[me.index()].pace_at(now));
+        }
+        let clocks = process.to_own_clocks(clocks);
+        let result = startup.and_then(|()| process.traced.step(clocks, input));
+        self.machines.record_gaps(me, &mut process.traced);
+        // The simulator knows only the disks of nodes.
+        if let Some(disks) = self.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {
+            disks.end_syncs_of(host);
+            self.agenda.add(now + SYNC_TIME, Event::Client(index));
+        }
+        match result {
+            Ok(output) => {
+                write_to_log(
+                    self.run.stderr_destination(ctx),
+                    &name,
+                    &process.traced.process.stderr_log.take_unassigned_text(),
+                );
+                self.clients[index].process = Some(process);
+                self.apply_client_output(index, output, ctx);
+            }
+            Err(failure) => self.handle_client_failure(index, process, failure, ctx),
+        }
+    }
+
+    fn apply_client_output(&mut self, index: usize, mut output: TracedOutput, ctx: &mut NodeContext<'_>) {
+        let now = ctx.host_time();
+        self.machines.record_caveats_and_stalls(&mut output, ctx);
+        self.send_client_packets(index, output.packets, now);
+        if let Some(id) = self.clients[index].wake_up.take() {
+            self.agenda.withdraw(id);
+        }
+        self.clients[index].wake_up =
+            output.wake_up.map(|delay| self.agenda.add(now + delay, Event::Client(index)));
+        for line in output.lines {
+            self.handle_client_line(index, &line, ctx);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Finds Python programs that rely on the user's PYTHONUNBUFFERED in place of flushing stdout. All others run without that variable.
+
+use std::sync::Arc;
+
+use rumormill_linux::Disks;
+use rumormill_linux::system::proc::read_proc;
+
+use super::{Invocation, TracedProcess};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::process::system::System;
+use crate::process::virtual_time::node_clock::ClockReading;
+use crate::process::virtual_time::stepped_process::StepInput;
+
+const INIT: &[u8] = br#"{"id":0,"src":"c0","dest":"n0","body":{"type":"init","node_id":"n0","node_ids":["n0","n1","n2"],"msg_id":1}}
+"#;
+
+/// Number of steps that a program gets for its answer. In each, [`STEP`] passes and its syncs end.
+const MAX_STEPS: u32 = 50;
+const STEP: Span = Span::from_millis(100);
+
+/// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. `pids` are the processes of its probe.
+pub(super) fn needs_unbuffered_python(system: &System, invocation: &Invocation, pids: &[i32]) -> bool {
+    let Some(variables) = system.variables.with_withheld_unbuffered_python() else { return false };
+    pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python"))
+        && !answers_init(system, invocation)
+        && answers_init(system, &Invocation { variables: Arc::new(variables), ..invocation.clone() })
+}
+
+/// Starts a process outside of any run, and returns whether it prints a line for `init`.
+fn answers_init(system: &System, invocation: &Invocation) -> bool {
+    let disks = system.disk.as_ref().map(Disks::new);
+    let Ok(mut process) = TracedProcess::start_alone(invocation, system.probe_date, disks.as_ref()) else {
+        return false;
+    };
+    let (mut now, mut input) = (Time::ZERO, StepInput::Line(INIT));
+    for _ in 0..MAX_STEPS {
+        disks.iter().for_each(|disks| disks.end_syncs_of(NodeId(0)));
+        match process.step(ClockReading::correct(now), input) {
+            Ok(output) if output.lines.is_empty() => (now, input) = (now + STEP, StepInput::Time),
+            result => return result.is_ok(),
+        }
+    }
+    false
+}

@@ -1,0 +1,269 @@
+//! The traced processes of one run, with what they share and what outlives them: disks, open connections, caveats and gaps.
+
+use std::io;
+use std::sync::atomic::Ordering;
+
+use rumormill_core::internal::{ProgramError, ProgramIncidents, WarningKind, add_warnings, report_stall};
+use rumormill_linux::{Caveat, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps};
+
+use super::child_exit::ChildExits;
+use super::pool::TracedPool;
+use super::stalls::NodeStalls;
+use super::{TracedOutput, TracedProcess};
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::process::external_node::{ExternalNode, NodeContext, Timer};
+use crate::process::virtual_time::nodes::{Machines, Warnings};
+use crate::process::virtual_time::run_state::RunState;
+use crate::process::virtual_time::stepped_process::{
+    Process, ProcessFailure, StepInput, StepOutput, StepResult, TimerUpdates,
+};
+use crate::process::virtual_time::{SpawnMode, StartError};
+use crate::run::Summary;
+use crate::scenario::{Date, Scenario};
+use crate::sim::Setup;
+use crate::workload::Verdict;
+
+pub(crate) struct TracedMachines {
+    pub(crate) pool: &'static TracedPool,
+    seed: u64,
+    start_date: Date,
+    pub(crate) processes: IndexMap<NodeId, TracedProcess>,
+    /// The sockets of the nodes whose process has been killed or has exited.
+    orphans: IndexMap<NodeId, OrphanedSockets>,
+    /// The stalls of each node, by index.
+    pub(crate) stalls: Vec<NodeStalls>,
+    pub(crate) host: SharedHost,
+    pub(crate) disks: Option<Disks>,
+    /// Caveats of this run, each with the first node that it affected.
+    caveats: Vec<(NodeId, Caveat)>,
+    /// Gaps of this run, each with the first node that met it.
+    gaps: Vec<(NodeId, Gap)>,
+    child_exits: ChildExits,
+}
+
+/// What a warning about the machines is about.
+#[derive(Hash)]
+enum Concern {
+    ChangeOutsideDisk,
+    Gaps,
+    WrittenFile,
+    FullDisk,
+    InheritedFile,
+    KeptDisks,
+}
+
+impl Concern {
+    fn with(self, text: Option<String>) -> Option<(String, WarningKind)> {
+        Some((text?, WarningKind::of(&self)))
+    }
+}
+
+/// Adds what a node has met to a list, unless another node has met it before.
+fn add_new<T: PartialEq>(list: &mut Vec<(NodeId, T)>, node: NodeId, items: Vec<T>) {
+    for item in items {
+        if list.iter().all(|(_, known)| *known != item) {
+            list.push((node, item));
+        }
+    }
+}
+
+impl TracedMachines {
+    pub(super) fn new(
+        pool: &'static TracedPool,
+        run: &RunState,
+        setup: &Setup<ExternalNode>,
+        scenario: &Scenario,
+    ) -> TracedMachines {
+        let new_stalls = |id| NodeStalls::new(setup.seed, NodeId(id), &setup.faults, setup.storm_end);
+        TracedMachines {
+            pool,
+            seed: setup.seed,
+            start_date: scenario.start_date.unwrap_or(Date::DEFAULT),
+            processes: IndexMap::default(),
+            orphans: IndexMap::default(),
+            stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
+            host: SharedHost::default(),
+            disks: run.system.disk.as_ref().map(Disks::new),
+            caveats: Vec::new(),
+            gaps: Vec::new(),
+            child_exits: ChildExits::default(),
+        }
+    }
+
+    pub(crate) fn incarnation(&self, node: NodeId, restart_count: u32) -> Incarnation {
+        Incarnation { seed: self.seed, node, restart_count, start_date: self.start_date }
+    }
+
+    /// The first half of [`step`](Machines::step): runs the process. Returns `None` if the node has none.
+    pub(crate) fn run_process(
+        &mut self,
+        run: &mut RunState,
+        input: StepInput<'_>,
+        ctx: &mut NodeContext<'_>,
+    ) -> Option<Result<TracedOutput, ProcessFailure>> {
+        let (me, now, traced) = (ctx.me(), ctx.host_time(), self.processes.get_mut(&ctx.me())?);
+        if let Some(processor) = run.begin_step(&mut traced.process, input, ctx) {
+            traced.tracer.pin_to(processor);
+        }
+        traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
+        let result = traced.step(run.read_clocks(me, now), input);
+        add_new(&mut self.gaps, me, traced.tracer.take_gaps());
+        self.start_syncs(ctx);
+        Some(result)
+    }
+
+    /// The second half of a step that has succeeded: keeps what the tracer has noticed, and returns the rest.
+    pub(crate) fn end_step(&mut self, mut output: TracedOutput, ctx: &mut NodeContext<'_>) -> StepOutput {
+        let (node, at) = (ctx.me(), Some(ctx.host_time()));
+        let log = &mut self.processes[&node].process.stderr_log;
+        log.end_step();
+        for exit in std::mem::take(&mut output.child_exits) {
+            self.child_exits.add(exit, || ProgramError { node, at, stderr: log.last_lines() });
+        }
+        self.record_caveats_and_stalls(&mut output, ctx);
+        StepOutput {
+            lines: output.lines,
+            packets: output.packets,
+            timer_updates: TimerUpdates::tick(output.wake_up),
+        }
+    }
+
+    pub(crate) fn record_caveats_and_stalls(&mut self, output: &mut TracedOutput, ctx: &mut NodeContext<'_>) {
+        let is_clean = self.pool.invocation.variables.is_clean;
+        output.caveats.retain(|caveat| *caveat != Caveat::InheritedVariables || !is_clean);
+        add_new(&mut self.caveats, ctx.me(), std::mem::take(&mut output.caveats));
+        for stall in output.stalls.drain(..) {
+            report_stall(ctx, stall);
+        }
+    }
+
+    pub(crate) fn record_gaps(&mut self, node: NodeId, process: &mut TracedProcess) {
+        add_new(&mut self.gaps, node, process.tracer.take_gaps());
+    }
+
+    /// Tells the simulator of the syncs that the processes of this node have begun. The node gets a tick at the end of each.
+    pub(crate) fn start_syncs(&self, ctx: &mut NodeContext<'_>) {
+        for _ in 0..self.disks.as_ref().map_or(0, |disks| disks.take_new_syncs(ctx.me())) {
+            ctx.start_sync(&(), Timer::Tick);
+        }
+    }
+
+    /// Lets the sockets that a process has left handle a packet, or only the passing of time.
+    pub(crate) fn step_orphans(
+        &mut self,
+        run: &RunState,
+        input: StepInput<'_>,
+        ctx: &NodeContext<'_>,
+    ) -> StepOutput {
+        let Some(orphans) = self.orphans.get_mut(&ctx.me()) else { return StepOutput::default() };
+        let packet = if let StepInput::Packet(packet) = input { Some(packet) } else { None };
+        let (packets, delay) = orphans.step(run.read_clocks(ctx.me(), ctx.host_time()).monotonic, packet);
+        StepOutput { lines: Vec::new(), packets, timer_updates: TimerUpdates::tick(delay) }
+    }
+}
+
+impl Machines for TracedMachines {
+    fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError> {
+        let (me, log) = (ctx.me(), run.stderr_destination(ctx));
+        let incarnation = self.incarnation(me, run.count_start(me)?);
+        let fork_server = self.pool.fork_server.as_ref().filter(|_| run.spawn_mode == SpawnMode::Fork);
+        let mut traced = match fork_server.and_then(|server| server.fork(incarnation)) {
+            Some(fork) => fork,
+            None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
+        };
+        let clocks = run.read_clocks(me, log.now);
+        traced.join_run(self.host.clone(), clocks);
+        traced.process.stderr_log.assign_to(log);
+        match self.disks {
+            Some(_) => traced.boot(clocks)?,
+            None => traced.run_until_reading()?,
+        }
+        if let Some(orphans) = self.orphans.swap_remove(&me) {
+            traced.tracer.adopt(orphans);
+        }
+        if self.pool.has_rdrand && self.caveats.is_empty() {
+            self.caveats.push((me, Caveat::ProcessorRandom));
+        }
+        self.processes.insert(me, traced);
+        Ok(())
+    }
+
+    fn process(&mut self, node: NodeId) -> Option<&mut Process> {
+        Some(&mut self.processes.get_mut(&node)?.process)
+    }
+
+    fn step(&mut self, run: &mut RunState, input: StepInput<'_>, ctx: &mut NodeContext<'_>) -> StepResult {
+        match self.run_process(run, input, ctx) {
+            Some(result) => Ok(self.end_step(result?, ctx)),
+            None => Ok(self.step_orphans(run, input, ctx)),
+        }
+    }
+
+    fn describe_failure(&mut self, node: NodeId, failure: ProcessFailure) -> String {
+        self.processes[&node].describe_failure(failure)
+    }
+
+    fn kill(&mut self, node: NodeId) {
+        match self.processes.swap_remove(&node) {
+            Some(process) => self.orphans.extend(process.into_orphans().map(|orphans| (node, orphans))),
+            None => _ = self.orphans.entry(node).or_insert_with(|| OrphanedSockets::none(node)),
+        }
+    }
+
+    fn crash(&mut self, node: NodeId) {
+        self.processes.swap_remove(&node);
+        self.orphans.swap_remove(&node);
+    }
+
+    fn allow_stalls(&mut self, node: NodeId) {
+        self.processes.entry(node).and_modify(|traced| traced.may_stall = true);
+    }
+
+    fn release(&mut self, node: NodeId) {
+        self.processes.swap_remove(&node);
+    }
+
+    fn has_failed_disk(&self, node: NodeId) -> bool {
+        self.disks.as_ref().is_some_and(|disks| disks.has_failed(node))
+    }
+
+    fn take_error(&mut self) -> Option<io::Error> {
+        self.disks.as_ref()?.take_error()
+    }
+
+    fn list_caveats(&mut self, verdict: Verdict) -> Warnings {
+        self.caveats.retain(|(_, caveat)| !caveat.is_minor() || verdict != Verdict::Pass);
+        let is_restricted = self.caveats.iter().any(|(_, caveat)| caveat.is_system_restriction());
+        self.pool.is_restricted.fetch_or(is_restricted, Ordering::Relaxed);
+        let describe = |(node, caveat): &(NodeId, Caveat)| {
+            (format!("{node} {}", caveat.describe()), WarningKind::of(&std::mem::discriminant(caveat)))
+        };
+        let outside = Concern::ChangeOutsideDisk.with(self.host.describe_change_outside_disk());
+        self.caveats.iter().map(describe).chain(outside).collect()
+    }
+
+    fn explain_exits(
+        &mut self,
+        summary: &mut Summary,
+        warnings: &mut Warnings,
+        incidents: &mut ProgramIncidents,
+    ) {
+        std::mem::take(&mut self.child_exits).explain(summary, warnings, incidents);
+    }
+
+    fn explain_failure(&mut self, summary: &mut Summary, seed: u64) {
+        add_warnings(summary, Concern::Gaps.with(describe_gaps(&self.gaps)));
+        add_warnings(
+            summary,
+            Concern::WrittenFile.with(self.host.describe_written_file(self.disks.as_ref())),
+        );
+        let Some(disks) = &self.disks else { return };
+        let [full_disk, inherited_file] = disks.list_warnings();
+        add_warnings(summary, Concern::FullDisk.with(full_disk));
+        add_warnings(summary, Concern::InheritedFile.with(inherited_file));
+        summary.stories.extend(disks.describe_losses());
+        let kept = self.pool.kept_disks.keep(disks, seed, summary.digest.to_string());
+        add_warnings(summary, Concern::KeptDisks.with(kept));
+    }
+}

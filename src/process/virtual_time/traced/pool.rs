@@ -1,0 +1,110 @@
+//! What the runs of a traced program share: how its processes are started or forked, which a first process, the probe, shows.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use rumormill_linux::{Disks, KeptDisks};
+
+use super::buffering::needs_unbuffered_python;
+use super::client_templates::ClientTemplates;
+use super::fork_server::ForkServer;
+use super::machines::TracedMachines;
+use super::{Invocation, Launch, TracedProcess, probe};
+use crate::process::external_node::ExternalNode;
+use crate::process::lock;
+use crate::process::servers::{Servers, boot};
+use crate::process::system::{Software, System};
+use crate::process::virtual_time::message_nodes::MessageNodes;
+use crate::process::virtual_time::nodes::SharedRunState;
+use crate::process::virtual_time::run_state::RunState;
+use crate::process::virtual_time::{BegunRun, Launcher, Probe, StartError};
+use crate::scenario::Scenario;
+use crate::sim::Setup;
+
+#[derive(Debug)]
+pub(crate) struct TracedPool {
+    /// How the first process of each node is started.
+    pub(crate) invocation: Invocation,
+    /// The probe, until [`prepare`](Launcher::prepare) has examined it. It stays if new processes copy its command line.
+    probe: Mutex<Option<TracedProcess>>,
+    /// The server that forks processes from templates. `None` if the program cannot be forked.
+    pub(super) fork_server: Option<ForkServer>,
+    pub(crate) client_templates: ClientTemplates,
+    pub(super) kept_disks: KeptDisks,
+    /// Whether the executable contains the instruction RDRAND or RDSEED.
+    pub(super) has_rdrand: bool,
+    /// Whether a run has met a [restriction of the system](rumormill_linux::Caveat::is_system_restriction).
+    pub(super) is_restricted: AtomicBool,
+}
+
+/// Starts a traced process of the system's first node, and examines it.
+pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
+    let launch = if system.has_sockets { Launch::WithSockets } else { Launch::Plain };
+    let invocation =
+        Invocation { program: system.node_program(), launch, variables: system.variables.clone() };
+    let disks = system.disk.as_ref().map(Disks::new);
+    let process = TracedProcess::start_alone(&invocation, system.probe_date, disks.as_ref())?;
+    let pids = process.tracer.pids();
+    Ok(Probe {
+        may_speak_lockstep: !system.needs_tracing() && probe::may_speak_lockstep(&pids),
+        needs_unbuffered_python: needs_unbuffered_python(system, &invocation, &pids),
+        process_count: pids.len() as u64,
+        launcher: Box::new(TracedPool {
+            invocation,
+            // With disks a template could not be shared, because the working directory is on the disk of one run.
+            probe: Mutex::new(disks.is_none().then_some(process)),
+            fork_server: None,
+            client_templates: ClientTemplates::default(),
+            kept_disks: KeptDisks::default(),
+            has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
+            is_restricted: AtomicBool::new(false),
+        }),
+    })
+}
+
+impl Launcher for TracedPool {
+    fn prepare(&mut self, system: &System) {
+        let Some(probe) = lock(&self.probe).take() else { return };
+        // Wrapper scripts are slow. If the probe has started children but only one process is left, assume that a wrapper has launched the
+        // real program. Later processes then copy the command line of that process, and skip the wrapper.
+        if let [pid] = probe.tracer.pids()[..]
+            && self.invocation.launch == Launch::Plain
+            && probe.tracer.has_started_children()
+        {
+            let direct = Invocation { launch: Launch::SameAs(pid), ..self.invocation.clone() };
+            if TracedProcess::start_alone(&direct, system.probe_date, None).is_ok() {
+                self.invocation = direct;
+            }
+        }
+        self.fork_server = probe.tracer.can_fork().then(|| ForkServer::start(&self.invocation)).flatten();
+        *lock(&self.probe) = matches!(self.invocation.launch, Launch::SameAs(_)).then_some(probe);
+    }
+
+    fn begin_run(&'static self, run: RunState, setup: Setup<ExternalNode>, scenario: &Scenario) -> BegunRun {
+        let (system, machines) = (run.system, TracedMachines::new(self, &run, &setup, scenario));
+        let disks = machines.disks.clone().map(|disks| Arc::new(disks) as _);
+        let with_hardware = |state| SharedRunState { has_sockets: system.has_sockets, disks, ..state };
+        match &system.software {
+            Software::Program(_) => {
+                let config = with_hardware(MessageNodes::share(run, Box::new(machines), &setup));
+                (Setup { config, ..setup }, None)
+            }
+            Software::Servers(deployment) => {
+                let servers = Arc::new(Mutex::new(Servers::new(deployment, run, machines, scenario, &setup)));
+                let state = SharedRunState {
+                    client_hosts: Some(servers.clone()),
+                    ..SharedRunState::new(servers.clone())
+                };
+                boot(&servers, Setup { config: with_hardware(state), ..setup })
+            }
+        }
+    }
+
+    fn has_fork_server(&self) -> bool {
+        self.fork_server.is_some()
+    }
+
+    fn is_restricted(&self) -> bool {
+        self.is_restricted.load(Ordering::Relaxed)
+    }
+}
