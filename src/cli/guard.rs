@@ -7,7 +7,7 @@ use std::process::Command;
 use super::{CliResult, Failure};
 use crate::process;
 
-#[derive(clap::Args)]
+#[derive(clap::Parser)]
 pub(super) struct Args {
     /// Do not supervise: stop this process with SIGSTOP, and replace it by the node after SIGCONT.
     #[arg(long)]
@@ -32,6 +32,13 @@ pub(super) struct Args {
     node: Vec<OsString>,
 }
 
+/// Parses the arguments of this process if they are a valid call of `guard`. Every start of a node makes one, and building the options
+/// of all commands would slow it.
+pub(super) fn parse_alone(words: &[OsString]) -> Option<Args> {
+    words.get(1).filter(|command| *command == "guard")?;
+    clap::Parser::try_parse_from(&words[1..]).ok()
+}
+
 pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     let (program, arguments) = args.node.split_first().expect("a program is required");
     let mut node = Command::new(program);
@@ -45,7 +52,8 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     #[cfg(target_arch = "x86_64")]
     if let Some(folder) = &args.disk {
         node.current_dir(folder);
-        rumormill_linux::trap_file_calls().map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
+        rumormill_linux::trap_file_calls()
+            .map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
     }
     if args.held {
         let node = args.like.and_then(process::command_of_process).unwrap_or(node);

@@ -277,9 +277,13 @@ pub fn command() -> clap::Command {
     load::allow_non_utf8_arguments(help::group_commands(Args::command()))
 }
 
-/// Parses the arguments, runs the command, prints its error if any, and returns the exit code.
+/// Parses the arguments, runs the command, and returns the exit code.
 fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     let words = strip_dashes_before_file(std::env::args_os().collect());
+    #[cfg(target_os = "linux")]
+    if let Some(args) = guard::parse_alone(&words) {
+        return end_command(guard::guard(&args, out), out);
+    }
     let command =
         if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };
     let matches = command.try_get_matches_from(words);
@@ -320,6 +324,11 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if args.count_stops {
         print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
     }
+    end_command(result, out)
+}
+
+/// Flushes the output of a command, prints its error if any, and returns the exit code.
+fn end_command(result: CliResult, out: &mut dyn Write) -> u8 {
     let result = program::resource_failure().map_or(result, Err).and_then(|code| {
         ignore_closed_pipe(out.flush()).map_err(|error| Failure::stdout(&error))?;
         Ok(code)
