@@ -3,7 +3,7 @@
 //! The supervisor is a subreaper (PR_SET_CHILD_SUBREAPER): it adopts all orphaned descendants of the node, whatever their group or session. It
 //! gets SIGTERM when the runner exits (PR_SET_PDEATHSIG).
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::unix::ffi::OsStrExt as _;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use rumormill_linux::system::proc::list_ids;
+use procfs::process::{Process, all_processes};
 use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, kill_process, kill_process_group, wait};
 use rustix::{process, stdio};
 use signal_hook::consts::{SIGCHLD, SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP};
@@ -108,24 +108,12 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
 ///
 /// This skips launcher scripts, which may take longer to find an interpreter than the program takes to start.
 pub fn command_of_process(pid: u32) -> Option<Command> {
-    let proc_path = |name: &str| format!("/proc/{pid}/{name}");
-    let read_strings = |name: &str| {
-        let text = std::fs::read(proc_path(name)).ok()?;
-        let words = text.split(|byte| *byte == 0).map(|word| OsStr::from_bytes(word).to_owned());
-        Some(words.collect::<Vec<OsString>>())
-    };
-    // The list of arguments ends with a zero byte, so the last item after splitting is empty.
-    let mut arguments = read_strings("cmdline")?;
-    arguments.pop();
-    let (program_name, arguments) = arguments.split_first()?;
-    let mut command = Command::new(std::fs::read_link(proc_path("exe")).ok()?);
-    command.arg0(program_name).args(arguments).current_dir(std::fs::read_link(proc_path("cwd")).ok()?);
-    for variable in read_strings("environ")? {
-        if let Some(index) = variable.as_bytes().iter().position(|byte| *byte == b'=') {
-            let (name, value) = variable.as_bytes().split_at(index);
-            command.env(OsStr::from_bytes(name), OsStr::from_bytes(&value[1..]));
-        }
-    }
+    let process = Process::new(pid.try_into().ok()?).ok()?;
+    // `Process::cmdline` drops empty arguments, and fails at those that are not UTF-8. Each argument ends with a zero byte.
+    let command_line = std::fs::read(format!("/proc/{pid}/cmdline")).ok()?;
+    let mut words = command_line.strip_suffix(b"\0")?.split(|byte| *byte == 0).map(OsStr::from_bytes);
+    let mut command = Command::new(process.exe().ok()?);
+    command.arg0(words.next()?).args(words).current_dir(process.cwd().ok()?).envs(process.environ().ok()?);
     Some(command)
 }
 
@@ -171,15 +159,9 @@ fn signal_all(node_pid: Pid, signal: Signal) {
 
 /// Returns all descendants of this process, as listed in /proc.
 fn list_descendants() -> Vec<Pid> {
-    let read_pid_and_parent = |pid: i32| {
-        let stat = std::fs::read(format!("/proc/{pid}/stat")).ok()?;
-        // The format is `pid (name) state ppid ...`. The name may contain any character, so skip to the last parenthesis.
-        let fields = stat.rsplit(|byte| *byte == b')').next()?;
-        let parent = std::str::from_utf8(fields).ok()?.split_whitespace().nth(1)?.parse().ok()?;
-        Some((Pid::from_raw(pid)?, Pid::from_raw(parent)?))
-    };
-    let pids = list_ids("/proc").unwrap_or_default();
-    let parent_links: Vec<(Pid, Pid)> = pids.iter().filter_map(|pid| read_pid_and_parent(*pid)).collect();
+    let stats = all_processes().into_iter().flatten().filter_map(|process| process.ok()?.stat().ok());
+    let parent_links: Vec<(Pid, Pid)> =
+        stats.filter_map(|stat| Pid::from_raw(stat.pid).zip(Pid::from_raw(stat.ppid))).collect();
     let mut tree = vec![process::getpid()];
     let mut index = 0;
     while let Some(parent) = tree.get(index).copied() {
