@@ -1,7 +1,7 @@
 //! Every system call of Linux on x86-64: when it is trapped, who owns it, and how its arguments are decoded.
 //!
-//! The seccomp filter and the manual's list come from these rows, and nothing else classifies calls. The table only describes: each
-//! [`Owner`] names the module that acts. A number without a row is trapped, fails with ENOSYS, and is reported as a gap.
+//! The seccomp filter and the manual's list come from these rows. The table only describes: each [`Owner`], below the rows,
+//! names the module that acts. A number without a row is trapped, fails with ENOSYS, and is reported as a gap.
 
 use std::ops::RangeInclusive;
 
@@ -42,7 +42,8 @@ use row::{PathIndices, Row, call};
 /// A bare `call` is left to the kernel, without a stop. Of several rows for one number, the first applies whose `case` holds.
 #[rustfmt::skip]
 static ROWS: &[Row] = &[
-    call(0, "read").trap(Transfers(|[fd, address, length, ..]| read(fd, Buffer(address, length)))).waits(Waits::Data).in_template(NOT_STDIN).stalls("read"),
+    call(0, "read")
+        .trap(Transfers(|[fd, address, length, ..]| read(fd, Buffer(address, length)))).waits(Waits::Data).in_template(NOT_STDIN).stalls("read"),
     call(1, "write").trap(Transfers(|[fd, address, length, ..]| write(fd, Buffer(address, length))))
         .only_if(Above(2, ATOMIC_WRITE_BYTES)).or_with_disk(Always).waits(Room).in_template(TO_OUTPUT).stalls_write("write"),
     call(2, "open").trap(Paths(|[_, flags, ..]| open(flags, Some(1)))).looks_up(PLAIN, Yes).stalls("open"),
@@ -52,10 +53,10 @@ static ROWS: &[Row] = &[
     call(6, "lstat").trap(Paths(|[_, address, ..]| PathCall::Stat(Stat, address))).looks_up(PLAIN, No),
     call(7, "poll").trap(Kernel).waits(Poll).timeout(Millis(2)),
     call(8, "lseek").in_template(Harmless).stalls("lseek"),
-    call(9, "mmap").trap(Files(|[_, length, protection, flags, fd, _]| FileCall::Map { fd, length, protection: protection as i32, flags: flags as i32 }))
+    call(9, "mmap")
+        .trap(Files(|[_, length, protection, flags, fd, _]| FileCall::Map { fd, length, protection: protection as i32, flags: flags as i32 }))
         .only_if(Equals(2, PROT_READ | PROT_EXEC)).or_with_disk(HasBits(3, MAP_SHARED | MAP_ANONYMOUS, MAP_SHARED)).in_template(UNSHARED_MAP),
-    call(10, "mprotect").disk(Files(|[address, length, ..]| FileCall::Unprotect { address, length }))
-        .only_if(HasBits(2, PROT_WRITE, PROT_WRITE)).in_template(Harmless),
+    call(10, "mprotect").disk(UNPROTECT).only_if(HasBits(2, PROT_WRITE, PROT_WRITE)).in_template(Harmless),
     call(11, "munmap").in_template(Harmless),
     call(12, "brk").in_template(Harmless),
     call(13, "rt_sigaction").in_template(Harmless),
@@ -77,7 +78,8 @@ static ROWS: &[Row] = &[
     call(17, "pread64").trap(Transfers(|[fd, address, length, offset, ..]| read(fd, Buffer(address, length)).at(offset)))
         .waits(Waits::Data).in_template(NOT_STDIN).stalls("pread"),
     call(18, "pwrite64").disk(Transfers(|[fd, address, length, offset, ..]| write(fd, Buffer(address, length)).at(offset))).stalls_write("pwrite"),
-    call(19, "readv").trap(Transfers(|[fd, address, count, ..]| read(fd, Vector(address, count)))).waits(Waits::Data).in_template(NOT_STDIN).stalls("readv"),
+    call(19, "readv")
+        .trap(Transfers(|[fd, address, count, ..]| read(fd, Vector(address, count)))).waits(Waits::Data).in_template(NOT_STDIN).stalls("readv"),
     call(20, "writev").trap(Transfers(|[fd, address, count, ..]| write(fd, Vector(address, count))))
         .waits(Room).in_template(TO_OUTPUT).stalls_write("writev"),
     call(21, "access").trap(LOOK).looks_up(PLAIN, Yes).stalls("access"),
@@ -97,10 +99,12 @@ static ROWS: &[Row] = &[
     call(35, "nanosleep").trap(Sleeps(|_| CLOCK_MONOTONIC)).waits(Time).timeout(Sleep(0)).stalls("sleep"),
     call(36, "getitimer").trap(Timers(|[id, address, ..]| Some(TimerCall::Get { timer: itimer(id)?, address, unit_nanos: 1_000 }))),
     call(37, "alarm").trap(Timers(|[seconds, ..]| Some(TimerCall::Alarm((seconds as u32).into())))),
-    call(38, "setitimer").trap(Timers(|[id, new_spec, old_spec, ..]| Some(TimerCall::Set { timer: itimer(id)?, is_absolute: false, new_spec, old_spec, unit_nanos: 1_000 }))),
+    call(38, "setitimer")
+        .trap(Timers(|[id, new_spec, old_spec, ..]| Some(TimerCall::Set { timer: itimer(id)?, is_absolute: false, new_spec, old_spec, unit_nanos: 1_000 }))),
     call(39, "getpid").trap(Threads(|_| ThreadCall::ProcessId)).in_template(Harmless),
     call(40, "sendfile").disk(Copies(|[target, source, from, length, ..]| copy(CopyKind::SendFile, [source, from], [target, 0], length))).waits(Copy),
-    call(41, "socket").sockets(Sockets(|[family, kind, protocol, ..]| SocketCall::Create { family: family as i32, kind: kind as i32, protocol: protocol as i32 })),
+    call(41, "socket")
+        .sockets(Sockets(|[family, kind, protocol, ..]| SocketCall::Create { family: family as i32, kind: kind as i32, protocol: protocol as i32 })),
     call(42, "connect").sockets(Sockets(|[_, address, length, ..]| SocketCall::Connect([address, length])))
         .or_with_disk(Always).waits(Peer).stalls("connect"),
     call(43, "accept").trap(Sockets(|[_, address, length, ..]| SocketCall::Accept { peer: [address, length], flags: 0 }))
@@ -152,7 +156,7 @@ static ROWS: &[Row] = &[
     call(75, "fdatasync").disk(Files(|[fd, ..]| FileCall::Sync(fd, SyncScope::Data))).stalls_write("fdatasync"),
     call(76, "truncate").disk(Paths(|[_, size, ..]| PathCall::Truncate(size))).paths(PLAIN, Yes).stalls_write("truncate"),
     call(77, "ftruncate").disk(Files(|[fd, size, ..]| FileCall::Truncate { fd, size })).stalls_write("ftruncate"),
-    call(78, "getdents"),
+    call(78, "getdents").disk(Kernel).gap("getdents"),
     call(79, "getcwd").disk(Files(|[address, capacity, ..]| FileCall::WorkingFolder { address, capacity })).in_template(Harmless),
     call(80, "chdir").trap(LOOK).looks_up(PLAIN, Yes),
     call(81, "fchdir"),
@@ -245,14 +249,14 @@ static ROWS: &[Row] = &[
     call(166, "umount2").refused_with_disk(EPERM),
     call(167, "swapon").refused_with_disk(EPERM),
     call(168, "swapoff").refused_with_disk(EPERM),
-    call(169, "reboot"),
+    call(169, "reboot").trap(Refused(EPERM)).gap("reboot"),
     call(170, "sethostname"),
     call(171, "setdomainname"),
     call(172, "iopl"),
     call(173, "ioperm"),
     call(174, "create_module"),
-    call(175, "init_module"),
-    call(176, "delete_module"),
+    call(175, "init_module").trap(Refused(EPERM)).gap("init_module"),
+    call(176, "delete_module").trap(Refused(EPERM)).gap("delete_module"),
     call(177, "get_kernel_syms"),
     call(178, "query_module"),
     call(179, "quotactl").refused_with_disk(EPERM),
@@ -299,7 +303,8 @@ static ROWS: &[Row] = &[
     call(219, "restart_syscall"),
     call(220, "semtimedop").trap(Kernel).waits(Object).timeout(Span(3)),
     call(221, "fadvise64").in_template(Harmless),
-    call(222, "timer_create").trap(Timers(|[id, event, address, ..]| (id as i32 <= MAX_CLOCK_ID).then(|| TimerCall::Create { clock: ClockKind::from_id(id), event, id: address })))
+    call(222, "timer_create")
+        .trap(Timers(|[id, event, address, ..]| (id as i32 <= MAX_CLOCK_ID).then(|| TimerCall::Create { clock: ClockKind::from_id(id), event, id: address })))
         .in_template(Harmless),
     call(223, "timer_settime").trap(Timers(|[id, flags, new_spec, old_spec, ..]| set_timer(KernelTimer::Posix(id as i32), flags as i32, new_spec, old_spec)))
         .in_template(Harmless),
@@ -326,7 +331,7 @@ static ROWS: &[Row] = &[
     call(243, "mq_timedreceive").trap(Kernel).waits(Queue).timeout(Deadline(4, Clock::Wall)),
     call(244, "mq_notify").trap(Kernel).gap("mq_notify"),
     call(245, "mq_getsetattr"),
-    call(246, "kexec_load"),
+    call(246, "kexec_load").trap(Refused(EPERM)).gap("kexec_load"),
     call(247, "waitid").trap(Threads(|_| ThreadCall::WaitForChild(WaitStyle::Waitid)))
         .waits(Signal).takes(&[Chosen(1)]).returns(&[SignalInfo(2), Usage(4)]),
     call(248, "add_key"),
@@ -368,7 +373,8 @@ static ROWS: &[Row] = &[
     call(284, "eventfd"),
     call(285, "fallocate").disk(Files(|[fd, mode, start, length, ..]| FileCall::Allocate { fd, mode: mode as i32, start, length }))
         .stalls_write("fallocate"),
-    call(286, "timerfd_settime").trap(Timerfds(|[fd, flags, new_spec, old_spec, ..]| TimerfdCall::Set { fd: fd as i32, flags: flags as i32, new_spec, old_spec })),
+    call(286, "timerfd_settime")
+        .trap(Timerfds(|[fd, flags, new_spec, old_spec, ..]| TimerfdCall::Set { fd: fd as i32, flags: flags as i32, new_spec, old_spec })),
     call(287, "timerfd_gettime").trap(Timerfds(|[fd, address, ..]| TimerfdCall::Get { fd: fd as i32, address })),
     call(288, "accept4").trap(Sockets(|[_, address, length, flags, ..]| SocketCall::Accept { peer: [address, length], flags: flags as i32 }))
         .waits(Connection).stalls("accept"),
@@ -399,14 +405,14 @@ static ROWS: &[Row] = &[
     call(310, "process_vm_readv").trap(Kernel).takes(TASK),
     call(311, "process_vm_writev").trap(Kernel).takes(TASK),
     call(312, "kcmp").trap(Kernel).takes(TWO_TASKS),
-    call(313, "finit_module"),
+    call(313, "finit_module").trap(Refused(EPERM)).gap("finit_module"),
     call(314, "sched_setattr").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
     call(315, "sched_getattr").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
     call(316, "renameat2").disk(Paths(|_| PathCall::Rename)).paths(TWO_AT, No).stalls_write("rename"),
     call(317, "seccomp"),
     call(318, "getrandom").trap(Machine(|[address, length, ..]| Query::Random { address, length })).in_template(Harmless),
     call(319, "memfd_create"),
-    call(320, "kexec_file_load"),
+    call(320, "kexec_file_load").trap(Refused(EPERM)).gap("kexec_file_load"),
     call(321, "bpf"),
     call(322, "execveat").trap(Paths(|_| PathCall::Execute)).looks_up(AT, ByFlags(4)),
     call(323, "userfaultfd").trap(Kernel).gap("userfaultfd"),
@@ -417,7 +423,7 @@ static ROWS: &[Row] = &[
         .waits(Waits::Data).in_template(NOT_STDIN),
     call(328, "pwritev2").disk(Transfers(|[fd, address, count, offset, _, flags]| write(fd, Vector(address, count)).at(offset).with_flags(flags)))
         .stalls_write("pwritev"),
-    call(329, "pkey_mprotect"),
+    call(329, "pkey_mprotect").disk(UNPROTECT).only_if(HasBits(2, PROT_WRITE, PROT_WRITE)),
     call(330, "pkey_alloc"),
     call(331, "pkey_free"),
     call(332, "statx").trap(Paths(|[.., address, _]| PathCall::Stat(Statx, address))).looks_up(AT, ByFlags(2)).stalls("stat"),
@@ -494,6 +500,7 @@ const CREATE: Owner = Paths(|_| PathCall::Create(NewFile::Other));
 const LOOK: Owner = Paths(|_| PathCall::Look);
 const SET_ATTRIBUTES: Owner = Paths(|_| PathCall::SetAttributes);
 const FILE_CONTROL: Owner = Files(|[fd, ..]| FileCall::Change(fd, Attribute::OfFileSystem));
+const UNPROTECT: Owner = Files(|[address, length, ..]| FileCall::Unprotect { address, length });
 const FILE_SIGNALS: Owner = Signals(|_| SignalCall::RequestFromFile);
 const REPLACE: Owner =
     Closing(|[old, new, ..]| (old as u32 != new as u32).then_some(new as u32..=new as u32));
@@ -553,7 +560,7 @@ pub(crate) enum Owner {
     Kernel,
     /// Nobody: the call fails with this errno.
     Refused(i32),
-    /// `machine/queries.rs`
+    /// `machine/queries.rs`, for what concerns only the calling process.
     Machine(Decode<Query>),
     /// `machine/timers.rs`. `None` stands for arguments that the kernel refuses.
     Timers(Decode<Option<TimerCall>>),
@@ -569,9 +576,9 @@ pub(crate) enum Owner {
     Signals(Decode<SignalCall>),
     /// `scheduler/closed_files.rs`, with the descriptors that the call closes, if any.
     Closing(Decode<Option<RangeInclusive<u32>>>),
-    /// `files.rs`
+    /// `files.rs`, for calls with paths.
     Paths(Decode<PathCall>),
-    /// `files.rs`
+    /// `files.rs`, for calls on open files and memory maps.
     Files(Decode<FileCall>),
     /// `files/objects.rs`
     Objects(Decode<ObjectCall>),

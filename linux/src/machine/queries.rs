@@ -16,13 +16,14 @@ pub(crate) const USAGE_WORDS: usize = 18;
 pub(crate) enum Answer {
     /// With this result, or a negated errno.
     Returns(i64),
-    /// Likewise. If the thread has been spinning on the clock, it then sleeps.
+    /// Likewise, for a call that a thread may repeat until the clock has moved. A thread that has spun for too long then sleeps.
     ReturnsOrSleeps(i64),
     /// With EPERM, because the call would change the real machine.
     Refused(Gap),
     LeftToKernel,
 }
 
+/// Answers a query. One that reads a clock first charges the read, so that a loop that waits for the clock ends.
 pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
     let Process { memory, clock, .. } = process;
     let to_result = |written: std::io::Result<()>, result: u64| {

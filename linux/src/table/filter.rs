@@ -1,7 +1,8 @@
 //! Compiles the table into seccomp filters (seccomp(2)), which stop a program for its tracer.
 //!
-//! A process installs them before it executes the program. They stay in force across exec, and child processes inherit them. The kernel
-//! runs each filter twice for each stop, so a filter finds a call by a binary search; the plain version would compare it with every row.
+//! A process installs them before it executes the program. They stay in force across exec, and child processes inherit them. Those for a
+//! disk and for sockets only add to the first. The kernel runs each filter twice for each stop, so a filter finds a call by a binary
+//! search; the plain version would compare it with every row.
 
 use std::io;
 
@@ -182,7 +183,7 @@ mod tests {
             .collect();
         for column in columns {
             let filter = compile(ROWS, column, TRAP);
-            for number in (0..520).chain([1_023, 1_024, 0x4000_0001]) {
+            for number in (0..=1_024).chain([0x4000_0001]) {
                 for value in &values {
                     let call = Syscall::new(number, &[*value; 6]);
                     let expected = call.find_row().is_none_or(|row| column(row).holds_for(&call.arguments));

@@ -21,8 +21,13 @@ fn describe(row: &Row) -> Option<String> {
     };
     let name_errno = |errno| if errno == EPERM { "EPERM" } else { "ENOSYS" };
     if let Some(errno) = row.errno_with_disk {
-        let gap =
-            if row.gap.is_some() { "; otherwise they are real, and a failing run names them" } else { "" };
+        let gap = match (row.owner, row.gap) {
+            (Owner::Sockets(_), _) => {
+                ", and so with `--sockets`; otherwise they are real, and a failing run names them"
+            }
+            (_, Some(_)) => "; otherwise they are real, and a failing run names them",
+            (_, None) => "",
+        };
         return Some(format!("with `--disk`: fail with {}{gap}", name_errno(errno)));
     }
     let treatment = match row.owner {
@@ -36,7 +41,7 @@ fn describe(row: &Row) -> Option<String> {
         Owner::Timers(_) | Owner::Timerfds(_) => "are timers in virtual time",
         Owner::Threads(_) | Owner::Signals(_) => "see only the node's processes, with virtual ids",
         Owner::Closing(_) | Owner::Users(_) => "are real, and the tracer follows them",
-        Owner::Paths(_) | Owner::Files(_) | Owner::Objects(_) => "see virtual times and the node's disk",
+        Owner::Paths(_) | Owner::Files(_) | Owner::Objects(_) => "see the node's files, with virtual times",
         Owner::Transfers(_) | Owner::Copies(_) => "reach the node's disk, a simulated socket or a real file",
         Owner::Sockets(_) => "see the simulated network, and only the run's Unix sockets",
     };

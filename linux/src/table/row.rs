@@ -263,9 +263,10 @@ impl Row {
 
     /// Limits the preceding `trap` or `disk` to some arguments.
     pub(super) const fn only_if(self, condition: Condition) -> Row {
-        match self.trap_in_any_run {
-            Condition::Always => self.or_in_any_run(condition),
-            _ => self.or_with_disk(condition),
+        match (&self.trap_in_any_run, &self.trap_with_disk) {
+            (Condition::Always, _) => self.or_in_any_run(condition),
+            (_, Condition::Always) => self.or_with_disk(condition),
+            _ => panic!("only_if follows trap or disk"),
         }
     }
 

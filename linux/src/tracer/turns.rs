@@ -261,12 +261,16 @@ impl Tracer {
     /// Records a caveat if the system has refused to install the seccomp filter or to disable address space randomization.
     pub(super) fn check_sandbox(&mut self) {
         let pid = self.node.root_pid;
-        // A container may add filters, so compare with this process: an equal count means that ours is missing. Older kernels report no count.
+        // A container may add filters, so compare with this process. Older kernels report no count.
         let filter_count =
             |status: &str| find_field(&read_proc(status), "Seccomp_filters:")?.parse::<u32>().ok();
-        let node_filter_count = filter_count(&format!("{pid}/status"));
-        self.turns.lacks_filter =
-            node_filter_count.is_some() && node_filter_count == filter_count("self/status");
+        let counts = filter_count(&format!("{pid}/status")).zip(filter_count("self/status"));
+        let further_count = u32::from(self.files.mount.is_some()) + u32::from(self.sockets.is_some());
+        self.turns.lacks_filter = counts.is_some_and(|(node, own)| node <= own + further_count);
+        if self.turns.lacks_filter && further_count > 0 {
+            // The program has not run yet. Its paths and addresses would reach the machine.
+            self.node.notes.give_up(&std::io::Error::other("the system has refused a seccomp filter"));
+        }
         let persona = i32::from_str_radix(read_proc(&format!("{pid}/personality")).trim(), 16);
         if self.turns.lacks_filter {
             self.node.notes.add_caveat(Caveat::NoSeccomp);
