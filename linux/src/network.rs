@@ -31,7 +31,7 @@ mod socket;
 mod streams;
 mod tcp;
 
-pub(crate) use caller::Caller;
+pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
 pub use orphans::OrphanedSockets;
 

@@ -45,7 +45,7 @@ pub struct Mount {
 }
 
 impl Mount {
-    /// Returns the real path of the folder in which the node's process begins.
+    /// Returns the folder in which the node's process begins, as it sees it.
     pub fn start_folder(&self) -> PathBuf {
         lock(&self.disk).start_folder()
     }

@@ -1,4 +1,4 @@
-//! The virtual environment of a traced process: the time, random numbers and timers. Their values are the same in every run
+//! A traced process, with its time, random numbers and timers. Their values are the same in every run
 //! with the same seed, and differ from node to node.
 
 use std::fs::File;
@@ -78,7 +78,7 @@ impl Process {
             clock.set_wall_offset(&memory, 0)?;
         }
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
-        let mut environment = Process {
+        let mut process = Process {
             pid,
             process_index: 0,
             name: String::new(),
@@ -97,11 +97,11 @@ impl Process {
             is_go: false,
             redirected_signals: 0,
         };
-        environment.init_program()?;
-        Ok(environment)
+        process.init_program()?;
+        Ok(process)
     }
 
-    /// Creates the environment of a process that was forked from this one.
+    /// Creates the state of a process that was forked from this one.
     pub(crate) fn for_fork(&self, pid: i32, incarnation: Incarnation) -> io::Result<Process> {
         let memory = Memory::open(pid)?;
         // A fork for another seed repeats the template's draws, which are Python's seeds, on its own stream.
@@ -127,14 +127,14 @@ impl Process {
         })
     }
 
-    /// Creates the environment of a child process that the program has started.
+    /// Creates the state of a child process that the program has started.
     pub(crate) fn for_child(&self, pid: i32, process_index: u64) -> io::Result<Process> {
         let rng = self.incarnation.key().with(CHILD_STREAM).with(process_index).stream();
         let inherited = self.for_fork(pid, self.incarnation)?;
         Ok(Process { process_index, rng, timers: KernelTimers::default(), ..inherited })
     }
 
-    /// Adapts the environment after exec. The process has new memory, and is stopped at its first instruction.
+    /// Adapts the state after exec. The process has new memory, and is stopped at its first instruction.
     pub(crate) fn on_exec(&mut self) -> io::Result<()> {
         self.memory = Memory::open(self.pid)?;
         self.file_names = FileNames::default();

@@ -14,7 +14,7 @@ use crate::system::proc::read_fdinfo;
 use crate::table::{Data, SocketAddress, Syscall, Transfer, encode_write_filter};
 
 /// A thread that is stopped at the entry of a socket call.
-pub(crate) struct Caller<'a> {
+pub(crate) struct SocketCaller<'a> {
     pub(crate) tracee: Tracee,
     pub(crate) process: &'a Process,
     pub(crate) call: Syscall,
@@ -34,7 +34,7 @@ pub(super) fn fail<T>(errno: i32) -> io::Result<T> {
     Err(io::Error::from_raw_os_error(errno))
 }
 
-impl Caller<'_> {
+impl SocketCaller<'_> {
     pub(super) fn read(&self, address: u64, length: usize) -> io::Result<Vec<u8>> {
         self.process.memory.read(address, length).or(fail(libc::EFAULT))
     }
@@ -78,7 +78,7 @@ impl Caller<'_> {
         }
     }
 
-    /// Writes a `struct sockaddr_in` with [`write_sized`](Caller::write_sized).
+    /// Writes a `struct sockaddr_in` with [`write_sized`](SocketCaller::write_sized).
     pub(super) fn write_address(
         &self,
         [buffer, length_address]: SocketAddress,

@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
 
 use super::activity::SimulatorEnd;
-use super::caller::{Caller, fail};
+use super::caller::{SocketCaller, fail};
 use super::interfaces::interface_for;
 use super::socket::{Descriptor, Socket, SocketState};
 use super::{SocketId, SocketTable, UNBOUND};
@@ -40,7 +40,7 @@ impl SocketTable {
     /// The error that the program gets.
     pub(crate) fn handle_call(
         &mut self,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         request: SocketCall,
     ) -> io::Result<SocketOutcome> {
         match request {
@@ -113,7 +113,7 @@ impl SocketTable {
     fn handle_other_file(
         &mut self,
         name: &str,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         request: SocketCall,
     ) -> io::Result<SocketOutcome> {
         match request {
@@ -132,13 +132,13 @@ impl SocketTable {
     /// Handles a SIGPIPE that `caller` has got for a write to its first argument. If its socket has a pending error, returns it: Linux reports that instead.
     ///
     /// This saves trapping every short write.
-    pub(crate) fn take_write_error(&mut self, caller: &Caller<'_>) -> Option<i32> {
+    pub(crate) fn take_write_error(&mut self, caller: &SocketCaller<'_>) -> Option<i32> {
         let id = *self.ids_by_name.get(&caller.process.file_name(caller.call.arguments[0])?)?;
         self.sockets[id].take_error(caller).ok()?.filter(|errno| *errno != libc::EPIPE)
     }
 
     /// Makes a process stop at short writes, too. Only processes pay for this that have a socket whose writes the pair cannot imitate.
-    pub(super) fn trap_short_writes(&mut self, caller: &Caller<'_>) {
+    pub(super) fn trap_short_writes(&mut self, caller: &SocketCaller<'_>) {
         if self.trapped_writers.insert(caller.process.process_index) && caller.trap_all_writes().is_err() {
             self.gaps.push(Gap::Named("timeouts and errors of short writes to sockets"));
         }
@@ -147,7 +147,7 @@ impl SocketTable {
     /// Emulates socket(2). AF_UNIX is left to the kernel.
     fn create_socket(
         &mut self,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         family: i32,
         type_and_flags: i32,
         protocol: i32,
@@ -170,7 +170,7 @@ impl SocketTable {
     /// Creates a simulated socket. Returns the program's file descriptor and the socket's id.
     pub(super) fn add_socket(
         &mut self,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         state: SocketState,
         flags: i32,
     ) -> io::Result<(i64, SocketId)> {
@@ -188,7 +188,7 @@ impl SocketTable {
     pub(super) fn take_or_reopen_end(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
     ) -> io::Result<SimulatorEnd> {
         if let Some(simulator_end) = self.sockets[id].simulator_end.take() {
             return Ok(simulator_end);
@@ -199,14 +199,14 @@ impl SocketTable {
     }
 
     /// Records that a new file of the calling process is this socket.
-    fn register(&mut self, id: SocketId, caller: &Caller<'_>, fd: u64) -> io::Result<Descriptor> {
+    fn register(&mut self, id: SocketId, caller: &SocketCaller<'_>, fd: u64) -> io::Result<Descriptor> {
         let file_name = caller.process.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
         self.ids_by_name.insert(file_name.clone(), id);
         Ok(Descriptor { pid: caller.process.pid, fd, file_name })
     }
 
     /// Emulates uname(2): runs the real call, then overwrites `nodename` with the node's name, padded with NULs to the field's 65 bytes.
-    fn uname(&self, caller: &Caller<'_>, address: u64) -> io::Result<SocketOutcome> {
+    fn uname(&self, caller: &SocketCaller<'_>, address: u64) -> io::Result<SocketOutcome> {
         caller.tracee.inject(&caller.call)?;
         let address = address + std::mem::offset_of!(libc::utsname, nodename) as u64;
         caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
@@ -215,7 +215,7 @@ impl SocketTable {
     fn ioctl(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         request: u64,
         argument: u64,
     ) -> io::Result<SocketOutcome> {
@@ -240,7 +240,12 @@ impl SocketTable {
         caller.write(argument, &(byte_count as u32).to_le_bytes()).map(|()| Returns(0))
     }
 
-    fn setsockopt(&mut self, id: SocketId, caller: &Caller<'_>, option: SocketOption) -> io::Result<()> {
+    fn setsockopt(
+        &mut self,
+        id: SocketId,
+        caller: &SocketCaller<'_>,
+        option: SocketOption,
+    ) -> io::Result<()> {
         let (SocketOption { level, name, address, length }, socket) = (option, &mut self.sockets[id]);
         let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
         match (level, name, socket.state) {
@@ -264,7 +269,12 @@ impl SocketTable {
         Ok(())
     }
 
-    fn getsockopt(&mut self, id: SocketId, caller: &Caller<'_>, option: SocketOption) -> io::Result<()> {
+    fn getsockopt(
+        &mut self,
+        id: SocketId,
+        caller: &SocketCaller<'_>,
+        option: SocketOption,
+    ) -> io::Result<()> {
         let (SocketOption { level, name, address: buffer, length }, socket) = (option, &mut self.sockets[id]);
         let (family, kind, protocol) = match socket.state {
             SocketState::Udp => (libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_UDP),

@@ -6,7 +6,7 @@ use std::net::{Shutdown, SocketAddrV4};
 
 use nix::libc::{self, mmsghdr, msghdr};
 
-use super::caller::{Caller, encode_address, fail};
+use super::caller::{SocketCaller, encode_address, fail};
 use super::calls::{encode_netlink_address, netlink_port};
 use super::interfaces::interface_for;
 use super::names::DNS_PORT;
@@ -26,7 +26,7 @@ impl SocketTable {
     pub(super) fn connect_datagrams(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         remote: Option<SocketAddrV4>,
     ) -> io::Result<()> {
         // What the program has written so far goes to the previous peer.
@@ -53,7 +53,7 @@ impl SocketTable {
     pub(super) fn shut_down_datagrams(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         how: Shutdown,
     ) -> io::Result<()> {
         let socket = &mut self.sockets[id];
@@ -66,7 +66,11 @@ impl SocketTable {
     }
 
     /// Emulates the calls that write to a UDP or netlink socket.
-    pub(super) fn send_datagrams(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    pub(super) fn send_datagrams(
+        &mut self,
+        id: SocketId,
+        caller: &SocketCaller<'_>,
+    ) -> io::Result<SocketOutcome> {
         if caller.message_flags() & libc::MSG_OOB != 0 {
             return fail(libc::EOPNOTSUPP);
         }
@@ -85,7 +89,7 @@ impl SocketTable {
     }
 
     /// Sends the datagram at position `index` of a call. Returns the call's result so far.
-    fn send_message(&mut self, id: SocketId, caller: &Caller<'_>, index: u64) -> io::Result<i64> {
+    fn send_message(&mut self, id: SocketId, caller: &SocketCaller<'_>, index: u64) -> io::Result<i64> {
         let layout = caller.read_message(index)?;
         let has_peer = layout.peer != 0 && self.sockets[id].state == SocketState::Udp;
         let peer = if has_peer { caller.read_address([layout.peer, layout.peer_bytes])? } else { None };
@@ -139,7 +143,7 @@ impl SocketTable {
     pub(super) fn receive_datagrams(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
     ) -> io::Result<SocketOutcome> {
         let flags = caller.message_flags();
         if flags & libc::MSG_ERRQUEUE != 0 {
@@ -187,7 +191,7 @@ impl SocketTable {
         id: SocketId,
         packet: &Packet,
         layout: &Message,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
     ) -> io::Result<usize> {
         let socket = &self.sockets[id];
         let copied_length = caller.scatter(&layout.buffers, &packet.data)?;
@@ -225,7 +229,7 @@ impl SocketTable {
     }
 }
 
-impl Caller<'_> {
+impl SocketCaller<'_> {
     /// Returns the number of messages that a sendmmsg(2) or recvmmsg(2) asks for.
     fn batch_count(&self) -> Option<u32> {
         if let Data::Messages(_, count) = self.call.transfer()?.data { Some(count) } else { None }

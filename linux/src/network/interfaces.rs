@@ -8,7 +8,7 @@ use std::os::fd::OwnedFd;
 use nix::libc::{self, IFNAMSIZ};
 use rumormill_core::base::id::NodeId;
 
-use super::caller::{Caller, encode_address, fail};
+use super::caller::{SocketCaller, encode_address, fail};
 use super::{SocketOutcome, SocketTable, node_address};
 use crate::Gap;
 use crate::ptrace::arguments::Message;
@@ -81,7 +81,7 @@ impl SocketTable {
     /// Emulates the ioctls of netdevice(7), which work on any socket. Those that change an interface fail.
     pub(super) fn query_interfaces(
         &mut self,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         request: u64,
         argument: u64,
     ) -> io::Result<()> {
@@ -129,7 +129,7 @@ impl SocketTable {
     pub(super) fn read_network_file(
         &mut self,
         path: &str,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         transfer: Transfer,
     ) -> io::Result<SocketOutcome> {
         let in_proc = path.strip_prefix("/proc/").and_then(|rest| rest.split_once("/net/"));

@@ -9,7 +9,7 @@ use nix::libc;
 use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;
-use super::caller::{Caller, fail};
+use super::caller::{SocketCaller, fail};
 use super::options::Options;
 use super::packet::Packet;
 use super::tcp::{Connection, Phase};
@@ -101,7 +101,7 @@ impl Socket {
     }
 
     /// Removes the marker bytes from the program's end, unless a packet or an error waits.
-    fn update_markers(&self, caller: &Caller<'_>) -> io::Result<()> {
+    fn update_markers(&self, caller: &SocketCaller<'_>) -> io::Result<()> {
         if self.queue.is_empty() && self.error.is_none() {
             let mut program_end = caller.program_end()?;
             while ioctl_fionread(&program_end)? > 0 && program_end.read(&mut [0; 64])? > 0 {}
@@ -110,13 +110,13 @@ impl Socket {
     }
 
     /// Pops the oldest queued packet.
-    pub(super) fn dequeue(&mut self, caller: &Caller<'_>) -> io::Result<Option<Packet>> {
+    pub(super) fn dequeue(&mut self, caller: &SocketCaller<'_>) -> io::Result<Option<Packet>> {
         let Some(packet) = self.queue.pop_front() else { return Ok(None) };
         self.update_markers(caller).map(|()| Some(packet))
     }
 
     /// Returns the pending error, and clears it also at the program's end.
-    pub(super) fn take_error(&mut self, caller: &Caller<'_>) -> io::Result<Option<i32>> {
+    pub(super) fn take_error(&mut self, caller: &SocketCaller<'_>) -> io::Result<Option<i32>> {
         let Some(errno) = self.error.take_if(|_| !caller.has_partial_result) else { return Ok(self.error) };
         if self.has_datagrams() {
             self.update_markers(caller)?;
@@ -127,12 +127,12 @@ impl Socket {
     }
 
     /// Fails with the pending error, if there is one.
-    pub(super) fn check_error(&mut self, caller: &Caller<'_>) -> io::Result<()> {
+    pub(super) fn check_error(&mut self, caller: &SocketCaller<'_>) -> io::Result<()> {
         self.take_error(caller)?.map_or(Ok(()), fail)
     }
 
     /// Lets a call wait up to the time of the option `timeout_name`, or fails with EAGAIN if it must not wait.
-    pub(super) fn wait(&self, timeout_name: i32, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    pub(super) fn wait(&self, timeout_name: i32, caller: &SocketCaller<'_>) -> io::Result<SocketOutcome> {
         if caller.may_wait() {
             Ok(SocketOutcome::Blocks(self.options.timeout(timeout_name)))
         } else {

@@ -10,7 +10,7 @@ use rustix::io::ioctl_fionread;
 
 use super::SocketOutcome::{self, Blocks, PassThrough, Returns};
 use super::activity::SimulatorEnd;
-use super::caller::{Caller, fail};
+use super::caller::{SocketCaller, fail};
 use super::calls::SOCKET_FLAGS;
 use super::socket::SocketState;
 use super::tcp::{Connection, Phase};
@@ -19,7 +19,7 @@ use crate::Gap;
 use crate::table::SocketAddress;
 
 impl SocketTable {
-    pub(super) fn listen(&mut self, id: SocketId, caller: &Caller<'_>, backlog: u32) -> io::Result<()> {
+    pub(super) fn listen(&mut self, id: SocketId, caller: &SocketCaller<'_>, backlog: u32) -> io::Result<()> {
         match self.sockets[id].state {
             SocketState::Listening => {}
             SocketState::Unconnected => {
@@ -40,7 +40,7 @@ impl SocketTable {
     }
 
     /// Takes the simulator's end from a socket, and keeps the program from writing. Programs poll for writability to await a handshake.
-    fn take_unwritable_end(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SimulatorEnd> {
+    fn take_unwritable_end(&mut self, id: SocketId, caller: &SocketCaller<'_>) -> io::Result<SimulatorEnd> {
         let mut simulator_end = self.take_or_reopen_end(id, caller)?;
         if simulator_end.unread_bytes() > 0 {
             self.gaps.push(Gap::Named("the error of a write to an unconnected socket"));
@@ -55,7 +55,7 @@ impl SocketTable {
     pub(super) fn accept(
         &mut self,
         listener: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         peer: SocketAddress,
         flags: i32,
     ) -> io::Result<SocketOutcome> {
@@ -90,7 +90,7 @@ impl SocketTable {
     pub(super) fn connect(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         remote: Option<SocketAddrV4>,
     ) -> io::Result<SocketOutcome> {
         let Some(remote) = remote else {
@@ -118,7 +118,12 @@ impl SocketTable {
         }
     }
 
-    fn begin_handshake(&mut self, id: SocketId, remote: SocketAddrV4, caller: &Caller<'_>) -> io::Result<()> {
+    fn begin_handshake(
+        &mut self,
+        id: SocketId,
+        remote: SocketAddrV4,
+        caller: &SocketCaller<'_>,
+    ) -> io::Result<()> {
         let endpoints = self.find_route(id, remote)?;
         if self.connections.get(endpoints).is_some() {
             // The program may have just closed that connection.
@@ -169,7 +174,7 @@ impl SocketTable {
     pub(super) fn shut_down_stream(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
         how: Shutdown,
     ) -> io::Result<()> {
         match self.sockets[id].state {
@@ -187,7 +192,11 @@ impl SocketTable {
         Ok(())
     }
 
-    pub(super) fn send_to_stream(&mut self, id: SocketId, caller: &Caller<'_>) -> io::Result<SocketOutcome> {
+    pub(super) fn send_to_stream(
+        &mut self,
+        id: SocketId,
+        caller: &SocketCaller<'_>,
+    ) -> io::Result<SocketOutcome> {
         let (socket, flags) = (&mut self.sockets[id], caller.message_flags());
         if flags & libc::MSG_FASTOPEN != 0 {
             return fail(libc::EOPNOTSUPP);
@@ -215,7 +224,7 @@ impl SocketTable {
     pub(super) fn receive_from_stream(
         &mut self,
         id: SocketId,
-        caller: &Caller<'_>,
+        caller: &SocketCaller<'_>,
     ) -> io::Result<SocketOutcome> {
         const PEEK_AT_ALL: i32 = libc::MSG_PEEK | libc::MSG_WAITALL;
         let (socket, flags) = (&mut self.sockets[id], caller.message_flags());
@@ -266,7 +275,7 @@ impl SocketTable {
 }
 
 /// Returns whether the call's socket has less data than its buffers take, and may still get more.
-fn awaits_more_data(caller: &Caller<'_>) -> io::Result<bool> {
+fn awaits_more_data(caller: &SocketCaller<'_>) -> io::Result<bool> {
     let program_end = caller.program_end()?;
     let mut files = [PollFd::new(&program_end, PollFlags::RDHUP)];
     poll(&mut files, Some(&Timespec::default()))?;

@@ -203,7 +203,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Records the call as pending, with a timeout that does not come from its arguments. A retry keeps its deadline.
-    pub(crate) fn set_timeout(&mut self, timeout_nanos: Option<u64>) {
+    pub(crate) fn begin_with_timeout(&mut self, timeout_nanos: Option<u64>) {
         let deadline = timeout_nanos.map(|nanos| self.now().saturating_add(nanos));
         self.node.scheduler.thread(self.id).pending.get_or_insert(PendingCall::new(self.call, deadline));
     }

@@ -8,7 +8,7 @@ use nix::libc::{self, EAGAIN, user_regs_struct};
 
 use super::Node;
 use super::attempts::{adopt_socket_timeout, end_call, read_socket_option, set_timeout};
-use super::caller::Caller;
+use super::caller::{Caller, Executed};
 use super::forecast::FileKind;
 use super::queues::{Action, PendingCall, ThreadId};
 use super::readiness::wait_after_attempt;
@@ -20,14 +20,6 @@ use crate::table::{Awaited, CopyKind, FileCopy, Syscall};
 
 /// Maximum number of bytes that Linux moves in one call (MAX_RW_COUNT).
 pub(crate) const MAX_TRANSFER_BYTES: u64 = 0x7fff_f000;
-
-/// How the attempt of a copy has ended.
-pub(crate) enum CopyOutcome {
-    /// The call has returned, after moving this many bytes.
-    Complete(u64),
-    /// The thread must [wait](wait_in_copy). Before the first wait of a sendfile(2), it needs the timeout of its socket.
-    Blocked { needs_timeout: bool },
-}
 
 /// Handles a thread that the watchdog has stopped. Returns `None` unless that may have cut a system call short.
 pub(crate) fn resume_disturbed_call(
@@ -99,10 +91,14 @@ pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> b
     may_continue
 }
 
-/// Attempts a thread's pending call of sendfile(2), splice(2) or their like.
+/// Attempts a thread's pending call of sendfile(2), splice(2) or their like. Returns the number of bytes if it has ended.
 ///
 /// These calls do nothing while an interrupt is pending. So they run without one, and their files are non-blocking in the meantime.
-pub(crate) fn attempt_copy(caller: &mut Caller<'_>, copy: FileCopy) -> CopyOutcome {
+pub(crate) fn attempt_copy(
+    caller: &mut Caller<'_>,
+    copy: FileCopy,
+    find_simulated_timeout: impl FnOnce(&mut Caller<'_>) -> Option<u64>,
+) -> Executed {
     let (node, id, [source_fd, target_fd]) =
         (&mut *caller.node, caller.id, [copy.source[0] as i32, copy.target[0] as i32]);
     let thread = node.scheduler.thread(id);
@@ -141,7 +137,7 @@ pub(crate) fn attempt_copy(caller: &mut Caller<'_>, copy: FileCopy) -> CopyOutco
     if result != -i64::from(EAGAIN) || !waits {
         tracee.set_result(result);
         end_call(node, id, result);
-        return CopyOutcome::Complete(pending.bytes_done);
+        return Ok(pending.bytes_done);
     }
     thread.stops_at_next_call = true;
     tracee.set_restart_code(RESTART_AFTER_HANDLER);
@@ -149,17 +145,12 @@ pub(crate) fn attempt_copy(caller: &mut Caller<'_>, copy: FileCopy) -> CopyOutco
         node.scheduler.retry_blocked();
         node.stops_at_progress = node.watchdog.wait_count;
     }
-    CopyOutcome::Blocked { needs_timeout: copy.kind == CopyKind::SendFile && !pending.has_waited }
-}
-
-/// Makes a blocked copy time out like its simulated socket, or else like its real one.
-pub(crate) fn limit_copy(caller: &mut Caller<'_>, timeout_nanos: Option<u64>) {
-    set_timeout(caller.node, caller.id, timeout_nanos);
-    adopt_socket_timeout(caller.node, caller.id, &caller.call);
-}
-
-pub(crate) fn wait_in_copy(caller: &mut Caller<'_>) -> Action {
-    wait_after_attempt(caller.node, caller.id, &caller.call)
+    if copy.kind == CopyKind::SendFile && !pending.has_waited {
+        let timeout = find_simulated_timeout(caller);
+        set_timeout(caller.node, id, timeout);
+        adopt_socket_timeout(caller.node, id, &call);
+    }
+    Err(wait_after_attempt(caller.node, id, &call))
 }
 
 /// Lets a thread make a call that cannot block, with no signal of the watchdog pending. Returns its result.

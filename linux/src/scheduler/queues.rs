@@ -131,8 +131,6 @@ pub(crate) enum Action {
     Switch,
     /// The thread has stopped for another reason than was expected, and the tracer handles that stop.
     Stopped(TraceStop),
-    /// The thread is held at the entry of a call, which its owner handles again.
-    Dispatch,
 }
 
 /// Returns the action with which a call fails.

@@ -6,6 +6,7 @@
 //!
 //! Each of these has the same effect on the program and on the scheduler as the attempt that it replaces.
 
+use std::ops::ControlFlow::{self, Break};
 use std::sync::atomic::Ordering;
 
 use nix::libc::{self, EAGAIN};
@@ -104,7 +105,8 @@ fn keep_waiting(node: &mut Node, id: ThreadId) -> Action {
 }
 
 /// Gives a blocked thread its turn: it retries its call, receives a signal, or keeps waiting.
-pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> Action {
+/// If it is held at the entry of its call, this returns the call, which its owner handles again.
+pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> ControlFlow<Action, Syscall> {
     node.scheduler.poll_watches();
     let tracee = node.scheduler.thread(id).tracee;
     let may_have_signals = node.signals.may_be_pending || node.signals.has_file_signals;
@@ -117,13 +119,13 @@ pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> Action {
     };
     let may_take_signal = signals.has_pending() && thread.pending.is_some_and(takes_signals);
     if node.scheduler.watches.contains(id) && !is_signalled && !may_take_signal {
-        return keep_waiting(node, id);
+        return Break(keep_waiting(node, id));
     }
     node.scheduler.watches.remove(id);
-    let Some(registers) = tracee.registers() else { return Action::Continue };
+    let Some(registers) = tracee.registers() else { return Break(Action::Continue) };
     let call = Syscall::from_registers(&registers);
     if !is_signalled {
-        return if is_at_entry(&registers) { Action::Dispatch } else { Action::Continue };
+        return if is_at_entry(&registers) { ControlFlow::Continue(call) } else { Break(Action::Continue) };
     }
     tracee.postpone_call(restart_code(&call));
     // With a timeout, a call on a socket is not restarted after a signal handler.
@@ -131,7 +133,7 @@ pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> Action {
     if has_deadline && call.timeout_option().is_some() {
         tracee.set_restart_code(RESTART_WITHOUT_HANDLER);
     }
-    Action::Continue
+    Break(Action::Continue)
 }
 
 /// Tells the scheduler if a signal may be pending.

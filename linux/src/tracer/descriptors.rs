@@ -7,10 +7,10 @@ use std::io;
 use nix::libc::{EFAULT, EPIPE};
 
 use crate::files::{NodeFiles, unix_sockets};
-use crate::network::{self, SocketOutcome, SocketTable};
+use crate::network::{SocketCaller, SocketOutcome, SocketTable};
 use crate::scheduler::Node;
 use crate::scheduler::caller::Caller;
-use crate::scheduler::long_calls::{self, CopyOutcome};
+use crate::scheduler::long_calls;
 use crate::scheduler::queues::{Action, ThreadId};
 use crate::table::{CopyKind, Direction, FileCopy, SocketCall, Syscall, Transfer};
 
@@ -73,18 +73,13 @@ pub(super) fn attempt_copy(
     sockets: &mut Sockets,
     copy: FileCopy,
 ) -> Action {
-    match long_calls::attempt_copy(caller, copy) {
-        CopyOutcome::Complete(count) => files.sync_copy(caller, copy, count).unwrap_or(Action::Continue),
-        CopyOutcome::Blocked { needs_timeout } => {
-            if needs_timeout {
-                let timeout = match ask_network(caller, sockets, SocketCall::SendFile) {
-                    Some(Ok(SocketOutcome::PassThrough(timeout))) => timeout,
-                    Some(Ok(SocketOutcome::Returns(_) | SocketOutcome::Blocks(_)) | Err(_)) | None => None,
-                };
-                long_calls::limit_copy(caller, timeout);
-            }
-            long_calls::wait_in_copy(caller)
-        }
+    let find_timeout = |caller: &mut Caller<'_>| match ask_network(caller, sockets, SocketCall::SendFile)? {
+        Ok(SocketOutcome::PassThrough(timeout)) => timeout,
+        Ok(SocketOutcome::Returns(_) | SocketOutcome::Blocks(_)) | Err(_) => None,
+    };
+    match long_calls::attempt_copy(caller, copy, find_timeout) {
+        Ok(count) => files.sync_copy(caller, copy, count).unwrap_or(Action::Continue),
+        Err(action) => action,
     }
 }
 
@@ -106,11 +101,11 @@ fn pass_to_network(caller: &mut Caller<'_>, sockets: &mut Sockets, request: Sock
         Ok(SocketOutcome::Returns(result)) => caller.complete(result),
         Ok(SocketOutcome::PassThrough(None)) => return None,
         Ok(SocketOutcome::PassThrough(timeout)) => {
-            caller.set_timeout(timeout);
+            caller.begin_with_timeout(timeout);
             Action::Attempt
         }
         Ok(SocketOutcome::Blocks(timeout)) => {
-            caller.set_timeout(timeout);
+            caller.begin_with_timeout(timeout);
             caller.wait_for_socket()
         }
         Err(error) => caller.complete((-error.raw_os_error().unwrap_or(EFAULT)).into()),
@@ -128,9 +123,9 @@ fn ask_network(
     Some(outcome)
 }
 
-fn to_network_caller<'a>(caller: &'a Caller<'_>) -> network::Caller<'a> {
+fn to_network_caller<'a>(caller: &'a Caller<'_>) -> SocketCaller<'a> {
     let Caller { tracee, call, .. } = *caller;
-    network::Caller {
+    SocketCaller {
         tracee,
         process: caller.process(),
         call,

@@ -1,5 +1,6 @@
 //! Runs the threads of a node one at a time: carries out the action of the thread whose turn it is, and handles its next stop.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP};
@@ -78,7 +79,7 @@ impl Tracer {
             scheduler::note_signals(&mut self.node);
             let mut next_action = self.perform(id, action);
             // A stop is handled at once, whatever else may end the turn.
-            while matches!(next_action, Action::Stopped(_) | Action::Dispatch) {
+            while matches!(next_action, Action::Stopped(_)) {
                 next_action = self.perform(id, next_action);
             }
             // A signal that the thread has sent may have killed it.
@@ -116,13 +117,12 @@ impl Tracer {
                 }
             }
             Action::ReturnChild(child) => processes::return_child(node, id, child),
-            Action::Retry => scheduler::retry_call(node, id),
+            Action::Retry => match scheduler::retry_call(node, id) {
+                ControlFlow::Continue(call) => self.handle_call(id, call),
+                ControlFlow::Break(action) => action,
+            },
             Action::TimeOut => scheduler::time_out(node, id),
             Action::Stopped(stop) => self.handle_stop(id, stop),
-            Action::Dispatch => match node.scheduler.thread(id).tracee.registers() {
-                Some(registers) => self.handle_call(id, Syscall::from_registers(&registers)),
-                None => Action::Continue,
-            },
             Action::Switch => Action::Switch,
         }
     }

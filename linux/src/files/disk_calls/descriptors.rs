@@ -12,6 +12,7 @@ use super::{Cursor, DiskCall, Handled, descriptor_link};
 use crate::files::disks::{Errno, Found, Inode, to_errno, with_rights};
 use crate::ptrace::tracee::RESTART_ALWAYS;
 use crate::scheduler::queues::{Action, fail};
+use crate::system::proc::list_ids;
 use crate::table::{Attribute, CallPath, PathCall, Syscall};
 
 impl DiskCall<'_, '_> {
@@ -62,11 +63,8 @@ impl DiskCall<'_, '_> {
         if count == 0 || self.mount.checked_copies.insert(pid, count) == Some(count) {
             return false;
         }
-        let entries =
-            fs::read_dir(format!("/proc/{}/fd", self.caller.tracee.0)).into_iter().flatten().flatten();
-        let fds: Vec<i32> = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
         let mut has_reopened = false;
-        for fd in fds {
+        for fd in list_ids(&format!("/proc/{}/fd", self.caller.tracee.0)).unwrap_or_default() {
             if let Some(file) = self.find_lent_file(fd)
                 && self.disk().find_held_copy(file).is_some()
             {

@@ -12,6 +12,7 @@ use rumormill_core::base::hash::IndexSet;
 use super::{DiskCall, Handled, OpenFile, descriptor_link};
 use crate::files::disks::Inode;
 use crate::scheduler::queues::Action;
+use crate::system::proc::list_ids;
 use crate::table::{FileCall, Owner};
 
 /// A descriptor by the real id of its process, and the file that it was opened for.
@@ -58,8 +59,7 @@ impl DiskCall<'_, '_> {
     fn list_descriptors(&self, sample: Descriptor) -> Vec<Descriptor> {
         let mut found = Vec::new();
         for pid in self.caller.processes().map(|process| process.pid) {
-            let entries = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-            let fds = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+            let fds = list_ids(&format!("/proc/{pid}/fd")).unwrap_or_default().into_iter();
             found.extend(fds.map(|fd| Descriptor { pid, fd, ..sample }).filter(Descriptor::is_open));
         }
         found
