@@ -49,6 +49,22 @@ fn a_private_file_stays_private_by_each_route() {
 }
 
 #[test]
+fn no_link_can_replace_a_folder_of_the_disk() {
+    let Some(workspace) = workspace() else { return };
+    workspace.shell("mkdir real; echo old > real/only-in-this-test");
+    let (real, before) = (workspace.path("real"), describe(&workspace, "real"));
+    let script = format!(
+        "set +e; ln -s {0} $RUMORMILL_DATA/link; rmdir $TMPDIR /simdisk/shm
+         ln -s {0} /simdisk/shm; mv -T $RUMORMILL_DATA/link $TMPDIR; mkdir $TMPDIR
+         echo new > /tmp/only-in-this-test; sync; echo started",
+        real.display()
+    );
+    let log = run_script(&workspace, &script, &[fault(1, "crash")], "--disk");
+    assert_eq!(describe(&workspace, "real"), before);
+    assert_eq!(log.matches("started").count(), 2, "{log}");
+}
+
+#[test]
 fn all_names_of_a_file_of_the_machine_share_one_copy_also_after_a_crash() {
     let Some(workspace) = workspace() else { return };
     workspace.shell("mkdir far; echo old > a; ln a b; ln a far/c");

@@ -23,7 +23,7 @@ use crate::scheduler::caller::Replacement;
 use crate::scheduler::queues::{Action, fail};
 use crate::system::lock;
 use crate::system::proc::{find_field, read_proc};
-use crate::table::{CallPath, PathCall, is_for_change};
+use crate::table::{CallPath, NewFile, PathCall, is_for_change};
 
 /// A path of a call, and where it leads.
 pub(super) struct Target {
@@ -399,6 +399,13 @@ impl DiskCall<'_, '_> {
             return Ok(Some(fail(libc::EXDEV)));
         }
         let exists = last.metadata().is_ok();
+        let may_place_link = match usage {
+            PathCall::Create(NewFile::Other) | PathCall::Link => !exists,
+            _ => usage == PathCall::Rename,
+        };
+        if may_place_link && targets.iter().any(|target| self.disk().is_reserved(&target.place.real)) {
+            return Ok(Some(fail(libc::EBUSY)));
+        }
         let change = match usage {
             PathCall::Create(_) if !exists && !self.disk().has_free_inode() => {
                 return Ok(Some(fail(libc::ENOSPC)));

@@ -46,6 +46,11 @@ impl Disk {
         Some(self.inode(real.ino()))
     }
 
+    /// Returns whether the simulator itself goes through the folder at this real path. A link with that name would lead it to the machine.
+    pub(crate) fn is_reserved(&self, real: &Path) -> bool {
+        UNLISTED.iter().chain([&TEMPORARY]).any(|name| real == self.root().join(name))
+    }
+
     /// If a real path lies on the disk, returns it as the program sees it.
     pub(crate) fn to_virtual(&self, real: &Path) -> Option<Vec<u8>> {
         let rest = real.as_os_str().as_bytes().strip_prefix(self.root().as_os_str().as_bytes())?;
