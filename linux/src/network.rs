@@ -249,7 +249,7 @@ impl SocketTable {
 
     /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
-        if packet.is_datagram() && packet.to.port() == names::DNS_PORT {
+        if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
             let answer = names::answer_query(&packet.data);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;

@@ -209,6 +209,11 @@ fn only_nodes_have_names_and_routes() {
 }
 
 #[test]
+fn a_query_from_the_port_of_the_name_server_gets_one_answer() {
+    assert_case_prints("query_from_53", "", &["n0: 10.0.0.1"]);
+}
+
+#[test]
 fn runs_are_the_same_in_a_namespace_without_interfaces() {
     let workspace = Workspace::new();
     let unshare = if workspace.shell("unshare -rn true").code == 0 { "unshare" } else { "user namespaces" };

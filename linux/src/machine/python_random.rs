@@ -1,4 +1,4 @@
-//! Reseeds Python's random number generators in processes that are [forked](crate::template) from a template.
+//! Reseeds Python's random number generators in processes that are forked from a template.
 //!
 //! Python's module `random` seeds a generator on import, early in most programs. Forking at that point would save little startup time.
 //! So the template runs on, and each fork overwrites the generator with the state for its own seed. This is correct as long as the

@@ -13,6 +13,11 @@ pub(super) fn address_to_node(address: Ipv4Addr) -> Option<NodeId> {
     Some(NodeId(u16::from_be_bytes([high, low]).into()))
 }
 
+/// Returns whether a datagram is the answer to a query. One that goes to port 53 must not be answered again.
+pub(super) fn is_answer(data: &[u8]) -> bool {
+    data.get(2).is_some_and(|flags| flags & 0x80 != 0)
+}
+
 /// Answers a query for the address or the name of a node. `None` if the query is malformed.
 ///
 /// Only the first label of a name counts, so `n3` and `n3.example.com` both resolve to n3.
