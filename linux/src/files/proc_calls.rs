@@ -30,12 +30,7 @@ pub(super) fn look_up(caller: &mut Caller<'_>, usage: PathCall, argument: CallPa
         }
     }
     let Some((replacement, real_path)) = with_real_path(caller, argument, &path) else {
-        // A retry, such as that of opening a FIFO, must not sleep in the kernel again.
-        return if caller.is_retry || caller.has_blocked_in_kernel() {
-            caller.begin_attempt()
-        } else {
-            Action::Continue
-        };
+        return caller.leave_to_kernel();
     };
     if usage == PathCall::Execute {
         caller.tracee.replace_call(&replacement);

@@ -79,11 +79,6 @@ impl<'a> Caller<'a> {
         })
     }
 
-    /// Returns whether the watchdog has found the thread asleep in this call.
-    pub(crate) fn has_blocked_in_kernel(&self) -> bool {
-        self.node.scheduler.threads[&self.id].has_blocked_in_kernel
-    }
-
     /// Returns whether earlier attempts of the call have transferred data.
     pub(crate) fn has_partial_result(&self) -> bool {
         self.node.scheduler.threads[&self.id].pending.is_some_and(|pending| pending.bytes_done > 0)
@@ -93,8 +88,9 @@ impl<'a> Caller<'a> {
     pub(crate) fn leave_to_kernel(&mut self) -> Action {
         let row = self.call.row();
         let has_ids = !row.id_inputs.is_empty() || !row.id_outputs.is_empty();
-        if self.is_retry {
-            return Action::Attempt;
+        if self.is_retry || self.node.scheduler.threads[&self.id].has_blocked_in_kernel {
+            // A call that has slept in the kernel once, such as the opening of a FIFO, must not do so again.
+            return self.begin_attempt();
         }
         if !self.call.is_trapped() || (row.awaited == Awaited::Unknown && !has_ids) {
             return Action::Continue;
