@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 use rumormill_core::internal::{Colour, DiagramStyle, Focus, Timeline, draw_diagram};
 use textwrap::core::Word;
-use textwrap::{Options, WordSeparator, WordSplitter};
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::UnicodeWidthStr as _;
 
 use super::ColourMode;
@@ -276,6 +276,7 @@ const UNITS: [&str; 12] = ["ns", "us", "µs", "ms", "s", "min", "h", "%", "B", "
 /// Breaks a text into lines of at most `width` columns. It never breaks a word, a number from its unit, or a command in backticks.
 pub(crate) fn wrap(text: &str, width: usize) -> Vec<Cow<'_, str>> {
     let options = Options::new(width).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    let options = options.wrap_algorithm(WrapAlgorithm::FirstFit);
     textwrap::wrap(text, options.word_separator(WordSeparator::Custom(split_at_breaks)))
 }
 

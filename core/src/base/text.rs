@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
-use textwrap::{Options, WordSplitter, WrapAlgorithm};
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
 #[cfg(feature = "cli")]
 pub mod decode;
@@ -71,7 +71,9 @@ pub const WIDTH: usize = 80;
 /// colon or semicolon if there is one in its last third, and otherwise after the last word that fits.
 pub fn wrapped(text: &str, indent: usize) -> String {
     let options = Options::new(WIDTH).break_words(false).word_splitter(WordSplitter::NoHyphenation);
-    let options = options.wrap_algorithm(WrapAlgorithm::Custom(fit_phrases));
+    // The defaults depend on which features of `textwrap` other crates enable.
+    let options =
+        options.word_separator(WordSeparator::AsciiSpace).wrap_algorithm(WrapAlgorithm::Custom(fit_phrases));
     textwrap::fill(text.trim_end(), options.subsequent_indent(&" ".repeat(indent)))
 }
 
