@@ -126,10 +126,10 @@ impl Summary {
         let earlier_count = self.warnings.len();
         self.require_final_answers(scenario);
         let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
-        let kind = |index| WarningKind::about(WarningTopic::LeftOut, &(Remark::NotChecked.id(), index));
-        let warnings =
-            omissions.enumerate().map(|(index, (_, text))| (format!("not checked: {text}"), kind(index)));
-        let warnings = Vec::from_iter(warnings);
+        // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
+        let to_warning =
+            |(_, text)| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text));
+        let warnings: Vec<_> = omissions.map(to_warning).collect();
         add_warnings(self, warnings);
         (self.warnings.len() - earlier_count) as u64
     }
