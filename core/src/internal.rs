@@ -26,7 +26,7 @@ pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
 };
-pub use crate::run::summary::{describe_answers, describes_state, excuse_refusals, synopsis};
+pub use crate::run::summary::{describes_state, excuse_refusals, synopsis};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;

@@ -1,6 +1,7 @@
 //! Compares a run with the `expect` section of its scenario.
 
 use super::Overridden;
+use super::summary::UNEXPECTED_VERDICT;
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::scenario::expect::{Bound, valid_bounds};
@@ -49,20 +50,22 @@ pub(super) fn check<'a>(
 }
 
 impl Miss<'_> {
-    /// Returns the sentence of `--verbose` and of JSON. That of a verdict must begin with `UNEXPECTED_VERDICT`.
+    /// Returns the sentence of `--verbose` and of JSON.
     pub(super) fn to_sentence(self, summary: &Summary) -> String {
-        let scope = if matches!(self, Miss::StormBound(..)) { "the storm: " } else { "" };
-        format!("{scope}expected {}", self.describe(summary, &|_, metric| metric.to_string()))
+        let words = || self.describe(summary, &|_, metric| metric.to_string());
+        match self {
+            Miss::Verdict(expected) => {
+                format!("{UNEXPECTED_VERDICT} {}", compare_verdicts(expected, summary.verdict))
+            }
+            Miss::Bound(..) | Miss::Digest(_) => format!("expected {}", words()),
+            Miss::StormBound(..) => format!("the storm: expected {}", words()),
+        }
     }
 
     /// Returns the words that continue "expected". `format` is given a figure's name and value.
     pub(super) fn describe(self, summary: &Summary, format: &dyn Fn(&str, Metric) -> String) -> String {
         match self {
-            Miss::Verdict(expected) => {
-                let is_fixed = (expected, summary.verdict) == (Verdict::Fail, Verdict::Pass);
-                let advice = if is_fixed { FIXED_BUG_ADVICE } else { "" };
-                format!("the verdict {expected}, but it is {}{advice}", summary.verdict)
-            }
+            Miss::Verdict(expected) => format!("the verdict {}", compare_verdicts(expected, summary.verdict)),
             Miss::Bound(name, bound) | Miss::StormBound(name, bound) => {
                 let actual = match summary.metric(name) {
                     None | Some(Metric::None) => "this run has no value for it".to_owned(),
@@ -77,6 +80,11 @@ impl Miss<'_> {
             ),
         }
     }
+}
+
+fn compare_verdicts(expected: Verdict, actual: Verdict) -> String {
+    let advice = if (expected, actual) == (Verdict::Fail, Verdict::Pass) { FIXED_BUG_ADVICE } else { "" };
+    format!("{expected}, but it is {actual}{advice}")
 }
 
 /// Says why the digest `pinned` was not compared with the `digest` of the run.

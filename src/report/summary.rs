@@ -10,7 +10,7 @@ use crate::workload::{Evidence, Verdict};
 
 /// Marks the entry of [`ReportSummary::unmet`] that is about the verdict. Stored traces have no other mark, so this is an identifier and is
 /// never reworded. The rest of the entry is a message.
-const UNEXPECTED_VERDICT: &str = "expected the verdict";
+pub(super) const UNEXPECTED_VERDICT: &str = "expected the verdict";
 
 /// A report that does not borrow from the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

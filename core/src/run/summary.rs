@@ -229,11 +229,6 @@ pub fn synopsis(summary: &Summary) -> Synopsis {
     })
 }
 
-/// Returns the workload's sentence for a recorded history that passes. Of that, only the number of successful operations is known.
-pub fn describe_answers(summary: &Summary, succeeded: u64) -> String {
-    (summary.synopsis_of)(&RunFigures { succeeded, ..RunFigures::default() }).sentence
-}
-
 /// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended` and `digest`.
 /// If `requested` names some figures, the judge may omit all others, and [`Summary::workload`] is empty.
 pub fn summarize<W: Workload>(

@@ -1,6 +1,6 @@
 //! The report of a recorded history: as text, as JSON, and for its page. Sentences and evidence are those of a run.
 
-use rumormill_core::internal::{Focus, Timeline, describe_answers};
+use rumormill_core::internal::{Focus, Timeline};
 use serde::Serialize;
 
 use super::failure::{
@@ -16,8 +16,8 @@ use crate::report::json::{ProblemEvidence, problem_evidence};
 use crate::report::summary::reported_problems;
 use crate::report::terminal::{Row, Screen, Terminal, join_counts, join_facts};
 use crate::report::{FORMAT, ReportSummary};
-use crate::workload::Verdict;
 use crate::workload::evidence::CitedOperation;
+use crate::workload::{RunFigures, Verdict};
 
 /// Maximum number of operations whose places and clients are named.
 const MAX_NAMED_OPERATIONS: usize = 8;
@@ -159,8 +159,11 @@ impl HistoryReport<'_> {
 
     fn sentence(&self) -> String {
         let (summary, counts) = (&self.judgement.summary, self.history.count_outcomes());
+        // The figures of a history are not meaningful, so the workload gets only this count.
+        let mut figures = RunFigures::default();
+        figures.succeeded = counts.ok;
         match (summary.verdict, describe_problem(summary, "history")) {
-            (Verdict::Pass, _) => format!("{}.", describe_answers(summary, counts.ok)),
+            (Verdict::Pass, _) => format!("{}.", (summary.synopsis_of)(&figures).sentence),
             _ if counts.total() == 0 => "This history proves nothing: it has no operations.".to_owned(),
             (_, Some(problem)) => problem,
             _ if counts.ok == 0 => "This history proves nothing: no operation succeeded, so there is nothing to judge.".to_owned(),
