@@ -12,7 +12,7 @@ use crate::base::time::Time;
 use crate::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, Summary, run_with_stories};
 use crate::scenario::Scenario;
-use crate::sim::{MultiObserver, Observer};
+use crate::sim::{Digest, MultiObserver, Observer};
 use crate::watch::recording::{Recorder, Recording};
 use crate::watch::trace::{FORMAT, Header, Tracer};
 use crate::watch::transcript::Window;
@@ -40,6 +40,25 @@ pub(super) struct TracedRun {
     pub(super) timeline: Option<Timeline>,
 }
 
+/// What the second run of a scenario needs to know about the first.
+#[derive(Clone)]
+pub(super) struct FirstRun {
+    pub(super) digest: Digest,
+    focus: Focus,
+    /// Whether it had observers. The second run then needs no timeline of the whole run.
+    pub(super) was_observed: bool,
+}
+
+impl FirstRun {
+    pub(super) fn new(summary: &Summary) -> FirstRun {
+        FirstRun {
+            digest: summary.digest,
+            focus: Focus::new(summary.evidence(), &summary.problems),
+            was_observed: true,
+        }
+    }
+}
+
 /// Runs a scenario in virtual time, and records what `options` asks for. After an interrupt, the trace keeps the events so far.
 pub(super) fn run(
     protocol: &'static dyn Protocol,
@@ -59,7 +78,7 @@ pub(super) fn run_with_requests(
     scenario: &Scenario,
     options: RecordOptions<'_>,
     mut requests: Option<ExplicitRecorder>,
-    first: Option<Summary>,
+    first: Option<FirstRun>,
     interrupt: &Interrupt,
 ) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
     let RecordOptions { trace, final_report, page_window, wants_timeline } = options;
@@ -69,12 +88,13 @@ pub(super) fn run_with_requests(
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(Recorder::for_page);
         // Repeating a run of an external program takes long. A built-in protocol is faster without an observer, and most runs pass.
-        let mut timeline = (wants_timeline && scenario.program.is_some()).then(Timeline::default);
-        let mut focused = first.as_ref().filter(|_| wants_timeline).map(focused_timeline);
+        let is_unseen = scenario.program.is_some() && first.as_ref().is_none_or(|first| !first.was_observed);
+        let mut timeline = (wants_timeline && is_unseen).then(Timeline::default);
+        let mut focused =
+            first.as_ref().filter(|_| wants_timeline).map(|first| Timeline::focused(&first.focus));
         let mut observers = combine_observers(&mut tracer, &mut recorder);
-        observers
-            .0
-            .extend(timeline.iter_mut().chain(&mut focused).map(|timeline| timeline as &mut dyn Observer));
+        let timelines = timeline.iter_mut().chain(&mut focused);
+        observers.0.extend(timelines.map(|timeline| timeline as &mut dyn Observer));
         observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
         let summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
@@ -125,12 +145,8 @@ pub(super) fn record_timeline(
     scenario: &Scenario,
     summary: &Summary,
 ) -> Option<Timeline> {
-    let mut timeline = focused_timeline(summary);
+    let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
     (protocol.run(scenario, None, Some(&mut timeline)).digest == summary.digest).then_some(timeline)
-}
-
-fn focused_timeline(summary: &Summary) -> Timeline {
-    Timeline::focused(&Focus::new(summary.evidence(), &summary.problems))
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

@@ -1,5 +1,5 @@
-//! What a command knows about a failing run. The diagram, saving, the check for determinism and shrinking share it, so that none of them repeats a run
-//! that another has made.
+//! What a command knows about a failing run. The diagram, saving, the check for determinism and shrinking share it, so that none of them
+//! repeats a run that another has made.
 
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use crate::cli::Failure;
 use crate::cli::determinism::{Repeatability, find_difference};
 use crate::cli::interrupt::Interrupt;
 use crate::cli::progress::StatusLine;
-use crate::cli::tracing::{self, RecordOptions, TracedRun};
+use crate::cli::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 
@@ -24,7 +24,7 @@ pub(in crate::cli) struct FailingRun {
     /// The scenario as it was given. It may draw its operations and faults from the seed.
     scenario: Scenario,
     /// The run with which a second one is compared.
-    first: Option<Summary>,
+    first: Option<FirstRun>,
     /// `None` until a run has been observed.
     observed: Option<ObservedRun>,
     /// Whether two runs had the same digest. `None` until there have been two.
@@ -51,8 +51,10 @@ impl FailingRun {
         summary: &Summary,
     ) -> FailingRun {
         protocol.announce_comparison(scenario);
+        let mut first = FirstRun::new(summary);
+        first.was_observed = false;
         FailingRun {
-            first: scenario.program.is_some().then(|| summary.clone()),
+            first: scenario.program.is_some().then_some(first),
             ..FailingRun::new(protocol, scenario)
         }
     }
@@ -83,7 +85,7 @@ impl FailingRun {
 
     fn add(&mut self, run: ObservedRun) {
         match &self.first {
-            None => self.first = Some(run.summary.clone()),
+            None => self.first = Some(FirstRun::new(&run.summary)),
             Some(first) => self.is_repeatable = Some(first.digest == run.summary.digest),
         }
         self.observed.get_or_insert(run);
