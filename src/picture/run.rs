@@ -293,15 +293,11 @@ fn lanes_caption(view: &RunView<'_>) -> String {
 
 /// Adds the page header: the summary sentence, the scenario, the replay command, the problems and a short note.
 fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
-    let RunDescription { mut name, mut subject, told: report, note, .. } = *about;
-    // If protocol and workload have the same name, such as "echo", show that name once instead of "echo-echo: echo under echo".
-    if let Some((names, nodes_and_seed)) = subject.split_once(", ")
-        && let Some((protocol, workload)) = names.split_once(" under ")
-        && protocol == workload
-        && name == format!("{workload}-{protocol}")
-    {
-        (name, subject) = (workload, nodes_and_seed);
-    }
+    let RunDescription { name, subject, told: report, note, .. } = *about;
+    // A test is named after its workload and its protocol, which may have the same name: "echo-echo".
+    let halves = name.split_at_checked(name.len() / 2);
+    let name =
+        halves.filter(|(first, rest)| rest.strip_prefix('-') == Some(first)).map_or(name, |(first, _)| first);
     body.push_str("<header>\n<h1>");
     if let Some(report) = report {
         let verdict = report.displayed_verdict().to_string();
