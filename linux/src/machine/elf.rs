@@ -1,5 +1,10 @@
 //! Finds functions in shared libraries (ELF), so that the simulator can overwrite them.
 
+use object::LittleEndian as LE;
+use object::elf::{DT_STRTAB, DT_SYMTAB, FileHeader64, PT_LOAD, ProgramHeader64, Sym64};
+use object::read::elf::{Dyn as _, FileHeader as _, ProgramHeader as _, Sym as _};
+use object::read::{ReadRef as _, StringTable};
+
 /// A shared library in memory. Its methods take and return byte offsets from the start of the image.
 pub(crate) struct ElfImage(pub(crate) Vec<u8>);
 
@@ -10,71 +15,39 @@ pub(crate) struct PatchSite {
     pub(crate) length: u64,
 }
 
-/// Size of `Elf64_Phdr` in bytes.
-const PROGRAM_HEADER_SIZE: u64 = 56;
-/// Size of `Elf64_Sym` in bytes.
-const SYMBOL_SIZE: u64 = 24;
-// Segment types and tags of the dynamic section, from elf(5).
-const PT_LOAD: u64 = 1;
-const PT_DYNAMIC: u64 = 2;
-const DT_STRTAB: u64 = 5;
-const DT_SYMTAB: u64 = 6;
+/// The instruction with which a function may begin, as a target for indirect jumps.
+const ENDBR64: &[u8] = b"\xf3\x0f\x1e\xfa";
 
 impl ElfImage {
-    fn read_uint(&self, offset: u64, length: usize) -> Option<u64> {
-        let mut word = [0; 8];
-        let offset = usize::try_from(offset).ok()?;
-        word[..length].copy_from_slice(self.0.get(offset..)?.get(..length)?);
-        Some(u64::from_le_bytes(word))
-    }
-
-    fn read_u64(&self, offset: u64) -> Option<u64> {
-        self.read_uint(offset, 8)
-    }
-
-    /// Returns the offsets of the program headers of this type.
-    fn find_headers(&self, header_type: u64) -> impl Iterator<Item = u64> {
-        // `e_phoff` and `e_phnum` of the ELF header.
-        let (first_header, header_count) = self.read_u64(32).zip(self.read_uint(56, 2)).unwrap_or_default();
-        let headers =
-            (0..header_count).map(move |index| first_header.saturating_add(index * PROGRAM_HEADER_SIZE));
-        headers.filter(move |offset| self.read_uint(*offset, 4) == Some(header_type))
+    fn segments(&self) -> Option<&[ProgramHeader64<LE>]> {
+        FileHeader64::<LE>::parse(&*self.0).ok()?.program_headers(LE, &*self.0).ok()
     }
 
     /// Returns the number of bytes that the loaded library spans, with its variables. The image need only contain the headers.
     pub(crate) fn loaded_size(&self) -> Option<u64> {
-        // `p_vaddr` and `p_memsz` of the last segment.
-        let header = self.find_headers(PT_LOAD).last()?;
-        self.read_u64(header + 16)?.checked_add(self.read_u64(header + 40)?)
+        let last = self.segments()?.iter().rfind(|segment| segment.p_type(LE) == PT_LOAD)?;
+        last.p_vaddr(LE).checked_add(last.p_memsz(LE))
     }
 
-    /// Returns the bytes of an exported function, without a leading `endbr64`.
+    /// Returns the bytes of an exported function, without a leading `endbr64`. It uses no section headers, which a library may lack.
     pub(crate) fn find_function(&self, name: &str) -> Option<PatchSite> {
-        const ENDBR64: u64 = 0xfa1e_0ff3;
-        let find_header = |header_type| self.find_headers(header_type).next();
+        let (image, segments) = (&*self.0, self.segments()?);
         // Addresses in the library are relative to its preferred load address.
-        // In a program header, `p_offset` is at byte 8 and `p_vaddr` at byte 16.
-        let load_header = find_header(PT_LOAD)?;
-        let load_address = self.read_u64(load_header + 16)?.wrapping_sub(self.read_u64(load_header + 8)?);
-        let dynamic_section = self.read_u64(find_header(PT_DYNAMIC)? + 8)?;
-        let find_table = |tag: u64| {
-            // Each entry of the dynamic section is a tag and a value of 8 bytes each. Tag 0 ends the section.
-            let entries = (0..).map(|index| dynamic_section + 16 * index);
-            let mut entries = entries.take_while(|offset| self.read_u64(*offset).is_some_and(|tag| tag != 0));
-            let table_entry = entries.find(|offset| self.read_u64(*offset) == Some(tag))?;
-            Some(self.read_u64(table_entry + 8)?.wrapping_sub(load_address))
-        };
+        let first = segments.iter().find(|segment| segment.p_type(LE) == PT_LOAD)?;
+        let to_offset =
+            |address: u64| address.wrapping_sub(first.p_vaddr(LE)).wrapping_add(first.p_offset(LE));
+        let entries = segments.iter().find_map(|segment| segment.dynamic(LE, image).ok()?)?;
+        let find_table =
+            |tag| Some(to_offset(entries.iter().find(|entry| entry.d_tag(LE) == tag)?.d_val(LE)));
         let (string_table, symbol_table) = (find_table(DT_STRTAB)?, find_table(DT_SYMTAB)?);
-        // The string table directly follows the symbol table, so their distance gives the number of symbols.
-        let symbol_count = string_table.checked_sub(symbol_table)? / SYMBOL_SIZE;
-        let mut symbols = (0..symbol_count).map(|index| symbol_table + index * SYMBOL_SIZE);
-        let strings = self.0.get(string_table as usize..)?;
-        let name_offset = memchr::memmem::find(strings, format!("\0{name}\0").as_bytes())? + 1;
-        // In a symbol, `st_name` is at byte 0, `st_value` at byte 8 and `st_size` at byte 16.
-        let symbol = symbols.find(|symbol| self.read_uint(*symbol, 4) == Some(name_offset as u64))?;
-        let (offset, size) =
-            (self.read_u64(symbol + 8)?.wrapping_sub(load_address), self.read_u64(symbol + 16)?);
-        let skipped = if self.read_uint(offset, 4)? == ENDBR64 { 4 } else { 0 };
-        Some(PatchSite { offset: offset + skipped, length: size.saturating_sub(skipped) })
+        // The string table follows the symbol table, so their distance limits the number of symbols.
+        let symbol_count = string_table.checked_sub(symbol_table)? as usize / size_of::<Sym64<LE>>();
+        let symbols: &[Sym64<LE>] = image.read_slice_at(symbol_table, symbol_count).ok()?;
+        let strings: StringTable<'_> = StringTable::new(image.get(string_table as usize..)?);
+        let symbol = symbols.iter().find(|symbol| symbol.name(LE, strings) == Ok(name.as_bytes()))?;
+        let offset = to_offset(symbol.st_value(LE));
+        let skipped =
+            if image.get(offset as usize..)?.starts_with(ENDBR64) { ENDBR64.len() as u64 } else { 0 };
+        Some(PatchSite { offset: offset + skipped, length: symbol.st_size(LE).saturating_sub(skipped) })
     }
 }

@@ -176,8 +176,11 @@ mod tests {
     fn library(functions: &[(&str, usize)], loaded_size: usize) -> ElfImage {
         let (dynamic, symbols) = (176, 224);
         let strings = symbols + 24 * functions.len();
-        // The place and number of the program headers, PT_LOAD, PT_DYNAMIC, DT_STRTAB and DT_SYMTAB.
-        let mut words = vec![(32, 64), (56, 2), (64, 1), (104, loaded_size), (120, 2), (128, dynamic)];
+        // The identification of ELF, and the place, size and number of the program headers.
+        let mut words =
+            vec![(0, usize::from_le_bytes(*b"\x7fELF\x02\x01\x01\0")), (32, 64), (54, 56), (56, 2)];
+        // PT_LOAD, PT_DYNAMIC, DT_STRTAB and DT_SYMTAB.
+        words.extend([(64, 1), (104, loaded_size), (120, 2), (128, dynamic), (152, symbols - dynamic)]);
         words.extend([(dynamic, 5), (dynamic + 8, strings), (dynamic + 16, 6), (dynamic + 24, symbols)]);
         let (mut names, mut address) = ("\0".to_owned(), TEXT);
         for (index, (name, size)) in functions.iter().enumerate() {
