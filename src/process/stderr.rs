@@ -92,11 +92,21 @@ pub(crate) struct StderrLog {
     open_line: Vec<u8>,
     /// Text of the current line that is not in `tail` yet.
     partial_line: Vec<u8>,
-    tail: Vec<Vec<u8>>,
+    tail: Tail,
     /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked_lines: usize,
     /// Whether the last line of `tail` is incomplete.
     is_mid_line: bool,
+}
+
+/// The last non-empty lines of stderr, as they were written. A clone costs much less than their texts, so one can be taken in every step.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Tail(Arc<Vec<Vec<u8>>>);
+
+impl Tail {
+    pub(super) fn to_texts(&self) -> Vec<String> {
+        to_texts(&self.0)
+    }
 }
 
 impl StderrLog {
@@ -200,16 +210,17 @@ impl StderrLog {
             return;
         }
         let was_mid_line = std::mem::replace(&mut self.is_mid_line, !chunk.ends_with(b"\n"));
-        match self.tail.last_mut() {
+        let tail = Arc::make_mut(&mut self.tail.0);
+        match tail.last_mut() {
             Some(line) if was_mid_line => {
                 line.extend_from_slice(&chunk);
                 line.drain(..line.len().saturating_sub(MAX_STDERR_CHARS));
             }
             _ if chunk.trim_ascii().is_empty() => {}
             _ => {
-                self.tail.push(chunk);
+                tail.push(chunk);
                 self.unchecked_lines += 1;
-                self.tail.drain(..self.tail.len().saturating_sub(TAIL_LINES));
+                tail.drain(..tail.len().saturating_sub(TAIL_LINES));
             }
         }
     }
@@ -217,13 +228,17 @@ impl StderrLog {
     /// Returns the lines that the program has written since the last call, if any of these lines looks like an error.
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
         let count = std::mem::take(&mut self.unchecked_lines);
-        let lines = &self.tail[self.tail.len().saturating_sub(count)..];
+        let lines = &self.tail.0[self.tail.0.len().saturating_sub(count)..];
         lines.iter().any(|line| looks_like_error(&String::from_utf8_lossy(line))).then(|| to_texts(lines))
     }
 
     /// Returns the last non-empty lines of stderr.
     pub(super) fn last_lines(&self) -> Vec<String> {
-        to_texts(&self.tail)
+        self.tail.to_texts()
+    }
+
+    pub(super) fn tail(&self) -> Tail {
+        self.tail.clone()
     }
 }
 

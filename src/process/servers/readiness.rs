@@ -11,7 +11,7 @@ use crate::base::rounded::{format_span, format_time};
 use crate::base::time::{Span, Time};
 use crate::process::external_node::{NodeContext, Timer};
 use crate::process::failures::to_process_end;
-use crate::process::stderr::StderrLog;
+use crate::process::stderr::{StderrLog, Tail};
 use crate::process::system::{Role, Task};
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::ProcessFailure;
@@ -60,7 +60,7 @@ pub(super) struct Server {
     /// Whether a client has ever sent the node a packet.
     pub(super) has_client_packets: bool,
     /// The end of its log, while it is not ready.
-    log: Vec<String>,
+    log: Tail,
 }
 
 impl Server {
@@ -208,7 +208,7 @@ impl Servers {
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
         server.listeners = process.tracer.listeners();
         if server.is_awaited {
-            server.log = process.process.stderr_log.last_lines();
+            server.log = process.process.stderr_log.tail();
         }
         if role.run.is_none() && !server.is_ready {
             (server.is_ready, server.is_awaited) = (true, false);
@@ -273,7 +273,7 @@ impl Servers {
                 }
                 let text = format!("--setup exited with status {status} on {node}{advice}");
                 let logs = vec![
-                    (format!("The log of {node} ends with"), server.log.clone()),
+                    (format!("The log of {node} ends with"), server.log.to_texts()),
                     ("--setup printed".to_owned(), output),
                 ];
                 self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
@@ -314,7 +314,7 @@ impl Servers {
         let nodes = self.awaited_nodes();
         let Some(&node) = nodes.first().filter(|_| self.stage == stage) else { return };
         let (server, limit) = (&self.nodes[node.index()], format_span(MAX_WAIT));
-        let mut logs = vec![(format!("The log of {node} ends with"), server.log.clone())];
+        let mut logs = vec![(format!("The log of {node} ends with"), server.log.to_texts())];
         let also = match &nodes[1..] {
             [] => String::new(),
             others => format!(" (nor did {})", abbreviate_nodes(others)),
