@@ -10,7 +10,7 @@ use std::os::unix::net::UnixStream;
 
 use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
-use rustix::io::ioctl_fionread;
+use rustix::io::{Errno, ioctl_fionread};
 
 use super::{MAX_PAYLOAD_BYTES, SocketId};
 
@@ -93,12 +93,13 @@ impl SimulatorEnd {
     /// Reads the next datagram, or at most [`MAX_PAYLOAD_BYTES`] of a stream.
     pub(super) fn read(&mut self) -> Written {
         while self.events.contains(EventFlags::IN) {
-            let mut buffer = vec![0; MAX_PAYLOAD_BYTES];
-            match self.stream.read(&mut buffer) {
-                Ok(0) => return Written::End,
-                Ok(count) => return Written::Bytes(buffer[..count].to_vec()),
+            // A plain buffer would be filled with zeros first, which takes longer than most reads.
+            let mut buffer = [MaybeUninit::uninit(); MAX_PAYLOAD_BYTES];
+            match rustix::io::read(&self.stream, &mut buffer) {
+                Ok(([], _)) => return Written::End,
+                Ok((bytes, _)) => return Written::Bytes(bytes.to_vec()),
                 // A close with unread data fails one read.
-                Err(error) if error.kind() == ErrorKind::ConnectionReset => {}
+                Err(Errno::CONNRESET) => {}
                 Err(_) if self.has_hung_up() => return Written::End,
                 Err(_) => self.events.remove(EventFlags::IN),
             }

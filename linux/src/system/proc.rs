@@ -1,11 +1,16 @@
 //! Reads the real /proc: its files, fields and numbered folders. Systems other than Linux yield no data.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::time::Duration;
 
 /// Returns the text of a file below /proc, or an empty text if the file cannot be read.
 pub fn read_proc(path: &str) -> String {
-    std::fs::read_to_string(format!("/proc/{path}")).unwrap_or_default()
+    // These files report a size of 0. `fs::read_to_string` would ask for it, and then read a few bytes at a time. `take` hides the size.
+    let mut text = String::with_capacity(4_096);
+    let result =
+        File::open(format!("/proc/{path}")).and_then(|file| file.take(u64::MAX).read_to_string(&mut text));
+    result.map_or(String::new(), |_| text)
 }
 
 /// Returns the rest of the first line that begins with `key`, such as "1024 kB" for "VmRSS:" in /proc/PID/status.

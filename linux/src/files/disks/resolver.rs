@@ -323,6 +323,12 @@ impl Walk<'_> {
     /// Follows a link of a process in /proc, which leads to an open file whatever its text says.
     fn jump(&mut self, link: PathBuf) -> Result<(), Errno> {
         let name = fs::read_link(&link).map_err(to_errno)?;
+        // A working directory is a folder, and only files are lent. So most relative paths need no stat(2) here.
+        if link.ends_with("cwd") {
+            self.move_to(name);
+            self.place.descriptor = Some(link);
+            return Ok(());
+        }
         let real = fs::metadata(&link).map_err(to_errno)?;
         let lent = self.disk.find_lent(&link, &real);
         if let Some(copy) = lent.and_then(|inode| self.disk.find_held_copy(inode)) {
