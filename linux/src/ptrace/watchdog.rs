@@ -4,7 +4,7 @@
 //! waiting for too long. The tracer discards this signal and completes any call that it has cut short, so the program notices nothing.
 
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -15,10 +15,17 @@ use super::tracee::{TraceStop, Tracee, would_block};
 use crate::system::lock;
 use crate::system::proc::{list_threads, read_thread_state};
 
-/// Real time between two checks by the watchdog thread.
-const CHECK_INTERVAL: Duration = Duration::from_millis(3);
+/// Real time until the next check, after one that a tracer has needed.
+const SHORTEST_INTERVAL: Duration = Duration::from_millis(3);
 
-/// Limits how long a running call is left alone: 2 to this power checks, about 3 s.
+/// Limits the real time between two checks. The plain version always uses the shortest interval; but most checks then stop a thread that
+/// is about to stop anyway, or that only waits for a processor.
+const LONGEST_INTERVAL: Duration = Duration::from_millis(24);
+
+/// Each check that no tracer has needed lengthens the interval by one part in this many. So it stays short while threads block often.
+const BACKOFF_PARTS: u32 = 32;
+
+/// Limits how long a running call is left alone: 2 to this power checks, at least 3 s.
 const MAX_PATIENCE_DOUBLINGS: u32 = 10;
 
 /// One entry per tracer. The watchdog thread exits when the list is empty.
@@ -42,6 +49,8 @@ struct SharedWait {
     last_asleep: AtomicU64,
     /// Number of further checks for which a running thread is left alone in the next wait.
     patience: AtomicU64,
+    /// Whether the tracer would have gone on waiting without the watchdog, at some time since the last check.
+    was_needed: AtomicBool,
 }
 
 struct WatchedWait {
@@ -66,7 +75,7 @@ impl Watchdog {
         Ok(Watchdog { shared, wait_count: 0, restart_count: 0 })
     }
 
-    /// Waits for the next stop of a thread. The watchdog forces a stop after a few milliseconds.
+    /// Waits for the next stop of a thread. The watchdog forces a stop after one or two intervals.
     pub(crate) fn wait(&mut self, tracee: Tracee) -> TraceStop {
         self.wait_count += 1;
         self.shared.current.store(self.wait_count << 32 | tracee.0 as u64, Ordering::SeqCst);
@@ -96,6 +105,11 @@ impl Watchdog {
         self.shared.patience.store(1 << self.restart_count, Ordering::Relaxed);
     }
 
+    /// Asks for frequent checks, because a thread has had to be preempted.
+    pub(crate) fn note_preemption(&self) {
+        self.shared.was_needed.store(true, Ordering::Relaxed);
+    }
+
     /// Returns once the signals for all earlier waits have been sent.
     pub(crate) fn flush(&self) {
         drop(lock(&WATCHED_WAITS));
@@ -103,12 +117,19 @@ impl Watchdog {
 }
 
 fn run_watchdog() {
+    let mut interval = SHORTEST_INTERVAL;
     loop {
-        std::thread::sleep(CHECK_INTERVAL);
+        std::thread::sleep(interval);
         let mut waits = lock(&WATCHED_WAITS);
         waits.retain_mut(WatchedWait::interrupt_if_stalled);
         if waits.is_empty() {
             return;
+        }
+        interval = (interval + interval / BACKOFF_PARTS).min(LONGEST_INTERVAL);
+        for shared in waits.iter().filter_map(|wait| wait.shared.upgrade()) {
+            if shared.was_needed.swap(false, Ordering::Relaxed) {
+                interval = SHORTEST_INTERVAL;
+            }
         }
     }
 }
@@ -125,13 +146,16 @@ impl WatchedWait {
         }
         let thread = wait as i32; // The low half holds the thread id.
         let state = read_thread_state(thread);
+        // In the state `t` the thread has stopped, and its tracer only waits for a processor.
+        let is_stuck = !matches!(state, 'R' | 't');
+        shared.was_needed.fetch_or(is_stuck, Ordering::Relaxed);
         if state == 'S' {
             shared.last_asleep.store(wait, Ordering::SeqCst);
         }
         if state == 'S' || (state == 'R' && self.stalled_checks > shared.patience.load(Ordering::Relaxed)) {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
-        if state != 'R' && self.stalled_checks > 1 {
+        if is_stuck && self.stalled_checks > 1 {
             // The thread may be in an exit or exec. The kernel reports those only once its siblings are reaped.
             let siblings = list_threads(thread).into_iter().skip(1);
             let zombies = siblings.filter(|sibling| *sibling != thread && read_thread_state(*sibling) == 'Z');
