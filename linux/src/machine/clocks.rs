@@ -2,6 +2,9 @@
 //!
 //! Computing takes no time, because a run must not depend on the speed of the machine. Each read of a clock takes
 //! [`NANOS_PER_CLOCK_READ`], so that a loop that waits for the clock ends.
+//!
+//! The plain version reads the counter of each process and writes its table whenever time advances. But most processes of a node sleep
+//! through most steps. So changes are written only before a process runs, and its counter is read only after it has run.
 
 use std::io;
 
@@ -23,8 +26,8 @@ pub(crate) const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
 /// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const NANOS_PER_CLOCK_READ: u32 = 2_000;
 
-/// Maximum number of clock reads between two `set` calls. Each read advances the clock, so the thread then sleeps until the node's
-/// time has caught up.
+/// Maximum number of clock reads between two calls of `advance_to`. Each read advances the clock, so the thread then sleeps until
+/// the node's time has caught up.
 const MAX_READS_AHEAD: u32 = 1_000;
 
 /// The clocks of a process.
@@ -32,22 +35,27 @@ const MAX_READS_AHEAD: u32 = 1_000;
 pub(crate) struct VdsoClock {
     /// Address of the readings from which the patched functions count.
     table_address: u64,
-    /// Address of the counter of clock reads since the last `set`: the top eight bytes of the stack, which are otherwise unused.
+    /// Address of the counter of clock reads since the last `advance_to`: the top eight bytes of the stack, which are otherwise unused.
     read_counter_address: u64,
     start_date: Date,
     /// Offset of this node's clocks in nanoseconds. It differs between nodes, because some programs seed their random numbers with the time.
     skew_nanos: u64,
     /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
     wall_offset_nanos: Option<i64>,
-    /// The virtual time of the last `set`, in nanoseconds.
+    /// The virtual time of the last `advance_to`, in nanoseconds.
     set_at: u64,
     cpu_nanos_at_set: u64,
-    /// Number of clock reads since the last `set` that have been counted.
+    /// Number of clock reads since the last `advance_to` that have been counted.
     charged_reads: u64,
+    /// Whether the process's counter may be ahead of `charged_reads`.
+    has_run: bool,
+    /// Whether the table and the counter have changes that are not in the process's memory yet.
+    is_table_outdated: bool,
+    is_counter_outdated: bool,
 }
 
 impl VdsoClock {
-    /// Patches the time functions in the vDSO of a process. Call `set` on the result before the process runs.
+    /// Patches the time functions in the vDSO of a process.
     ///
     /// # Errors
     /// If the memory of the process cannot be accessed, or its functions that read the clock cannot be patched.
@@ -74,10 +82,13 @@ impl VdsoClock {
             set_at: 0,
             cpu_nanos_at_set: 0,
             charged_reads: 0,
+            has_run: false,
+            is_table_outdated: true,
+            is_counter_outdated: false,
         })
     }
 
-    /// Patches the new vDSO after exec, keeping the times. Call `set` on the result before the process runs.
+    /// Patches the new vDSO after exec, keeping the times.
     pub(crate) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
         Ok(VdsoClock {
             wall_offset_nanos: self.wall_offset_nanos,
@@ -87,30 +98,43 @@ impl VdsoClock {
         })
     }
 
-    /// Sets the virtual time that the process sees, in nanoseconds, and resets its counter of clock reads.
-    pub(crate) fn set(&mut self, memory: &Memory, now: u64) -> io::Result<()> {
-        (self.set_at, self.cpu_nanos_at_set) = (now, self.read(ClockKind::Cpu));
-        if std::mem::take(&mut self.charged_reads) > 0 {
-            memory.write(self.read_counter_address, &[0; 8])?;
-        }
-        self.write_table(memory)
+    /// Advances the clock to `now` (nanoseconds), and resets the counter of clock reads. Those may have taken the clock further already.
+    pub(crate) fn advance_to(&mut self, memory: &Memory, now: u64) {
+        self.charge_for_vdso_reads(memory);
+        (self.set_at, self.cpu_nanos_at_set) = (now.max(self.now()), self.read(ClockKind::Cpu));
+        self.is_counter_outdated |= std::mem::take(&mut self.charged_reads) > 0;
+        self.is_table_outdated = true;
+    }
+
+    /// Like `advance_to`, but reads and writes at once. Processes that share their memory also share the table and the counter.
+    pub(crate) fn advance_in_shared_memory(&mut self, memory: &Memory, now: u64) {
+        self.prepare_run(memory);
+        self.advance_to(memory, now);
+        self.prepare_run(memory);
     }
 
     /// Moves the wall clock, and no other.
-    pub(crate) fn set_wall_offset(&mut self, memory: &Memory, nanos: i64) -> io::Result<()> {
-        self.wall_offset_nanos = Some(nanos);
-        self.write_table(memory)
+    pub(crate) fn set_wall_offset(&mut self, nanos: i64) {
+        (self.wall_offset_nanos, self.is_table_outdated) = (Some(nanos), true);
     }
 
     pub(crate) fn wall_offset_nanos(&self) -> Option<i64> {
         self.wall_offset_nanos
     }
 
-    fn write_table(&self, memory: &Memory) -> io::Result<()> {
-        let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
-        let wall = self.wall_offset_nanos.map_or(0, |_| at_set(ClockKind::Wall));
-        let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
-        memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened())
+    /// Brings the memory of the process up to date. Call it each time before the program's code runs.
+    pub(crate) fn prepare_run(&mut self, memory: &Memory) {
+        self.has_run = true;
+        // The writes fail only if the process has ended.
+        if std::mem::take(&mut self.is_counter_outdated) {
+            _ = memory.write(self.read_counter_address, &self.charged_reads.to_le_bytes());
+        }
+        if std::mem::take(&mut self.is_table_outdated) {
+            let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
+            let wall = self.wall_offset_nanos.map_or(0, |_| at_set(ClockKind::Wall));
+            let table = [self.cpu_nanos_at_set, at_set(ClockKind::Monotonic), wall];
+            _ = memory.patch(self.table_address, table.map(u64::to_le_bytes).as_flattened());
+        }
     }
 
     /// Returns the time until which a thread must sleep, if the process has read the clock [`MAX_READS_AHEAD`] times since it was set.
@@ -120,6 +144,9 @@ impl VdsoClock {
 
     /// Advances the clock by [`NANOS_PER_CLOCK_READ`] for each read through the vDSO that has not been charged yet.
     pub(crate) fn charge_for_vdso_reads(&mut self, memory: &Memory) {
+        if !std::mem::take(&mut self.has_run) {
+            return;
+        }
         let reads = u64::from(memory.read_u32(self.read_counter_address).unwrap_or(0));
         // The counter goes back if a child of vfork(2), which shares it, has reset it.
         let forgotten_nanos = self.charged_reads.saturating_sub(reads) * u64::from(NANOS_PER_CLOCK_READ);

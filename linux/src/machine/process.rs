@@ -46,6 +46,8 @@ pub(crate) struct Process {
     /// Python's random number generators. Tracked only in a template: a started process that is forked once for each seed.
     pub(crate) generators: Option<Generators>,
     pub(crate) is_go: bool,
+    /// Whether the process uses the memory of its parent, as after vfork(2).
+    pub(crate) shares_memory: bool,
     /// Whether the program is Ruby and has not yet requested random bytes. Ruby's first request is for its hash salt.
     pub(super) awaits_ruby_salt: bool,
     /// The signals that the process has sent to itself, and that the tracer has directed to its main thread. One bit for each.
@@ -75,7 +77,7 @@ impl Process {
         let mut clock = VdsoClock::install(pid, &memory, incarnation.start_date, offset)?;
         // The time of a restart differs between runs. So its template stops at the system call with which it reads the wall clock.
         if incarnation.restart_count == 0 {
-            clock.set_wall_offset(&memory, 0)?;
+            clock.set_wall_offset(0);
         }
         let (rng, libc_rng) = (incarnation.key().stream(), incarnation.key().with(LIBC_STREAM).stream());
         let mut process = Process {
@@ -95,6 +97,7 @@ impl Process {
             generators: None,
             awaits_ruby_salt: false,
             is_go: false,
+            shares_memory: false,
             redirected_signals: 0,
         };
         process.init_program()?;
@@ -136,7 +139,7 @@ impl Process {
 
     /// Adapts the state after exec. The process has new memory, and is stopped at its first instruction.
     pub(crate) fn on_exec(&mut self) -> io::Result<()> {
-        self.memory = Memory::open(self.pid)?;
+        (self.memory, self.shares_memory) = (Memory::open(self.pid)?, false);
         self.file_names = FileNames::default();
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
         self.timers.on_exec();
@@ -146,7 +149,7 @@ impl Process {
         self.init_program()
     }
 
-    /// Prepares a newly loaded executable: detects Go and Ruby, sets the clock, and makes the AT_RANDOM bytes deterministic.
+    /// Prepares a newly loaded executable: detects Go and Ruby, and makes the AT_RANDOM bytes deterministic.
     fn init_program(&mut self) -> io::Result<()> {
         self.name = read_proc(&format!("{}/comm", self.pid)).trim_end().to_owned();
         self.is_go = is_go_binary(self.pid)?;
@@ -157,7 +160,6 @@ impl Process {
         let program = std::fs::read_link(format!("/proc/{}/exe", self.pid))?;
         self.awaits_ruby_salt =
             program.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"ruby"));
-        self.clock.set(&self.memory, self.clock.now())?;
         let auxv = std::fs::read(format!("/proc/{}/auxv", self.pid))?;
         // The auxiliary vector is a list of (key, value) pairs of 64-bit words.
         let words: Vec<u64> = auxv.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
@@ -171,13 +173,6 @@ impl Process {
     pub(crate) fn emulate_timer_call(&mut self, call: &TimerCall) -> i64 {
         self.clock.charge_for_vdso_reads(&self.memory);
         self.timers.emulate(call, &self.memory, &self.clock).unwrap_or_else(|error| error)
-    }
-
-    /// Advances the clock to `now` (nanoseconds). The clock may already be further ahead, because reading it takes virtual time.
-    pub(crate) fn advance_to(&mut self, now: u64) {
-        self.clock.charge_for_vdso_reads(&self.memory);
-        // This fails only if the process has ended.
-        _ = self.clock.set(&self.memory, now.max(self.clock.now()));
     }
 
     /// Returns the deadline of a system call that starts now, in virtual time.
@@ -272,7 +267,7 @@ impl Process {
 fn is_go_binary(pid: i32) -> io::Result<bool> {
     let mut header = vec![0; 1 << 16];
     let length = File::open(format!("/proc/{pid}/exe"))?.read_at(&mut header, 0)?;
-    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name.
-    let is_go_note = |note: &[u8]| note[..4] == [4, 0, 0, 0] && note[8..] == *b"\x04\0\0\0Go\0\0";
-    Ok(header[..length].windows(16).any(is_go_note))
+    // A note begins with `namesz` (4), `descsz` (any), the type (4) and the name. No program header need point to it.
+    let mut offsets = memchr::memmem::find_iter(&header[..length], b"\x04\0\0\0Go\0\0");
+    Ok(offsets.any(|offset| header[..offset.saturating_sub(4)].ends_with(&[4, 0, 0, 0])))
 }

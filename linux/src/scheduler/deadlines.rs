@@ -27,7 +27,14 @@ pub(crate) fn sleep(caller: &mut Caller<'_>, clock_id: i32) -> Action {
 /// Advances the clocks of all processes. They never go back.
 pub(crate) fn advance_to(node: &mut Node, now: u64) {
     node.scheduler.now = node.scheduler.now.max(now);
-    node.processes.values_mut().for_each(|process| process.advance_to(now));
+    let is_any_shared = node.processes.values().any(|process| process.shares_memory);
+    for process in node.processes.values_mut() {
+        if is_any_shared {
+            process.clock.advance_in_shared_memory(&process.memory, now);
+        } else {
+            process.clock.advance_to(&process.memory, now);
+        }
+    }
 }
 
 /// Lets the wall clock jump, so that it is this far ahead of the monotonic clock. Waits until a wall time move with it.
@@ -38,10 +45,7 @@ pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
     if previous == Some(nanos) {
         return;
     }
-    for process in node.processes.values_mut() {
-        // This fails only if the process has ended.
-        _ = process.clock.set_wall_offset(&process.memory, nanos);
-    }
+    node.processes.values_mut().for_each(|process| process.clock.set_wall_offset(nanos));
     let awaits_wall_time = |thread: &Thread| {
         let timeout = thread.pending.map(|pending| pending.call.timeout(&node.processes[&thread.pid].memory));
         matches!(timeout, Some(SyscallTimeout::At(ClockKind::Wall, _)))

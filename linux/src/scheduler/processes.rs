@@ -158,7 +158,10 @@ pub(crate) fn add_child(node: &mut Node, parent: ThreadId, child: Tracee) -> i32
         node.exits.child_count += 1;
         node.jobs.on_start(pid);
         match node.processes[&parent_pid].for_child(pid, node.exits.child_count) {
-            Ok(process) => _ = node.processes.insert(pid, process),
+            Ok(mut process) => {
+                process.shares_memory = arguments.shares_memory;
+                node.processes.insert(pid, process);
+            }
             Err(error) => node.notes.give_up(&error),
         }
     }
@@ -221,14 +224,16 @@ fn remove_threads(node: &mut Node, pid: i32) {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct CloneArguments {
     is_thread: bool,
+    shares_memory: bool,
     parent_id_address: Option<u64>,
     child_id_address: Option<u64>,
 }
 
-/// For clone(2) and clone3(2), returns the flags and the addresses at which the parent and the child may get the child's id.
+/// For clone(2), clone3(2) and vfork(2), returns the flags and the addresses at which the parent and the child may get the child's id.
 fn read_clone_arguments(call: &Syscall, memory: &Memory) -> Option<CloneArguments> {
     let [flags, parent_id_address, child_id_address] = match (call.number, call.arguments) {
         (libc::SYS_clone, [flags, _, parent, child, ..]) => [flags, parent, child],
+        (libc::SYS_vfork, _) => [libc::CLONE_VM as u64, 0, 0],
         (libc::SYS_clone3, [address, ..]) => {
             let [flags, _, child, parent] = memory.read_words(address, 4).ok()?[..] else { return None };
             [flags, parent, child]
@@ -238,6 +243,7 @@ fn read_clone_arguments(call: &Syscall, memory: &Memory) -> Option<CloneArgument
     let if_set = |flag: i32, address| (flags & flag as u64 != 0).then_some(address);
     Some(CloneArguments {
         is_thread: flags & libc::CLONE_THREAD as u64 != 0,
+        shares_memory: flags & libc::CLONE_VM as u64 != 0,
         parent_id_address: if_set(libc::CLONE_PARENT_SETTID, parent_id_address),
         child_id_address: if_set(libc::CLONE_CHILD_SETTID, child_id_address),
     })

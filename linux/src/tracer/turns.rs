@@ -129,6 +129,8 @@ impl Tracer {
 
     /// Runs a thread until its next stop. It receives `signal` first, unless that is 0.
     fn resume(&mut self, id: ThreadId, signal: i32) -> Action {
+        let process = self.node.process(id);
+        process.clock.prepare_run(&process.memory);
         let (thread, turns) = (self.node.scheduler.thread(id), &self.turns);
         let tracee = thread.tracee;
         if thread.stops_at_next_call
@@ -252,6 +254,7 @@ impl Tracer {
         if cpu_used.saturating_sub(*self.turns.compute_started_at.get_or_insert(cpu_used)) < time_slice {
             return Action::Continue;
         }
+        node.watchdog.note_preemption();
         if node.scheduler.has_ready() {
             node.notes.add_caveat(Caveat::Preempted);
         }
