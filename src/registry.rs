@@ -85,6 +85,7 @@ impl Protocols {
         self
     }
 
+    #[cfg(unix)]
     rumormill_core::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
 
     /// Replaces each protocol by what `wrap` makes of it.

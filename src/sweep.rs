@@ -8,7 +8,6 @@ use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::cancellation::has_cancelled;
-pub(crate) use crate::base::thread_pool::lock;
 use crate::base::thread_pool::run_in_order;
 
 pub(crate) mod answer;

@@ -10,7 +10,7 @@
 
 use std::time::Instant;
 
-use crate::sweep::lock;
+use crate::base::thread_pool::lock;
 
 mod erased_workload;
 mod external_node;

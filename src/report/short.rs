@@ -18,12 +18,11 @@ mod failure;
 mod figures;
 mod history;
 mod pass;
-mod programs;
+pub(crate) mod programs;
 mod seeds;
 
 pub(crate) use failure::Findings;
 pub(crate) use history::HistoryReport;
-pub(crate) use programs::describe_end;
 pub(crate) use seeds::{SeedDetails, SeedTally, SeedsReport};
 
 impl Report<'_> {

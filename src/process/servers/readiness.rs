@@ -15,7 +15,7 @@ use crate::process::stderr::{StderrLog, Tail};
 use crate::process::system::{Role, Task};
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::ProcessFailure;
-use crate::report::short::describe_end;
+use crate::report::short::programs::describe_end;
 
 /// Maximum virtual time of a stage.
 pub(super) const MAX_WAIT: Span = Span::from_secs(60);

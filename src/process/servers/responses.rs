@@ -16,7 +16,7 @@ use crate::process::stderr::{Destination, exit_cause};
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::ProcessFailure;
-use crate::report::short::describe_end;
+use crate::report::short::programs::describe_end;
 
 /// Parses a line of a client. Without a `type` it is the successful response to `request`. An error follows the client's name.
 fn parse_client_line(
