@@ -32,6 +32,7 @@ pub(crate) mod sized_values;
 mod startup;
 mod stderr;
 pub(crate) mod system;
+mod variables;
 mod violations;
 mod virtual_time;
 
@@ -45,8 +46,9 @@ pub use program::{Guard, Logs, Program, Wire};
 pub(crate) use real_time::{FullRun, run_in_full};
 pub use real_time::{Observed, RealTimeResult, run};
 pub(crate) use rumormill_linux::{DiskOptions, STOP_COUNTS};
+pub(crate) use variables::ChosenVariables;
 pub(crate) use violations::{is_caused_by_slowness, is_start_failure};
-pub(crate) use virtual_time::{ChosenVariables, StartError};
+pub(crate) use virtual_time::StartError;
 pub use virtual_time::{ProgramPool, UnsupportedProgram};
 
 // Names in earlier releases.

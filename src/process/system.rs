@@ -9,7 +9,7 @@ use std::sync::Arc;
 use rumormill_linux::DiskOptions;
 
 use super::program::Program;
-use super::virtual_time::ChosenVariables;
+use super::variables::ChosenVariables;
 use crate::base::id::NodeId;
 use crate::scenario::Date;
 

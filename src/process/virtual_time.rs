@@ -42,7 +42,6 @@ pub(super) mod stepped_process;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) mod traced;
-pub(super) mod variables;
 mod worker;
 
 /// Where programs cannot be traced, a probe only says so. Lockstep is then the only way to run a program.
@@ -66,7 +65,6 @@ use run_state::RunState;
 use scenarios::ExternalProtocol;
 
 pub(super) use nodes::SharedRunState;
-pub(crate) use variables::ChosenVariables;
 
 /// Reason why a program cannot run in virtual time.
 #[derive(Debug)]
@@ -121,7 +119,6 @@ pub struct ProgramPool {
     launcher: OnceLock<Box<dyn Launcher>>,
     /// The result of tracing a first process. Kept only until `launcher` is set.
     probe: Mutex<Option<Result<Probe, StartError>>>,
-    needs_unbuffered_python: bool,
     name: String,
     arguments: String,
     /// Number of open files needed for each node.
@@ -145,6 +142,10 @@ pub(super) trait Launcher: fmt::Debug + Send + Sync {
         false
     }
 
+    fn needs_unbuffered_python(&self, _: &System) -> bool {
+        false
+    }
+
     /// Returns whether processes can be forked from templates.
     fn has_fork_server(&self) -> bool {
         false
@@ -163,8 +164,6 @@ pub(super) type BegunRun = (Setup<ExternalNode>, Option<Problem>);
 #[derive(Debug)]
 pub(super) struct Probe {
     may_speak_lockstep: bool,
-    /// Whether the program answers only with the user's PYTHONUNBUFFERED, which it does not get.
-    needs_unbuffered_python: bool,
     /// Number of processes of one node.
     process_count: u64,
     launcher: Box<dyn Launcher>,
@@ -215,7 +214,6 @@ impl ProgramPool {
         let mut pool = ProgramPool {
             launcher: OnceLock::new(),
             probe: Mutex::default(),
-            needs_unbuffered_python: probe.as_ref().is_ok_and(|probe| probe.needs_unbuffered_python),
             name: system.name(),
             arguments,
             files_per_node: open_file_limit::FILES_PER_NODE + u64::from(system.disk.is_some()),
@@ -259,7 +257,9 @@ impl ProgramPool {
 
     /// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. It then needs a pool with that variable.
     pub(crate) fn needs_unbuffered_python(&self) -> bool {
-        self.needs_unbuffered_python
+        let probe = lock(&self.probe);
+        let launcher = self.launcher.get().or(probe.iter().flatten().map(|probe| &probe.launcher).next());
+        launcher.is_some_and(|launcher| launcher.needs_unbuffered_python(&self.system))
     }
 
     /// Returns the system error if a run lacked processes, files or memory.

@@ -98,7 +98,7 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be reproducible.
     #[cfg(target_arch = "x86_64")]
     let _ = rumormill_linux::trap_environment_calls();
-    crate::process::virtual_time::variables::pad_stack(&mut node);
+    crate::process::variables::pad_stack(&mut node);
     let error = node.exec();
     _ = report_spawn_error(&error, out);
     error

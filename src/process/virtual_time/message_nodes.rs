@@ -58,7 +58,7 @@ struct MessageNode {
     self_messages: IndexMap<u64, Body>,
     /// The last id in `service_requests` and `self_messages`.
     last_id: u64,
-    /// The stage of the startup whose request has been sent. That of the run's state is ahead of it within a step.
+    /// How far `continue_startup` has got. An answer first advances the stage in `RunState`, and this one follows after the step.
     stage: StartupStage,
     /// Client requests that are buffered until the node has finished its startup.
     queued_requests: Vec<(ClientId, Body, Call)>,

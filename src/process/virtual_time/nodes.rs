@@ -1,5 +1,5 @@
 //! The two choices that a run of programs makes, each as a trait: what its nodes speak ([`Nodes`]), and how their processes are stepped
-//! ([`Machines`]). Only implementations of these traits know of servers and of tracing.
+//! ([`Machines`]). The modules `servers` and `traced` are reached only through them, so other platforms can leave both out.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use rumormill_linux::Disks;
-use rumormill_linux::system::proc::read_proc;
 
 use super::{Invocation, TracedProcess};
 use crate::base::id::NodeId;
@@ -19,18 +18,18 @@ const INIT: &[u8] = br#"{"id":0,"src":"c0","dest":"n0","body":{"type":"init","no
 const MAX_STEPS: u32 = 50;
 const STEP: Span = Span::from_millis(100);
 
-/// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. `pids` are the processes of its probe.
-pub(super) fn needs_unbuffered_python(system: &System, invocation: &Invocation, pids: &[i32]) -> bool {
+/// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED.
+pub(super) fn needs_unbuffered_python(system: &System) -> bool {
     let Some(variables) = system.variables.with_withheld_unbuffered_python() else { return false };
-    pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python"))
-        && !answers_init(system, invocation)
-        && answers_init(system, &Invocation { variables: Arc::new(variables), ..invocation.clone() })
+    !answers_init(system) && answers_init(&System { variables: Arc::new(variables), ..system.clone() })
 }
 
 /// Starts a process outside of any run, and returns whether it prints a line for `init`.
-fn answers_init(system: &System, invocation: &Invocation) -> bool {
+fn answers_init(system: &System) -> bool {
     let disks = system.disk.as_ref().map(Disks::new);
-    let Ok(mut process) = TracedProcess::start_alone(invocation, system.probe_date, disks.as_ref()) else {
+    let Ok(mut process) =
+        TracedProcess::start_alone(&Invocation::of_node(system), system.probe_date, disks.as_ref())
+    else {
         return false;
     };
     let (mut now, mut input) = (Time::ZERO, StepInput::Line(INIT));

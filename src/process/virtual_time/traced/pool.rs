@@ -1,8 +1,9 @@
-//! What the runs of a traced program share: how its processes are started or forked, which a first process, the probe, shows.
+//! What all runs of a traced program share. A first process, the probe, shows how later ones can be started or forked.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
+use rumormill_linux::system::proc::read_proc;
 use rumormill_linux::{Disks, KeptDisks};
 
 use super::buffering::needs_unbuffered_python;
@@ -33,21 +34,19 @@ pub(crate) struct TracedPool {
     pub(super) kept_disks: KeptDisks,
     /// Whether the executable contains the instruction RDRAND or RDSEED.
     pub(super) has_rdrand: bool,
+    runs_python: bool,
     /// Whether a run has met a [restriction of the system](rumormill_linux::Caveat::is_system_restriction).
     pub(super) is_restricted: AtomicBool,
 }
 
 /// Starts a traced process of the system's first node, and examines it.
 pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
-    let launch = if system.has_sockets { Launch::WithSockets } else { Launch::Plain };
-    let invocation =
-        Invocation { program: system.node_program(), launch, variables: system.variables.clone() };
+    let invocation = Invocation::of_node(system);
     let disks = system.disk.as_ref().map(Disks::new);
     let process = TracedProcess::start_alone(&invocation, system.probe_date, disks.as_ref())?;
     let pids = process.tracer.pids();
     Ok(Probe {
         may_speak_lockstep: !system.needs_tracing() && probe::may_speak_lockstep(&pids),
-        needs_unbuffered_python: needs_unbuffered_python(system, &invocation, &pids),
         process_count: pids.len() as u64,
         launcher: Box::new(TracedPool {
             invocation,
@@ -57,6 +56,7 @@ pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
             client_templates: ClientTemplates::default(),
             kept_disks: KeptDisks::default(),
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
+            runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
             is_restricted: AtomicBool::new(false),
         }),
     })
@@ -98,6 +98,10 @@ impl Launcher for TracedPool {
                 boot(&servers, Setup { config: with_hardware(state), ..setup })
             }
         }
+    }
+
+    fn needs_unbuffered_python(&self, system: &System) -> bool {
+        self.runs_python && needs_unbuffered_python(system)
     }
 
     fn has_fork_server(&self) -> bool {

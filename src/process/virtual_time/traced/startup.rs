@@ -17,6 +17,7 @@ use crate::process::ChosenVariables;
 use crate::process::Program;
 use crate::process::guard::{CURRENT_EXE, file_limit_option};
 use crate::process::process_tree::ProcessTimeout;
+use crate::process::system::System;
 use crate::process::virtual_time::StartError::{self, Exited, NotStarted, Unready};
 use crate::process::virtual_time::lockstep::deterministic_env;
 use crate::process::virtual_time::node_clock::ClockReading;
@@ -79,6 +80,12 @@ pub(super) enum Launch {
 }
 
 impl Invocation {
+    /// Returns how the first process of each node is started.
+    pub(super) fn of_node(system: &System) -> Invocation {
+        let launch = if system.has_sockets { Launch::WithSockets } else { Launch::Plain };
+        Invocation { program: system.node_program(), launch, variables: system.variables.clone() }
+    }
+
     /// Wraps the program so that its process stops before exec. A tracer can then attach before the program reads the clock.
     fn to_held_program(&self, folder_on_disk: Option<&str>) -> Program {
         let mut args = vec!["guard".to_owned(), "--held".to_owned()];

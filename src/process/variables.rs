@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 
-use crate::process::process_handle::Environment;
+use super::process_handle::Environment;
 
 /// Names of the variables that are removed. A `*` at the end stands for any text.
 ///
@@ -110,7 +110,7 @@ fn with_slashes(mut path: OsString, alignment: usize) -> OsString {
 /// Sorts the variables of a command, and pads them, so that they and the arguments have a fixed total size.
 ///
 /// Both are stored on the stack, so their size shifts stack addresses, from which some programs seed random numbers.
-pub(crate) fn pad_stack(node: &mut std::process::Command) {
+pub(super) fn pad_stack(node: &mut std::process::Command) {
     const PADDING: &str = "RUMORMILL_PADDING";
     /// The total size in bytes is rounded up to a multiple of this.
     const ALIGNMENT: usize = 1 << 16;
