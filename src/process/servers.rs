@@ -14,7 +14,7 @@ use rumormill_core::internal::{
 use super::external_node::{Body, ExternalNode, NodeContext, Timer};
 use super::lock;
 use super::stderr::{Destination, StderrLog};
-use super::system::{ClientKind, ClientPlace, Deployment, Task};
+use super::system::{ClientKind, ClientPlace, Deployment, Role, RoleId, Task};
 use super::violations::ViolationKind;
 use super::virtual_time::nodes::{Machines, Nodes, Warnings};
 use super::virtual_time::run_state::RunState;
@@ -56,6 +56,8 @@ pub(super) struct Servers {
     run: RunState,
     machines: TracedMachines,
     deployment: &'static Deployment,
+    /// The role of each node, by index.
+    roles: Vec<RoleId>,
     client_kind: ClientKind,
     stage: Stage,
     /// The nodes that run before time 0.
@@ -118,6 +120,7 @@ impl Servers {
             run,
             machines,
             deployment,
+            roles: deployment.assign_roles(&setup.members),
             client_kind: ClientKind::for_workload(&scenario.workload.name),
             stage: Stage::Starting,
             first_nodes: setup.members.iter().filter(|node| !late_nodes.contains(*node)).collect(),
@@ -135,6 +138,10 @@ impl Servers {
             repeats_until: Time::ZERO,
             outcomes: Outcomes::default(),
         }
+    }
+
+    fn role_of(&self, node: NodeId) -> &'static Role {
+        &self.deployment.roles[self.roles[node.index()].0]
     }
 
     fn has_clients_on_nodes(&self) -> bool {
@@ -307,7 +314,7 @@ impl Nodes for Servers {
         }
         self.machines.processes[&me].allow_long_steps();
         self.note_start(me, ctx.host_time());
-        let script = scripts::for_node(self.deployment.role_of(me), me, &self.run.members);
+        let script = scripts::for_node(self.role_of(me), me, &self.run.members);
         self.step(StepInput::Script(&script), ctx);
     }
 
@@ -316,10 +323,7 @@ impl Nodes for Servers {
             Input::Message(_, packet) => self.step(StepInput::Packet(&packet.text), ctx),
             Input::Timer(Timer::Tick) => self.step(StepInput::Time, ctx),
             Input::Timer(Timer::Task(task)) => {
-                self.step(
-                    StepInput::Script(&scripts::for_task(self.deployment.role_of(ctx.me()), task)),
-                    ctx,
-                );
+                self.step(StepInput::Script(&scripts::for_task(self.role_of(ctx.me()), task)), ctx);
             }
             Input::Timer(Timer::Client(index)) => self.step_client_on_node(index, ctx),
             // Requests go to the hosts of clients.

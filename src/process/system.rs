@@ -10,7 +10,7 @@ use rumormill_linux::DiskOptions;
 
 use super::program::Program;
 use super::variables::ChosenVariables;
-use crate::base::id::NodeId;
+use crate::base::id::Members;
 use crate::scenario::Date;
 
 /// The program that runs all commands.
@@ -41,10 +41,14 @@ pub(crate) enum Software {
 /// The roles of the nodes, and the clients that use them.
 #[derive(Clone, Debug)]
 pub(crate) struct Deployment {
-    /// The role of all nodes. A run reads it only through [`role_of`](Deployment::role_of).
-    pub(crate) role: Role,
+    /// At least one, indexed by [`RoleId`].
+    pub(crate) roles: Vec<Role>,
     pub(crate) clients: ClientProgram,
 }
+
+/// The index of a role in its deployment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RoleId(pub(super) usize);
 
 /// The shell commands of a node.
 #[derive(Clone, Debug)]
@@ -127,8 +131,8 @@ impl System {
     pub(super) fn name(&self) -> String {
         let name = match &self.software {
             Software::Program(Program { path, .. }) => path.file_name().unwrap_or(path.as_os_str()),
-            Software::Servers(Deployment { role, clients }) => {
-                find_name(role.run.as_ref().unwrap_or(&clients.run)).unwrap_or("server".as_ref())
+            Software::Servers(Deployment { roles, clients }) => {
+                find_name(roles[0].run.as_ref().unwrap_or(&clients.run)).unwrap_or("server".as_ref())
             }
         };
         name.to_string_lossy().into_owned()
@@ -146,8 +150,9 @@ fn find_name(command: &str) -> Option<&OsStr> {
 }
 
 impl Deployment {
-    pub(super) fn role_of(&self, _node: NodeId) -> &Role {
-        &self.role
+    /// Returns the role of each node of a run, by index. The options describe a single role.
+    pub(super) fn assign_roles(&self, members: &Members) -> Vec<RoleId> {
+        vec![RoleId(0); members.id_count() as usize]
     }
 }
 

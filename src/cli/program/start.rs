@@ -35,7 +35,7 @@ impl ExternalProgramArgs {
         let place = if server.is_some() { ClientPlace::OwnHost } else { ClientPlace::Node };
         let software = match client {
             Some(run) => Software::Servers(Deployment {
-                role: Role { run: server, ready, setup },
+                roles: vec![Role { run: server, ready, setup }],
                 clients: ClientProgram { run, arguments, place },
             }),
             None => Software::Program(self.to_program()?),

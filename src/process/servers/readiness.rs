@@ -99,7 +99,7 @@ impl Servers {
     }
 
     pub(super) fn begin_probe(&mut self, node: NodeId, count: u32, now: Time) -> Option<Timer> {
-        let (server, role) = (&mut self.nodes[node.index()], self.deployment.role_of(node));
+        let (role, server) = (self.role_of(node), &mut self.nodes[node.index()]);
         if role.ready.is_none() || server.is_ready || !server.is_awaited || server.probe_count != count {
             return None;
         }
@@ -143,11 +143,10 @@ impl Servers {
 
     /// Returns the nodes that run their role's `setup`: the first one of the role, or each if they have no server and so share nothing.
     fn list_nodes_to_set_up(&self) -> Vec<NodeId> {
-        let role_of = |node: &NodeId| self.deployment.role_of(*node);
-        let first_with = |role: &Role| self.first_nodes.iter().find(|node| std::ptr::eq(role_of(node), role));
         let is_set_up = |node: &&NodeId| {
-            let role = role_of(node);
-            role.setup.is_some() && (role.run.is_none() || first_with(role) == Some(node))
+            let (id, role) = (self.roles[node.index()], self.role_of(**node));
+            let first = self.first_nodes.iter().find(|other| self.roles[other.index()] == id);
+            role.setup.is_some() && (role.run.is_none() || first == Some(node))
         };
         self.first_nodes.iter().filter(is_set_up).copied().collect()
     }
@@ -160,40 +159,10 @@ impl Servers {
             .map(|(node, _)| node)
             .collect()
     }
-}
 
-/// Returns words such as "listens on 0.0.0.0:80".
-pub(super) fn describe_listeners(listeners: &[SocketAddrV4]) -> String {
-    const MAX_NAMED: usize = 4;
-    let names: Vec<String> = listeners.iter().take(MAX_NAMED).map(SocketAddrV4::to_string).collect();
-    if names.is_empty() {
-        "listens on no port".to_owned()
-    } else {
-        format!("listens on {}", names.join(", "))
-    }
-}
-
-/// Returns advice for a program that has ended with this log, after a semicolon, or "".
-fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
-    let names_root =
-        |line: &String| line.split(|c: char| !c.is_alphanumeric() && c != '/').any(|word| word == "root");
-    let ProcessEnd::Exited(status) = end else { return String::new() };
-    match advise_on_shell_status(command, status) {
-        Some(advice) => advice,
-        None if rustix::process::geteuid().is_root() && log.iter().rev().take(8).any(names_root) => {
-            "; if it refuses to run as root, run rumormill as another user, or drop root in the script: chown nobody \
-             \"$RUMORMILL_DATA\"; exec setpriv --reuid=nobody --regid=nogroup --clear-groups PROGRAM"
-                .to_owned()
-        }
-        None => String::new(),
-    }
-}
-
-impl Servers {
     /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
     pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
-        let shell =
-            self.machines.processes.get(&node).filter(|_| self.deployment.role_of(node).run.is_some())?;
+        let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
         let status = shell
             .tracer
             .first_child_status()
@@ -203,8 +172,7 @@ impl Servers {
 
     /// Follows a server after a step. `lines` are the output of its tasks.
     pub(super) fn observe_server(&mut self, lines: &[Vec<u8>], ctx: &NodeContext<'_>) {
-        let (me, now, stage, role) =
-            (ctx.me(), ctx.host_time(), self.stage, self.deployment.role_of(ctx.me()));
+        let (me, now, stage, role) = (ctx.me(), ctx.host_time(), self.stage, self.role_of(ctx.me()));
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
         server.listeners = process.tracer.listeners();
         if server.is_awaited {
@@ -241,7 +209,7 @@ impl Servers {
     }
 
     fn end_task(&mut self, node: NodeId, task: Task, status: i32, now: Time) {
-        let (server, role) = (&mut self.nodes[node.index()], self.deployment.role_of(node));
+        let (role, server) = (self.role_of(node), &mut self.nodes[node.index()]);
         server.running_task_count = server.running_task_count.saturating_sub(1);
         let output = std::mem::take(&mut server.task_output).last_lines();
         match (task, status) {
@@ -328,7 +296,7 @@ impl Servers {
                 logs.push(("--ready last printed".to_owned(), output));
                 let text = format!(
                     "{node} did not get ready within {limit}{also}: {}",
-                    server.describe_unready(self.deployment.role_of(node))
+                    server.describe_unready(self.role_of(node))
                 );
                 self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
             }
@@ -342,7 +310,7 @@ impl Servers {
             Stage::Recovering => {
                 let text = format!(
                     "after its restart, {node} did not get ready within --settle and another {limit}{also}: {}",
-                    server.describe_unready(self.deployment.role_of(node))
+                    server.describe_unready(self.role_of(node))
                 );
                 self.outcomes.warnings.push(text);
                 self.outcomes.logs_of_failure.append(&mut logs);
@@ -360,7 +328,7 @@ impl Servers {
         shell.process.stderr_log.flush();
         let log = shell.process.stderr_log.last_lines();
         let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
-        let command = self.deployment.role_of(node).run.as_deref().unwrap_or_default();
+        let command = self.role_of(node).run.as_deref().unwrap_or_default();
         let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
         if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
             advice = "; --server must keep running. If there is no server, as with SQLite, leave it out"
@@ -378,5 +346,32 @@ impl Servers {
             )
         };
         self.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
+    }
+}
+
+/// Returns words such as "listens on 0.0.0.0:80".
+pub(super) fn describe_listeners(listeners: &[SocketAddrV4]) -> String {
+    const MAX_NAMED: usize = 4;
+    let names: Vec<String> = listeners.iter().take(MAX_NAMED).map(SocketAddrV4::to_string).collect();
+    if names.is_empty() {
+        "listens on no port".to_owned()
+    } else {
+        format!("listens on {}", names.join(", "))
+    }
+}
+
+/// Returns advice for a program that has ended with this log, after a semicolon, or "".
+fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
+    let names_root =
+        |line: &String| line.split(|c: char| !c.is_alphanumeric() && c != '/').any(|word| word == "root");
+    let ProcessEnd::Exited(status) = end else { return String::new() };
+    match advise_on_shell_status(command, status) {
+        Some(advice) => advice,
+        None if rustix::process::geteuid().is_root() && log.iter().rev().take(8).any(names_root) => {
+            "; if it refuses to run as root, run rumormill as another user, or drop root in the script: chown nobody \
+             \"$RUMORMILL_DATA\"; exec setpriv --reuid=nobody --regid=nogroup --clear-groups PROGRAM"
+                .to_owned()
+        }
+        None => String::new(),
     }
 }
