@@ -68,6 +68,13 @@ pub(super) fn group_commands(command: Command) -> Command {
     command.help_template(page).after_help(AFTER_HELP)
 }
 
+/// Hides the options for programs of the user where none can be run.
+pub(super) fn hide_unsupported(command: Command) -> Command {
+    let is_unsupported = |arg: &Arg| cfg!(not(unix)) && arg.get_help_heading() == Some(super::PROGRAM);
+    let hide = |arg: Arg| if is_unsupported(&arg) { arg.hide(true) } else { arg };
+    command.mut_subcommands(|command| command.mut_args(hide))
+}
+
 /// Returns whether the arguments ask for the short form of a help page.
 pub(super) fn is_short_form_requested(args: &[OsString]) -> bool {
     args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "-h")

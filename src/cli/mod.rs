@@ -274,7 +274,7 @@ pub fn main(protocols: Protocols) -> ExitCode {
 /// Returns clap's definition of the command line, for the test that compares it with earlier releases.
 #[doc(hidden)]
 pub fn command() -> clap::Command {
-    load::allow_non_utf8_arguments(help::group_commands(Args::command()))
+    load::allow_non_utf8_arguments(help::group_commands(help::hide_unsupported(Args::command())))
 }
 
 /// Parses the arguments, runs the command, and returns the exit code.

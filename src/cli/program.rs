@@ -89,6 +89,10 @@ impl ExternalProgramArgs {
                 "Run this program as every node, in real time or, with --virtual, in virtual time. Arguments for the program come \
                  last; those that look like options must come after --",
             ),
+            "virtual" => arg.help(
+                "Run the program in virtual time. This is fast and deterministic, so that a failure can be repeated and shrunk. On \
+                 x86-64 Linux it works with any program. Elsewhere the program must use one of the libraries in contrib/nodes",
+            ),
             "args" => arg.requires(Resettable::Reset).last(false),
             _ => arg,
         }
@@ -182,4 +186,16 @@ pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
 /// Returns [`to_words`], quoted for a shell: `--bin ./node.py --virtual`.
 pub(super) fn format_options(program: &SavedProgram) -> String {
     shell_words(&to_words(program))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_that_looks_like_an_option_is_joined_to_its_name() {
+        let mut program = SavedProgram::new("-node".to_owned());
+        program.env = vec!["-X=1".to_owned(), "Y=2".to_owned()];
+        assert_eq!(format_options(&program), "--bin=-node --virtual --env=-X=1 --env Y=2");
+    }
 }

@@ -43,6 +43,9 @@ const MAX_FAULTS_WITH_DISKS: u32 = 16;
 /// Upper limit of the default of `--nemesis-delay`, in seconds.
 const MAX_DEFAULT_DELAY_SECONDS: f64 = 5.0;
 
+/// The origin of keys that no single option sets.
+const COMMAND_LINE: &str = "the command line";
+
 /// Stands for the name of the workload in the path of a key.
 const WORKLOAD: &str = "*";
 
@@ -59,21 +62,22 @@ impl Args {
         let availability = clients.availability.as_ref();
         let availability =
             availability.map(|share| if share == "total" { "=1".to_owned() } else { format!(">={share}") });
-        // Each key with the option that its errors name. Null leaves a key out.
+        // Each key with the option that its errors name, in the order in which they are checked. Null leaves a key out.
         let mut settings = vec![
             ("nodes", "--node-count", json!(self.list_nodes().len())),
             ("protocol", protocol_option, json!({ protocol.name: protocol.settings })),
             ("topology", "--topology", topology),
+            ("network", COMMAND_LINE, json!({})),
             ("network.latency", "--latency", self.latency()),
             ("network.loss", "--loss", json!(network.loss)),
             ("network.duplicate", "--duplicate", json!(network.duplicate)),
             ("profile", "--profile", json!(self.profile())),
-            ("workload", "--workload", json!({})),
+            ("workload", "--workload", json!({ workload: {} })),
             ("workload.*.rate", "--rate", json!(clients.rate.unwrap_or(DEFAULT_RATE))),
             ("workload.*.time_limit", "--time-limit", seconds(clients.time_limit)),
             ("workload.*.workers", "--workers", json!(self.workers())),
-            ("workload.*.size", "--size", json!(clients.size.map(|size| size.to_string()))),
             ("workload.*.consistency_models", "--consistency-models", json!(models)),
+            ("workload.*.size", "--size", json!(clients.size.map(|size| size.to_string()))),
             ("workload.*.key_count", "--key-count", json!(transactions.key_count)),
             ("workload.*.max_txn_length", "--max-txn-length", json!(transactions.max_txn_length)),
             ("workload.*.max_writes_per_key", "--max-writes-per-key", json!(transactions.max_writes_per_key)),
@@ -81,13 +85,14 @@ impl Args {
             ("timeout", "--timeout", clients.timeout.map_or_else(|| self.default_timeout(), seconds)),
             ("settle", "--settle", seconds(clients.settle)),
             ("load_ranges", "--vary-load", self.load_ranges(concurrency)),
-            ("expect.availability", "--availability", json!(availability)),
+            ("expect", "--availability", json!(availability.map(|bound| json!({ "availability": bound })))),
         ];
         if !faults.nemesis.is_empty() {
             let has_disks = self.program.has_disks();
             let default_delay = has_disks.then(|| (clients.time_limit / 4.0).min(MAX_DEFAULT_DELAY_SECONDS));
             let is_limited = has_disks && self.nemesis_kinds().contains(&SWARM);
             settings.extend([
+                ("nemesis", "--nemesis", json!({})),
                 ("nemesis.kinds", "--nemesis", json!(self.expand_swarm())),
                 ("nemesis.interval", "--nemesis-interval", seconds(faults.nemesis_interval)),
                 (
@@ -98,14 +103,12 @@ impl Args {
                 ("nemesis.max_faults", "--nemesis", json!(is_limited.then_some(MAX_FAULTS_WITH_DISKS))),
             ]);
         }
-        let mut root = json!({ "format": 1, "name": format!("{workload}-{}", protocol.name) });
-        for (path, _, value) in settings.iter().filter(|(.., value)| !value.is_null()) {
-            let keys = path.split('.').map(|key| if key == WORKLOAD { workload } else { key });
-            *keys.fold(&mut root, |object, key| &mut object[key]) = value.clone();
-        }
-        let mut document = Document::parse("the command line", &root.to_string()).map_err(Failure::usage)?;
-        for (path, option, _) in settings {
-            document.set_option_origins(&[(&path.replace(WORKLOAD, workload), option)]);
+        let root = json!({ "format": 1, "name": format!("{workload}-{}", protocol.name) });
+        let mut document = Document::parse(COMMAND_LINE, &root.to_string()).map_err(Failure::usage)?;
+        for (path, option, value) in settings.into_iter().filter(|(.., value)| !value.is_null()) {
+            let path = path.replace(WORKLOAD, workload);
+            document.set(&format!("{path}={value}")).map_err(Failure::usage)?;
+            document.set_option_origins(&[(&path, option)]);
         }
         Ok(document)
     }
