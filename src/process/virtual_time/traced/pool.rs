@@ -50,14 +50,15 @@ pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
         process_count: pids.len() as u64,
         launcher: Box::new(TracedPool {
             invocation,
-            // With disks a template could not be shared, because the working directory is on the disk of one run.
-            probe: Mutex::new(disks.is_none().then_some(process)),
             fork_server: None,
             client_templates: ClientTemplates::default(),
             kept_disks: KeptDisks::default(),
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
             runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
             is_restricted: AtomicBool::new(false),
+            // This may end the process, so it comes after all that examines it.
+            // With disks a template could not be shared, because the working directory is on the disk of one run.
+            probe: Mutex::new(disks.is_none().then_some(process)),
         }),
     })
 }
