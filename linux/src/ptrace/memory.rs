@@ -27,7 +27,7 @@ pub struct Mapping {
 /// Returns the memory mappings of a process, by ascending address.
 pub fn read_mappings(pid: i32) -> io::Result<Vec<Mapping>> {
     let mut mappings = Vec::new();
-    for line in std::fs::read_to_string(format!("/proc/{pid}/maps"))?.lines() {
+    for line in String::from_utf8_lossy(&std::fs::read(format!("/proc/{pid}/maps"))?).lines() {
         let fields: Vec<&str> = line.split_whitespace().collect();
         let [range, permissions, _, _, inode, name @ ..] = fields.as_slice() else { continue };
         let Some((start, end)) = range.split_once('-') else { continue };

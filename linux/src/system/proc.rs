@@ -6,11 +6,12 @@ use std::time::Duration;
 
 /// Returns the text of a file below /proc, or an empty text if the file cannot be read.
 pub fn read_proc(path: &str) -> String {
-    // These files report a size of 0. `fs::read_to_string` would ask for it, and then read a few bytes at a time. `take` hides the size.
-    let mut text = String::with_capacity(4_096);
+    // These files report a size of 0. `fs::read` would ask for it, and then read a few bytes at a time. `take` hides the size.
+    let mut bytes = Vec::with_capacity(4_096);
     let result =
-        File::open(format!("/proc/{path}")).and_then(|file| file.take(u64::MAX).read_to_string(&mut text));
-    result.map_or(String::new(), |_| text)
+        File::open(format!("/proc/{path}")).and_then(|file| file.take(u64::MAX).read_to_end(&mut bytes));
+    // The kernel cuts the name of a thread after 15 bytes, also inside a character.
+    result.map_or(String::new(), |_| String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Returns the rest of the first line that begins with `key`, such as "1024 kB" for "VmRSS:" in /proc/PID/status.
