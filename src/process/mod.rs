@@ -5,7 +5,7 @@
 
 #![cfg_attr(
     not(all(target_os = "linux", target_arch = "x86_64")),
-    allow(dead_code, reason = "some items serve only `servers` and `virtual_time::traced`")
+    expect(dead_code, reason = "some items serve only `servers` and `virtual_time::traced`")
 )]
 
 use std::time::Instant;

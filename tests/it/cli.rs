@@ -880,14 +880,15 @@ fn an_output_that_is_not_written_is_reported() {
 #[test]
 fn a_page_blames_message_loss_only_if_values_are_lost() {
     let workspace = small_workspace();
-    workspace.run_verbose("run lossy-without-repair --trace t.jsonl".split(' '));
-    let blames_loss = || {
+    let view = || {
         assert_eq!(workspace.run(["view", "t.jsonl"]).code, 0);
-        workspace.read("t.html").contains("after the network lost")
+        workspace.read("t.html")
     };
-    // Without a sentence, as in traces of earlier versions, the page makes one from the figures.
+    workspace.run_verbose("test -w pn-counter --loss 1 --time-limit 5 --trace t.jsonl".split(' '));
+    assert!(view().contains("The final read of") && !view().contains("after the network lost"));
+    workspace.run_verbose("run lossy-without-repair --trace t.jsonl".split(' '));
+    assert!(view().contains("after the network lost"));
+    // Without a sentence, as in traces of earlier versions, the page makes one from the first problem.
     workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""sentence":"#, r#""other":"#));
-    assert!(blames_loss());
-    workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""key":"lost""#, r#""key":"other""#));
-    assert!(!blames_loss());
+    assert!(view().contains("never got it."));
 }

@@ -15,9 +15,9 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
         &[" at line ", "key must be", "unknown field `type`", "a sequence", "a map", "struct "],
     ),
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
-    ("names that Linux gives to open files", &["socket:"]),
+    ("names that Linux gives to open files", &["socket:", "cwd"]),
     ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby", "python"]),
-    ("layout of a text that is only shown", &[" under ", "large"]),
+    ("layout of a text that is only shown", &["large"]),
 ];
 
 /// Splits a line into its string literals, each with the code before and after it.
