@@ -21,9 +21,10 @@ const MEMORY_RESERVE_BYTES: u64 = 256 << 20;
 /// The same for the file system with the disks.
 const FILE_RESERVE_BYTES: u64 = 32 << 20;
 
-/// The machine is checked again after this real time, or after claims of [`CHECK_PERIOD_BYTES`]. A check reads several files.
+/// The machine is checked again after this real time. A check reads several files.
 const CHECK_PERIOD: Duration = Duration::from_millis(10);
-const CHECK_PERIOD_BYTES: u64 = 1 << 20;
+/// It is also checked when a run has claimed one part in this many of the reserve for files. So that reserve is enough for as many runs.
+const RESERVE_PARTS: u64 = 32;
 
 const ADVICE: &str = "run fewer nodes or fewer jobs, or let them store less (--disk-size)";
 
@@ -44,6 +45,8 @@ struct RunWatch {
     checked_at: Option<Instant>,
     /// Bytes that have been claimed since then.
     unchecked_bytes: u64,
+    /// The number of such bytes at which the next check is due.
+    max_unchecked_bytes: u64,
     /// The claim of the last check, which the machine may not show as used yet.
     promised_bytes: u64,
     /// The machine's count of kills for lack of memory, when the run began.
@@ -59,7 +62,11 @@ impl RunWatch {
         self.unchecked_bytes = 0;
         PROMISED_BYTES.fetch_sub(std::mem::replace(&mut self.promised_bytes, bytes), Ordering::Relaxed);
         let needed_bytes = PROMISED_BYTES.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        self.shortage = self.shortage.take().or_else(|| find_shortage(needed_bytes));
+        let files = DISK_FOLDER.get().and_then(|folder| free_space::of_file_system(folder));
+        let file_reserve_bytes =
+            files.map_or(FILE_RESERVE_BYTES, |space| reserve_of(space, FILE_RESERVE_BYTES));
+        self.max_unchecked_bytes = file_reserve_bytes.div_ceil(RESERVE_PARTS);
+        self.shortage = self.shortage.take().or_else(|| find_shortage(needed_bytes, files));
     }
 }
 
@@ -69,9 +76,14 @@ impl Drop for RunWatch {
     }
 }
 
-fn find_shortage(needed_bytes: u64) -> Option<String> {
-    let describe_lack = |Space { free, total }, reserve_bytes: u64| {
-        let needed_bytes = needed_bytes + reserve_bytes.min(total / 8);
+fn reserve_of(space: Space, max_bytes: u64) -> u64 {
+    max_bytes.min(space.total / 8)
+}
+
+/// Says what the machine lacks to store this many bytes. `files` is the room in the folder of the disks.
+fn find_shortage(needed_bytes: u64, files: Option<Space>) -> Option<String> {
+    let describe_lack = |space @ Space { free, total }, reserve_bytes: u64| {
+        let needed_bytes = needed_bytes + reserve_of(space, reserve_bytes);
         let [free_mib, total_mib, needed_mib] = [free >> 20, total >> 20, needed_bytes.div_ceil(1 << 20)];
         (free < needed_bytes)
             .then(|| format!("{free_mib} of {total_mib} MiB are free, and {needed_mib} must be"))
@@ -88,7 +100,7 @@ fn find_shortage(needed_bytes: u64) -> Option<String> {
         ));
     }
     let folder = DISK_FOLDER.get()?;
-    let lack = describe_lack(free_space::of_file_system(folder)?, FILE_RESERVE_BYTES)?;
+    let lack = describe_lack(files?, FILE_RESERVE_BYTES)?;
     Some(format!(
         "{}, which holds the disks of the nodes, is running out of space: {lack}; make room, {ADVICE}",
         folder.display()
@@ -102,7 +114,7 @@ fn find_shortage(needed_bytes: u64) -> Option<String> {
 pub fn claim(bytes: u64) -> io::Result<()> {
     WATCH.with_borrow_mut(|watch| {
         watch.unchecked_bytes += bytes;
-        let is_due = watch.unchecked_bytes >= CHECK_PERIOD_BYTES
+        let is_due = watch.unchecked_bytes >= watch.max_unchecked_bytes
             || watch.checked_at.is_none_or(|time| time.elapsed() >= CHECK_PERIOD);
         if is_due && watch.shortage.is_none() {
             watch.check(bytes);
