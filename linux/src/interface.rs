@@ -12,7 +12,7 @@ mod stop_counts;
 
 pub use caveat::Caveat;
 pub use child_exit::ChildExit;
-pub use disk_options::DiskOptions;
+pub use disk_options::{DiskOptions, PrivatePaths};
 pub use gap::{Gap, describe_gaps, list_gaps};
 pub use incarnation::{FIRST_CLIENT_HOST, Incarnation, node_address};
 pub use stall_pace::StallPace;

@@ -45,7 +45,7 @@ pub use open_file_limit::{max_parallel_runs, set_open_file_limit};
 pub use program::{Guard, Logs, Program, Wire};
 pub(crate) use real_time::{FullRun, run_in_full};
 pub use real_time::{Observed, RealTimeResult, run};
-pub(crate) use rumormill_linux::{DiskOptions, STOP_COUNTS};
+pub(crate) use rumormill_linux::{DiskOptions, PrivatePaths, STOP_COUNTS};
 pub(crate) use variables::ChosenVariables;
 pub(crate) use violations::{is_caused_by_slowness, is_start_failure};
 pub(crate) use virtual_time::StartError;

@@ -16,4 +16,14 @@ pub struct DiskOptions {
     pub grace: Option<Span>,
     /// The folder to which the disks of failing runs are copied.
     pub keep_in: Option<PathBuf>,
+    pub private_paths: PrivatePaths,
+}
+
+/// The paths at which a node's changes go to its own disk.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PrivatePaths {
+    /// The working directory, /var, /run, and new names in /tmp and /dev/shm.
+    Usual,
+    /// All but these and what lies below them. They are absolute, and canonical as far as they exist.
+    AllExcept(Vec<PathBuf>),
 }

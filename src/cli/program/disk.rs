@@ -9,7 +9,7 @@ use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM};
 #[cfg(unix)]
-use crate::process::DiskOptions;
+use crate::process::{DiskOptions, PrivatePaths};
 
 /// The size of a disk without `--disk-size`, in bytes.
 const DEFAULT_BYTES: u64 = 1 << 30;
@@ -127,6 +127,7 @@ impl ExternalProgramArgs {
             initial_content: disk_from,
             grace,
             keep_in: keep_disks,
+            private_paths: PrivatePaths::Usual,
         }))
     }
 }
