@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 use nix::libc::{self, EPERM};
 
 use crate::machine::random;
+use crate::network::SocketTable;
 use crate::ptrace::arguments::Message;
 use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, fail};
@@ -97,14 +98,19 @@ impl NodeFiles {
         })
     }
 
-    pub(crate) fn handle_path_call(&mut self, caller: &mut Caller<'_>, usage: PathCall) -> Action {
+    pub(crate) fn handle_path_call(
+        &mut self,
+        caller: &mut Caller<'_>,
+        sockets: Option<&SocketTable>,
+        usage: PathCall,
+    ) -> Action {
         let paths = caller.call.paths(usage);
         if let Some(action) = self.ask_disk(caller, |disk| disk.handle_path_call(usage, &paths)) {
             return action;
         }
         let action = match usage {
             PathCall::Space(address) => host_calls::fix_disk_space(caller, address),
-            _ => self.ask_host(caller, |host| host.handle_path_call(usage, paths[0])),
+            _ => self.ask_host(caller, |host| host.handle_path_call(usage, paths[0], sockets)),
         };
         match action {
             Some(action) => action,
@@ -113,13 +119,18 @@ impl NodeFiles {
         }
     }
 
-    pub(crate) fn handle_file_call(&mut self, caller: &mut Caller<'_>, request: FileCall) -> Action {
+    pub(crate) fn handle_file_call(
+        &mut self,
+        caller: &mut Caller<'_>,
+        sockets: Option<&SocketTable>,
+        request: FileCall,
+    ) -> Action {
         if let Some(action) = self.ask_disk(caller, |disk| disk.handle_file_call(request)) {
             return action;
         }
         let action = match request {
             FileCall::Stat { fd, address } => self.ask_host(caller, |host| {
-                host.answer_status(CallPath::of_descriptor(fd as i32), StatLayout::Stat, address)
+                host.answer_status(CallPath::of_descriptor(fd as i32), StatLayout::Stat, address, sockets)
             }),
             FileCall::Space { address, .. } => host_calls::fix_disk_space(caller, address),
             FileCall::List { fd, address, capacity } => {

@@ -9,6 +9,7 @@ mod gap;
 mod incarnation;
 mod stall_pace;
 mod stop_counts;
+mod subnet;
 
 pub use caveat::Caveat;
 pub use child_exit::ChildExit;
@@ -17,6 +18,7 @@ pub use gap::{Gap, describe_gaps, list_gaps};
 pub use incarnation::{FIRST_CLIENT_HOST, Incarnation, node_address};
 pub use stall_pace::StallPace;
 pub use stop_counts::{STOP_COUNTS, StopCounts};
+pub use subnet::Subnet;
 
 /// Maximum number of bytes in messages that have not reached their receivers, including those that wait for a paused node.
 pub const MAX_BYTES_IN_FLIGHT: usize = 256 << 20;

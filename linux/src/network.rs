@@ -12,7 +12,9 @@ use rumormill_core::base::hash::IndexMap;
 use rumormill_core::base::id::NodeId;
 use rumormill_core::node::wire::JsonBody as Body;
 
-use crate::{Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, message_bytes, node_address};
+use crate::{
+    Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, Subnet, message_bytes, node_address,
+};
 
 mod activity;
 mod caller;
@@ -20,9 +22,12 @@ mod calls;
 mod connections;
 mod content;
 mod datagrams;
+mod groups;
 mod interfaces;
+mod listing;
 mod names;
 mod netlink;
+mod option_names;
 mod options;
 mod orphans;
 mod packet;
@@ -37,6 +42,7 @@ pub use orphans::OrphanedSockets;
 
 use activity::{SocketActivity, Written};
 use connections::{Connections, Transition};
+use groups::{Membership, is_group_address};
 use packet::{Packet, PacketType};
 use socket::{Socket, SocketState};
 use tcp::{Connection, Phase};
@@ -69,12 +75,14 @@ type Endpoints = (SocketAddrV4, SocketAddrV4);
 #[derive(Debug)]
 pub(crate) struct SocketTable {
     node: NodeId,
+    pub(crate) subnet: Subnet,
     /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
     ids_by_name: IndexMap<String, SocketId>,
     /// The bound sockets that are open and have no TCP connection, each after its port.
     ports: BTreeSet<(u16, SocketId)>,
+    memberships: Vec<Membership>,
     connections: Connections,
     activity: SocketActivity,
     /// The processes, by their index, whose short writes are trapped.
@@ -93,6 +101,8 @@ pub(crate) struct SocketTable {
     outgoing_bytes: usize,
     /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`]. Further ones are discarded, and the node must be stopped.
     pub(crate) is_flooded: bool,
+    /// The path and the text of the file in /proc/net that was read last. A program may read it in pieces, which must fit together.
+    last_read_file: (String, String),
     /// What the program has used without effect. The tracer takes them.
     pub(crate) gaps: Vec<Gap>,
 }
@@ -101,9 +111,11 @@ impl SocketTable {
     pub(crate) fn new(incarnation: Incarnation) -> SocketTable {
         SocketTable {
             node: incarnation.node,
+            subnet: Subnet::default(),
             sockets: Vec::new(),
             ids_by_name: IndexMap::default(),
             ports: BTreeSet::new(),
+            memberships: Vec::new(),
             connections: Connections::default(),
             activity: SocketActivity::default(),
             trapped_writers: BTreeSet::new(),
@@ -115,6 +127,7 @@ impl SocketTable {
             outgoing: Vec::new(),
             outgoing_bytes: 0,
             is_flooded: false,
+            last_read_file: Default::default(),
             gaps: Vec::new(),
         }
     }
@@ -223,6 +236,7 @@ impl SocketTable {
     /// Releases a socket that has no connection. Resets the connections that a listener has not accepted.
     fn close_socket(&mut self, id: SocketId) {
         self.release_port(id);
+        self.memberships.retain(|membership| membership.socket != id);
         self.sockets[id].simulator_end = None;
         for packet in std::mem::take(&mut self.sockets[id].queue) {
             self.queued_bytes -= packet.data.len();
@@ -249,24 +263,39 @@ impl SocketTable {
 
     /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
+        if packet.kind == PacketType::GroupUdp && self.is_local(*packet.from.ip()) {
+            self.send_to_hosts(&packet, self.subnet.list_others(self.node));
+            return false;
+        }
+        if is_group_address(*packet.to.ip()) {
+            return self.receive_from_group(&packet);
+        }
         if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
             let answer = names::answer_query(&packet.data);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }
         if !self.is_local(*packet.to.ip()) {
-            if let Some(node) = names::address_to_node(*packet.to.ip()).filter(|_| !self.is_flooded) {
-                let body = packet.to_body();
-                self.outgoing_bytes += message_bytes(&body);
-                self.is_flooded = self.outgoing_bytes > MAX_BYTES_IN_FLIGHT;
-                self.outgoing.push((node, body));
-            }
+            self.send_to_hosts(&packet, names::address_to_node(*packet.to.ip()));
             return false;
         }
         if packet.is_datagram() || packet.kind == PacketType::Unreachable {
             self.receive_datagram(packet)
         } else {
             self.receive_segment(packet, now)
+        }
+    }
+
+    /// Makes a packet one message for each of these hosts.
+    fn send_to_hosts(&mut self, packet: &Packet, hosts: impl IntoIterator<Item = NodeId>) {
+        for host in hosts {
+            if self.is_flooded {
+                return;
+            }
+            let body = packet.to_body();
+            self.outgoing_bytes += message_bytes(&body);
+            self.is_flooded = self.outgoing_bytes > MAX_BYTES_IN_FLIGHT;
+            self.outgoing.push((host, body));
         }
     }
 

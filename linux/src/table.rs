@@ -432,7 +432,10 @@ static ROWS: &[Row] = &[
     call(335, "uretprobe"),
     call(336, "uprobe"),
     call(424, "pidfd_send_signal").trap(Signals(|_| SignalCall::Send(Addressing::Pidfd))),
-    call(425, "io_uring_setup").trap(Sockets(|_| SocketCall::IoUring)).gap("io_uring").refused_with_disk(ENOSYS),
+    call(425, "io_uring_setup").trap(Sockets(|_| SocketCall::IoUring)).refused_with_disk(ENOSYS),
+    // A call that submits work and also waits for it leaves nothing to happen in real time. libuv batches epoll_ctl(2) in this way.
+    call(426, "io_uring_enter").case(Equals(1, 0)).trap(Kernel).gap("io_uring"),
+    call(426, "io_uring_enter").case(Equals(2, 0)).trap(Kernel).gap("io_uring"),
     call(426, "io_uring_enter"),
     call(427, "io_uring_register"),
     call(428, "open_tree").refused_with_disk(EPERM),

@@ -98,6 +98,11 @@ impl Tracer {
 
     /// Makes the node part of a run whose nodes share `host`.
     pub fn share_host(&mut self, host: SharedHost) {
+        let subnet = host.subnet();
+        subnet.add(self.incarnation().node);
+        if let Some(sockets) = &mut self.sockets {
+            sockets.subnet = subnet;
+        }
         self.files.host = host;
     }
 

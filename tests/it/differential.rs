@@ -103,6 +103,18 @@ fn udp_keeps_datagrams_and_reports_closed_ports() {
 }
 
 #[test]
+fn multicasts_and_broadcasts_reach_the_same_sockets() {
+    assert_like_linux("groups.py", &["--sockets"]);
+}
+
+#[test]
+fn lists_of_sockets_have_only_those_of_the_node_with_repeatable_inodes() {
+    for on_purpose in assert_like_linux("socket_lists.py", &["--sockets", "--disk --sockets"]) {
+        assert_eq!(on_purpose, ["inode 2000000000"]);
+    }
+}
+
+#[test]
 fn socket_options_have_their_defaults_limits_and_effects() {
     assert_like_linux("socket_options.py", &["--sockets"]);
 }

@@ -175,6 +175,36 @@ fn a_connection_that_both_sides_write_to_and_close_ends() {
 }
 
 #[test]
+fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+    let program = format!("python3 -S {ROOT}/tests/fixtures/group_node.py");
+    let output = Workspace::new().shell(&format!(
+        r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' --ready 'sleep 2' \
+           --client '{program} client' --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
+    ));
+    let expected = [
+        // The servers boot before the partition.
+        ("n1 got n0 > 239.1.2.3 early", true),
+        ("n0 got n2 > 239.1.2.3 early", true),
+        ("n2 got n0 > 10.255.255.255 early", true),
+        ("n2 got n0 > 255.255.255.255 early", true),
+        ("n0 got n2 > 239.1.2.3 late", true),
+        ("n1 got n2 > 239.1.2.3 late", false),
+        ("client got n1 > 239.1.2.3", true),
+        ("n1 got client > 239.1.2.3", true),
+        // n2 is no member, and only n0 has IP_MULTICAST_LOOP.
+        ("n2 got n0 > 239.1.2.3", false),
+        ("n0 got n0 > 239.1.2.3", true),
+        ("n1 got n1 > 239.1.2.3", false),
+    ];
+    for (line, is_logged) in expected {
+        assert_eq!(output.stderr.contains(line), is_logged, "{line}: {output:?}");
+    }
+}
+
+#[test]
 fn a_node_has_the_loopback_interface_and_one_with_its_address() {
     assert_case_prints("interfaces", "", &["n1: (['lo 127.0.0.1', 'eth0 10.0.1.1'], ['lo', 'eth0'])"]);
 }
@@ -192,7 +222,7 @@ fn only_a_failing_run_names_the_options_that_are_not_simulated() {
     });
     assert!(passing.code == 0 && !passing.contains("simulate"), "{passing:?}");
     assert_eq!(
-        failing.stdout.matches("does not simulate: TCP_CORK, TCP option 16, SO_RCVLOWAT").count(),
+        failing.stdout.matches("does not simulate: TCP_CORK, TCP_THIN_LINEAR_TIMEOUTS, SO_RCVLOWAT").count(),
         1,
         "{failing:?}"
     );

@@ -8,6 +8,7 @@ use rumormill_core::base::id::NodeId;
 use rumormill_core::base::text::printable;
 
 use super::disks::Disks;
+use crate::Subnet;
 use crate::system::lock;
 
 mod files;
@@ -24,6 +25,7 @@ pub struct SharedHost(Arc<Mutex<Host>>);
 pub(crate) struct Host {
     pub(crate) files: Files,
     pub(crate) leftovers: Leftovers,
+    subnet: Subnet,
     /// The Unix sockets that processes of the run have bound outside their disks.
     pub(crate) own_sockets: IndexSet<UnixSocket>,
     /// The first path of the machine that a process with a disk has changed, or opened for writing.
@@ -39,6 +41,10 @@ pub(crate) enum UnixSocket {
 impl SharedHost {
     pub(crate) fn lock(&self) -> MutexGuard<'_, Host> {
         lock(&self.0)
+    }
+
+    pub fn subnet(&self) -> Subnet {
+        self.lock().subnet.clone()
     }
 
     /// Returns a warning if a process with a disk has changed the machine's files.

@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::fs::Metadata;
 use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use nix::libc;
@@ -13,6 +14,7 @@ use super::proc_calls::{read_path, with_real_path};
 use crate::Gap;
 use crate::machine::proc_files::to_real_path;
 use crate::machine::resources;
+use crate::network::SocketTable;
 use crate::ptrace::arguments::read_open_flags;
 use crate::ptrace::memory::{Memory, NANOS_PER_SECOND};
 use crate::scheduler::caller::Caller;
@@ -85,9 +87,23 @@ pub(super) struct HostCall<'a, 'b> {
 }
 
 impl HostCall<'_, '_> {
-    pub(super) fn handle_path_call(&mut self, usage: PathCall, name: CallPath) -> Option<Action> {
+    pub(super) fn handle_path_call(
+        &mut self,
+        usage: PathCall,
+        name: CallPath,
+        sockets: Option<&SocketTable>,
+    ) -> Option<Action> {
         match usage {
-            PathCall::Stat(layout, address) => self.answer_status(name, layout, address),
+            PathCall::Stat(layout, address) => self.answer_status(name, layout, address, sockets),
+            PathCall::ReadLink { address, capacity: capacity @ 1.. } => {
+                let (sockets, link) = (sockets?, self.resolve(name)?.path);
+                // Only a link in /proc/PID/fd has such a text.
+                link.read_link()
+                    .ok()
+                    .filter(|target| target.as_os_str().as_bytes().starts_with(b"socket:["))?;
+                let target = format!("socket:[{}]", sockets.find_inode(link.metadata().ok()?.ino())?);
+                Some(self.caller.answer(address, &target.as_bytes()[..target.len().min(capacity as usize)]))
+            }
             PathCall::Open { .. } | PathCall::OpenHow(_) => {
                 let flags =
                     read_open_flags(usage, self.caller.memory()).filter(|flags| is_for_change(*flags))?;
@@ -111,9 +127,15 @@ impl HostCall<'_, '_> {
         name: CallPath,
         layout: StatLayout,
         address: u64,
+        sockets: Option<&SocketTable>,
     ) -> Option<Action> {
         let file = self.resolve(name)?;
-        let record = self.host.lock().files.look_up(&file.path, &file.metadata()?)?;
+        let metadata = file.metadata()?;
+        let sockets = sockets.filter(|_| metadata.file_type().is_socket());
+        let record = match sockets.and_then(|sockets| sockets.find_inode(metadata.ino())) {
+            Some(inode) => FileRecord { inode: Some(inode), ..FileRecord::default() },
+            None => self.host.lock().files.look_up(&file.path, &metadata)?,
+        };
         self.run_then(name, |this, _| write_record(this.caller.memory(), address, layout, record))
     }
 

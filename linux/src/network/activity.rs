@@ -90,6 +90,11 @@ impl SimulatorEnd {
         (ioctl_fionread(&self.stream).unwrap_or(0) as usize).saturating_sub(self.padding_bytes)
     }
 
+    /// Returns the user who has created the socket.
+    pub(super) fn owner(&self) -> u32 {
+        rustix::fs::fstat(&self.stream).map_or(0, |status| status.st_uid)
+    }
+
     /// Reads the next datagram, or at most [`MAX_PAYLOAD_BYTES`] of a stream.
     pub(super) fn read(&mut self) -> Written {
         while self.events.contains(EventFlags::IN) {

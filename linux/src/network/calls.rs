@@ -10,7 +10,9 @@ use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
 
 use super::activity::SimulatorEnd;
 use super::caller::{SocketCaller, fail};
+use super::groups::GROUP_OPTIONS;
 use super::interfaces::interface_for;
+use super::netlink::NetlinkProtocol;
 use super::socket::{Descriptor, Socket, SocketState};
 use super::{SocketId, SocketTable, UNBOUND};
 use crate::Gap;
@@ -74,8 +76,8 @@ impl SocketTable {
             }
             (SocketCall::GetOption(option), _) => self.getsockopt(id, caller, option)?,
             (SocketCall::SetOption(option), _) => self.setsockopt(id, caller, option)?,
-            (SocketCall::Bind(_) | SocketCall::Connect(_), SocketState::Netlink) => {}
-            (SocketCall::Name(End::Own, [address, length]), SocketState::Netlink) => {
+            (SocketCall::Bind(_) | SocketCall::Connect(_), SocketState::Netlink(_)) => {}
+            (SocketCall::Name(End::Own, [address, length]), SocketState::Netlink(_)) => {
                 caller.write_sized(address, length, &encode_netlink_address(netlink_port(id)))?;
             }
             (SocketCall::Bind(address), _) => {
@@ -95,7 +97,7 @@ impl SocketTable {
             (SocketCall::ShutDown(how), SocketState::Udp) => {
                 self.shut_down_datagrams(id, caller, to_shutdown(how)?)?
             }
-            (_, SocketState::Udp | SocketState::Netlink) => return fail(libc::EOPNOTSUPP),
+            (_, SocketState::Udp | SocketState::Netlink(_)) => return fail(libc::EOPNOTSUPP),
             (SocketCall::Connect(address), _) => {
                 return self.connect(id, caller, caller.read_address(address)?);
             }
@@ -157,7 +159,10 @@ impl SocketTable {
             (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => SocketState::Unconnected,
             (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => SocketState::Udp,
             (libc::AF_NETLINK, libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_ROUTE) => {
-                SocketState::Netlink
+                SocketState::Netlink(NetlinkProtocol::Route)
+            }
+            (libc::AF_NETLINK, libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_SOCK_DIAG) => {
+                SocketState::Netlink(NetlinkProtocol::SocketDiagnosis)
             }
             (libc::AF_INET, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return fail(libc::EPERM),
             (libc::AF_INET | libc::AF_NETLINK, ..) => return fail(libc::EPROTONOSUPPORT),
@@ -175,7 +180,7 @@ impl SocketTable {
         flags: i32,
     ) -> io::Result<(i64, SocketId)> {
         // Unlike SOCK_DGRAM, SOCK_SEQPACKET reports POLLHUP when the other end is closed.
-        let has_datagrams = matches!(state, SocketState::Udp | SocketState::Netlink);
+        let has_datagrams = matches!(state, SocketState::Udp | SocketState::Netlink(_));
         let (fd, stream) =
             caller.open_pair(flags | if has_datagrams { libc::SOCK_SEQPACKET } else { libc::SOCK_STREAM })?;
         let id = self.sockets.len();
@@ -249,15 +254,19 @@ impl SocketTable {
         let (SocketOption { level, name, address, length }, socket) = (option, &mut self.sockets[id]);
         let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
         match (level, name, socket.state) {
-            (libc::SOL_NETLINK, _, SocketState::Netlink) => return Ok(()),
-            (IPPROTO_TCP, _, SocketState::Udp | SocketState::Netlink)
+            (libc::SOL_NETLINK, _, SocketState::Netlink(_)) => return Ok(()),
+            (IPPROTO_TCP, _, SocketState::Udp | SocketState::Netlink(_))
             | (SOL_SOCKET, libc::SO_TYPE | libc::SO_ERROR | libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT, _) => {
                 return fail(libc::ENOPROTOOPT);
             }
             _ => {}
         }
-        let gap = socket.options.set(level, name, &caller.read(address, length.min(MAX_OPTION_BYTES))?)?;
-        self.gaps.extend(gap.filter(|_| socket.state != SocketState::Netlink));
+        let value = caller.read(address, length.min(MAX_OPTION_BYTES))?;
+        if level == IPPROTO_IP && GROUP_OPTIONS.contains(&name) {
+            return self.set_group_option(id, name, &value);
+        }
+        let gap = socket.options.set(level, name, &value)?;
+        self.gaps.extend(gap.filter(|_| !matches!(socket.state, SocketState::Netlink(_))));
         let (settings, send_timeout) =
             (socket.options.to_tcp_settings(), socket.options.timeout(libc::SO_SNDTIMEO));
         if let Some(connection) = self.connection_of(id) {
@@ -278,7 +287,7 @@ impl SocketTable {
         let (SocketOption { level, name, address: buffer, length }, socket) = (option, &mut self.sockets[id]);
         let (family, kind, protocol) = match socket.state {
             SocketState::Udp => (libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
-            SocketState::Netlink => (libc::AF_NETLINK, libc::SOCK_RAW, libc::NETLINK_ROUTE),
+            SocketState::Netlink(protocol) => (libc::AF_NETLINK, libc::SOCK_RAW, protocol as i32),
             _ => (libc::AF_INET, libc::SOCK_STREAM, IPPROTO_TCP),
         };
         let numbers: &[i32] = match (level, name) {

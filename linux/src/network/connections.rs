@@ -77,6 +77,14 @@ impl Connections {
         Some(connection)
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Connection> {
+        self.open.values()
+    }
+
+    pub(super) fn list_time_waits(&self) -> impl Iterator<Item = Endpoints> {
+        self.time_waits.keys().map(|(_, endpoints)| *endpoints)
+    }
+
     pub(super) fn has_local_port(&self, port: u16) -> bool {
         self.open.range(keys_of_port(port)).next().is_some()
     }

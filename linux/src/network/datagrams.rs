@@ -8,9 +8,9 @@ use nix::libc::{self, mmsghdr, msghdr};
 
 use super::caller::{SocketCaller, encode_address, fail};
 use super::calls::{encode_netlink_address, netlink_port};
+use super::groups::is_group_address;
 use super::interfaces::interface_for;
 use super::names::DNS_PORT;
-use super::netlink::answer_requests;
 use super::packet::{Packet, PacketType};
 use super::socket::SocketState;
 use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};
@@ -99,6 +99,10 @@ impl SocketTable {
         if layout.control_bytes > 0 {
             self.gaps.push(Gap::Named("control messages in sendmsg"));
         }
+        if let SocketState::Netlink(_) = self.sockets[id].state {
+            // A list of sockets must not have those that the program has closed.
+            self.follow_program();
+        }
         self.sockets[id].check_error(caller)?;
         let mut data = Vec::new();
         for [address, length] in &layout.buffers {
@@ -117,8 +121,8 @@ impl SocketTable {
         data: Vec<u8>,
     ) -> io::Result<()> {
         let socket = &self.sockets[id];
-        if socket.state == SocketState::Netlink {
-            for answer in answer_requests(self.node, netlink_port(id), &data) {
+        if let SocketState::Netlink(protocol) = socket.state {
+            for answer in self.answer_requests(protocol, netlink_port(id), &data) {
                 self.enqueue(id, Packet::datagram(UNBOUND, UNBOUND, answer));
             }
             return Ok(());
@@ -135,7 +139,12 @@ impl SocketTable {
         }
         let kind = if socket.remote == Some(remote) { PacketType::ConnectedUdp } else { PacketType::Udp };
         let (from, to) = self.find_route(id, remote)?;
-        self.send_datagram(Packet { kind, ..Packet::datagram(from, to, data) });
+        let packet = Packet::datagram(from, to, data);
+        if is_group_address(*to.ip()) {
+            self.send_to_group(id, packet);
+        } else {
+            self.send_datagram(Packet { kind, ..packet });
+        }
         Ok(())
     }
 
@@ -149,7 +158,7 @@ impl SocketTable {
         if flags & libc::MSG_ERRQUEUE != 0 {
             return fail(libc::EAGAIN);
         }
-        if self.sockets[id].state == SocketState::Netlink {
+        if let SocketState::Netlink(_) = self.sockets[id].state {
             // The kernel answers during the request, which may have been a short write.
             self.follow_program();
         }
@@ -209,7 +218,11 @@ impl SocketTable {
         if socket.options.is_set(libc::IPPROTO_IP, libc::IP_PKTINFO) {
             // A `struct cmsghdr`, then a `struct in_pktinfo`.
             let length = size_of::<libc::cmsghdr>() + size_of::<libc::in_pktinfo>();
-            let (index, ip) = (interface_for(self.node, *packet.to.ip()).index, packet.to.ip().octets());
+            let (destination, is_for_group) = (*packet.to.ip(), is_group_address(*packet.to.ip()));
+            let interface =
+                interface_for(self.node, if is_for_group { *packet.from.ip() } else { destination });
+            let local = if is_for_group { interface.address } else { destination };
+            let info = [interface.index.to_le_bytes(), local.octets(), destination.octets()];
             let kind = [libc::IPPROTO_IP, libc::IP_PKTINFO].map(i32::to_le_bytes).concat();
             let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
             if room < length {
@@ -217,7 +230,7 @@ impl SocketTable {
             }
             if room >= size_of::<libc::cmsghdr>() {
                 let length = length.min(room);
-                let control = [&length.to_le_bytes()[..], &kind, &index.to_le_bytes(), &ip, &ip].concat();
+                let control = [&length.to_le_bytes()[..], &kind, info.as_flattened()].concat();
                 caller.write(layout.control, &control[..length])?;
                 control_bytes = length.next_multiple_of(8).min(room);
             }

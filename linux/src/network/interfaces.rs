@@ -36,9 +36,13 @@ impl Interface {
     pub(super) fn network(&self) -> Ipv4Addr {
         self.address & NETMASK
     }
+
+    pub(super) fn broadcast_address(&self) -> Option<Ipv4Addr> {
+        (self.flags & libc::IFF_BROADCAST != 0).then(|| self.address | !NETMASK)
+    }
 }
 
-/// Returns the loopback interface, and the one that leads to the other nodes. Neither offers broadcast or multicast.
+/// Returns the loopback interface, and the one that leads to the other nodes.
 pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
     let (flags, address) = (libc::IFF_UP | libc::IFF_RUNNING | libc::IFF_LOWER_UP, node_address(node));
     let [a, b, c, d] = address.octets();
@@ -51,6 +55,7 @@ pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
         hardware_type: libc::ARPHRD_LOOPBACK,
         hardware_address: [0; 6],
     };
+    let flags = flags | libc::IFF_BROADCAST | libc::IFF_MULTICAST;
     // The first byte 2 marks a hardware address that no manufacturer has assigned.
     let (hardware_type, hardware_address) = (libc::ARPHRD_ETHER, [2, 0, a, b, c, d]);
     [
@@ -109,7 +114,7 @@ impl SocketTable {
             libc::SIOCGIFFLAGS => (interface.flags as u16).to_le_bytes().to_vec(),
             libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR => encode_ip(interface.address),
             libc::SIOCGIFNETMASK => encode_ip(NETMASK),
-            libc::SIOCGIFBRDADDR => encode_ip(Ipv4Addr::UNSPECIFIED),
+            libc::SIOCGIFBRDADDR => encode_ip(interface.broadcast_address().unwrap_or(Ipv4Addr::UNSPECIFIED)),
             libc::SIOCGIFMTU => interface.mtu.to_le_bytes().to_vec(),
             libc::SIOCGIFTXQLEN => QUEUE_LENGTH.to_le_bytes().to_vec(),
             libc::SIOCGIFHWADDR => {
@@ -125,25 +130,19 @@ impl SocketTable {
         caller.write(argument + IFNAMSIZ as u64, &value)
     }
 
-    /// Emulates a read of the files in /proc that list interfaces and routes. Leaves all other files to the kernel.
-    pub(super) fn read_network_file(
-        &mut self,
-        path: &str,
-        caller: &SocketCaller<'_>,
-        transfer: Transfer,
-    ) -> io::Result<SocketOutcome> {
-        let in_proc = path.strip_prefix("/proc/").and_then(|rest| rest.split_once("/net/"));
+    /// Returns the text of the file in /proc/net with this name, if it lists interfaces, routes or sockets.
+    fn format_network_file(&mut self, name: &str) -> Option<String> {
         let [loopback, ethernet] = list_interfaces(self.node);
-        let content = match in_proc {
-            Some((_, "if_inet6" | "ipv6_route")) => String::new(),
-            Some((_, "dev")) => format!(
+        Some(match name {
+            "if_inet6" | "ipv6_route" | "nf_conntrack" => String::new(),
+            "dev" => format!(
                 "Inter-|   Receive                                                |  Transmit\n \
                  face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n{}",
                 [loopback, ethernet]
                     .map(|each| format!("{:>6}:{}\n", each.name, "       0".repeat(16)))
                     .concat()
             ),
-            Some((_, "route")) => format!(
+            "route" => format!(
                 "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n\
                  {}\t{:08X}\t00000000\t0001\t0\t0\t0\t{:08X}\t0\t0\t0\n",
                 ethernet.name,
@@ -151,18 +150,39 @@ impl SocketTable {
                 u32::from_le_bytes(NETMASK.octets())
             ),
             _ => {
-                // The settings in /proc/sys/net are not state, and most servers read one of them.
-                if in_proc.is_some_and(|(folder, _)| folder != "sys") {
-                    self.gaps.push(Gap::Named("the statistics in /proc/net"));
-                } else if path.starts_with("/sys/devices/") && path.contains("/net/") {
-                    self.gaps.push(Gap::Named("/sys/class/net"));
-                }
-                return Ok(SocketOutcome::PassThrough(None));
+                // A list of sockets must not have those that the program has closed.
+                self.follow_program();
+                self.format_socket_file(name)?
             }
+        })
+    }
+
+    /// Emulates a read of a file in /proc/net. Leaves statistics and all other files to the kernel.
+    pub(super) fn read_network_file(
+        &mut self,
+        path: &str,
+        caller: &SocketCaller<'_>,
+        transfer: Transfer,
+    ) -> io::Result<SocketOutcome> {
+        // The settings in /proc/sys/net are not state, and most servers read one of them.
+        let in_proc = path.strip_prefix("/proc/").and_then(|rest| rest.split_once("/net/"));
+        let Some((_, name)) = in_proc.filter(|(folder, _)| *folder != "sys") else {
+            if path.starts_with("/sys/devices/") {
+                self.gaps.push(Gap::Named("/sys/class/net"));
+            }
+            return Ok(SocketOutcome::PassThrough(None));
         };
         // The position stays in the kernel's open file, so that lseek(2) and dup(2) work.
         let mut file = File::from(OwnedFd::from(caller.program_end()?));
         let position = transfer.offset.map_or_else(|| file.stream_position(), Ok)?;
+        if position == 0 || self.last_read_file.0 != path {
+            let Some(content) = self.format_network_file(name) else {
+                self.gaps.push(Gap::Named("the statistics in /proc/net"));
+                return Ok(SocketOutcome::PassThrough(None));
+            };
+            self.last_read_file = (path.to_owned(), content);
+        }
+        let (_, content) = &self.last_read_file;
         let buffers = Message::read(transfer, 0, &caller.process.memory).or(fail(libc::EFAULT))?.buffers;
         let count =
             caller.scatter(&buffers, content.as_bytes().get(position as usize..).unwrap_or_default())?;

@@ -1,62 +1,88 @@
-//! Answers the requests with which programs list interfaces, addresses and routes (netlink(7), rtnetlink(7)). Nothing ever changes them.
+//! Answers the requests with which programs list interfaces, addresses, routes and sockets (netlink(7), rtnetlink(7)). None changes anything.
 
 use nix::libc;
 use rumormill_core::base::id::NodeId;
 
+use super::SocketTable;
 use super::interfaces::{Interface, PREFIX_BITS, QUEUE_LENGTH, list_interfaces};
 
 /// Length of a `struct nlmsghdr`.
 const HEADER_BYTES: usize = 16;
 
+/// Maximum number of messages in one datagram. So many sockets fit into a buffer of one page.
+const MESSAGES_PER_DATAGRAM: usize = 32;
+
+/// The type of a request for sockets, and of its answers.
+const SOCK_DIAG_BY_FAMILY: u16 = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(i32)]
+pub(super) enum NetlinkProtocol {
+    Route = libc::NETLINK_ROUTE,
+    SocketDiagnosis = libc::NETLINK_SOCK_DIAG,
+}
+
 /// The type of a message, and what follows its header.
 type Message = (u16, Vec<u8>);
 
-/// Returns the datagrams that answer the requests in one datagram. `port` is the address of the program's socket.
-pub(super) fn answer_requests(node: NodeId, port: u32, mut requests: &[u8]) -> Vec<Vec<u8>> {
-    let mut datagrams = Vec::new();
-    while let Some(header) = requests.first_chunk::<HEADER_BYTES>() {
-        let length = u32::from_le_bytes([header[0], header[1], header[2], header[3]]) as usize;
-        let Some(body) = requests.get(HEADER_BYTES..length) else { break };
-        let (kind, flags) =
-            (u16::from_le_bytes([header[4], header[5]]), u16::from_le_bytes([header[6], header[7]]));
-        let has_flag = |flag: i32| i32::from(flags) & flag != 0;
-        // An answer repeats the sequence number of its request.
-        let encode = |flags: i32, (kind, body): &Message| {
-            let length = ((HEADER_BYTES + body.len()) as u32).to_le_bytes();
-            [
-                &length[..],
-                &kind.to_le_bytes(),
-                &(flags as u16).to_le_bytes(),
-                &header[8..12],
-                &port.to_le_bytes(),
-                body,
-            ]
-            .concat()
-        };
-        let status = |errno: i32| {
-            encode(0, &(libc::NLMSG_ERROR as u16, [&(-errno).to_le_bytes()[..], header].concat()))
-        };
-        match (has_flag(libc::NLM_F_DUMP), list_all(node, kind, body)) {
-            (true, Some(messages)) => {
-                if !messages.is_empty() {
-                    datagrams.push(
-                        messages.iter().flat_map(|message| encode(libc::NLM_F_MULTI, message)).collect(),
-                    );
+impl SocketTable {
+    /// Returns the datagrams that answer the requests in one datagram. `port` is the address of the program's socket.
+    pub(super) fn answer_requests(
+        &self,
+        protocol: NetlinkProtocol,
+        port: u32,
+        mut requests: &[u8],
+    ) -> Vec<Vec<u8>> {
+        let mut datagrams = Vec::new();
+        while let Some(header) = requests.first_chunk::<HEADER_BYTES>() {
+            let length = u32::from_le_bytes([header[0], header[1], header[2], header[3]]) as usize;
+            let Some(body) = requests.get(HEADER_BYTES..length) else { break };
+            let (kind, flags) =
+                (u16::from_le_bytes([header[4], header[5]]), u16::from_le_bytes([header[6], header[7]]));
+            let has_flag = |flag: i32| i32::from(flags) & flag != 0;
+            // An answer repeats the sequence number of its request.
+            let encode = |flags: i32, (kind, body): &Message| {
+                let length = ((HEADER_BYTES + body.len()) as u32).to_le_bytes();
+                [
+                    &length[..],
+                    &kind.to_le_bytes(),
+                    &(flags as u16).to_le_bytes(),
+                    &header[8..12],
+                    &port.to_le_bytes(),
+                    body,
+                ]
+                .concat()
+            };
+            let status = |errno: i32| {
+                encode(0, &(libc::NLMSG_ERROR as u16, [&(-errno).to_le_bytes()[..], header].concat()))
+            };
+            let messages = match protocol {
+                NetlinkProtocol::Route => list_all(self.node, kind, body),
+                NetlinkProtocol::SocketDiagnosis => (kind == SOCK_DIAG_BY_FAMILY)
+                    .then(|| self.diagnose_sockets(body).into_iter().map(|socket| (kind, socket)).collect()),
+            };
+            match (has_flag(libc::NLM_F_DUMP), messages) {
+                (true, Some(messages)) => {
+                    for part in messages.chunks(MESSAGES_PER_DATAGRAM) {
+                        datagrams.push(
+                            part.iter().flat_map(|message| encode(libc::NLM_F_MULTI, message)).collect(),
+                        );
+                    }
+                    datagrams.push(encode(libc::NLM_F_MULTI, &(libc::NLMSG_DONE as u16, vec![0; 4])));
                 }
-                datagrams.push(encode(libc::NLM_F_MULTI, &(libc::NLMSG_DONE as u16, vec![0; 4])));
+                (false, Some(_)) if kind == libc::RTM_GETLINK => match find_link(self.node, body) {
+                    Some(interface) => {
+                        datagrams.push(encode(0, &describe_link(&interface)));
+                        datagrams.extend(has_flag(libc::NLM_F_ACK).then(|| status(0)));
+                    }
+                    None => datagrams.push(status(libc::ENODEV)),
+                },
+                _ => datagrams.push(status(libc::EOPNOTSUPP)),
             }
-            (false, Some(_)) if kind == libc::RTM_GETLINK => match find_link(node, body) {
-                Some(interface) => {
-                    datagrams.push(encode(0, &describe_link(&interface)));
-                    datagrams.extend(has_flag(libc::NLM_F_ACK).then(|| status(0)));
-                }
-                None => datagrams.push(status(libc::ENODEV)),
-            },
-            _ => datagrams.push(status(libc::EOPNOTSUPP)),
+            requests = requests.get(length.next_multiple_of(4)..).unwrap_or_default();
         }
-        requests = requests.get(length.next_multiple_of(4)..).unwrap_or_default();
+        datagrams
     }
-    datagrams
 }
 
 /// Returns all objects that a request of this type asks for. `None` if the request would change something.
@@ -76,12 +102,25 @@ fn list_all(node: NodeId, kind: u16, body: &[u8]) -> Option<Vec<Message>> {
 /// Returns the interface whose index is in a `struct ifinfomsg`, or whose name is in the attributes after it.
 fn find_link(node: NodeId, body: &[u8]) -> Option<Interface> {
     let (index, attributes) = (body.get(4..8)?, body.get(16..)?);
-    list_interfaces(node).into_iter().find(|interface| {
-        // Attributes are aligned to 4 bytes, and a name may lack its final NUL.
-        let name = [&libc::IFLA_IFNAME.to_le_bytes()[..], interface.name.as_bytes()].concat();
-        index == interface.index.to_le_bytes()
-            || (2..attributes.len()).step_by(4).any(|offset| attributes[offset..].starts_with(&name))
-    })
+    // A name may lack its final NUL.
+    let name =
+        find_attribute(attributes, libc::IFLA_IFNAME).and_then(|name| name.split(|byte| *byte == 0).next());
+    list_interfaces(node)
+        .into_iter()
+        .find(|interface| index == interface.index.to_le_bytes() || name == Some(interface.name.as_bytes()))
+}
+
+/// Returns the value of the first `struct rtattr` of this type.
+pub(super) fn find_attribute(mut attributes: &[u8], kind: u16) -> Option<&[u8]> {
+    loop {
+        let &[a, b, c, d] = attributes.first_chunk()?;
+        let length = usize::from(u16::from_le_bytes([a, b]));
+        let value = attributes.get(4..length)?;
+        if u16::from_le_bytes([c, d]) == kind {
+            return Some(value);
+        }
+        attributes = attributes.get(length.next_multiple_of(4)..)?;
+    }
 }
 
 fn describe_link(interface: &Interface) -> Message {
@@ -108,6 +147,9 @@ fn describe_address(interface: &Interface) -> Message {
         interface.index.to_le_bytes().to_vec(),
         encode_attribute(libc::IFA_ADDRESS, &interface.address.octets()),
         encode_attribute(libc::IFA_LOCAL, &interface.address.octets()),
+        interface
+            .broadcast_address()
+            .map_or(Vec::new(), |ip| encode_attribute(libc::IFA_BROADCAST, &ip.octets())),
         encode_attribute(libc::IFA_LABEL, format!("{}\0", interface.name).as_bytes()),
     ];
     (libc::RTM_NEWADDR, parts.concat())

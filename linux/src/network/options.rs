@@ -8,6 +8,7 @@ use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
 use rumormill_core::base::hash::IndexMap;
 
 use super::caller::fail;
+use super::option_names::find_gap;
 use super::ports::Reuse;
 use super::tcp::{Keepalive, Settings, Timeouts};
 use crate::Gap;
@@ -15,10 +16,6 @@ use crate::ptrace::memory::NANOS_PER_SECOND;
 
 /// Linux's default limit on SO_SNDBUF and SO_RCVBUF (`wmem_max`, `rmem_max`), in bytes.
 const MAX_BUFFER_BYTES: u32 = 212_992;
-
-/// The highest number of an option of Linux on each level. Options up to it that [`OPTIONS`] lacks are stored.
-const LAST_OPTIONS: [(i32, i32, &str); 3] =
-    [(SOL_SOCKET, 82, "socket option"), (IPPROTO_IP, 52, "IP option"), (IPPROTO_TCP, 45, "TCP option")];
 
 #[derive(Clone, Copy, Debug)]
 enum Format {
@@ -42,6 +39,8 @@ enum Format {
 enum Support {
     /// The option has its effect, or else the call that would need it records a gap.
     Simulated,
+    /// The value is stored. On Linux it only tunes the kernel or routers, or asks for a hint that a program must be able to do without.
+    Harmless,
     /// The value is stored. Any other than the default is a gap.
     Stored,
 }
@@ -74,39 +73,37 @@ const OPTIONS: &[Definition] = definitions! {
     SOL_SOCKET SO_SNDBUF BufferSize(212_992, 4_608), Stored;
     SOL_SOCKET SO_RCVBUF BufferSize(212_992, 2_304), Stored;
     SOL_SOCKET SO_RCVLOWAT Number(1, i32::MIN, i32::MAX), Stored;
-    SOL_SOCKET SO_PRIORITY ANY_NUMBER, Stored;
-    SOL_SOCKET SO_MARK ANY_NUMBER, Stored;
-    SOL_SOCKET SO_BUSY_POLL ANY_NUMBER, Stored;
-    SOL_SOCKET SO_DONTROUTE Flag(0), Stored;
+    SOL_SOCKET SO_PRIORITY ANY_NUMBER, Harmless;
+    SOL_SOCKET SO_MARK ANY_NUMBER, Harmless;
+    SOL_SOCKET SO_BUSY_POLL ANY_NUMBER, Harmless;
+    SOL_SOCKET SO_DONTROUTE Flag(0), Harmless;
     SOL_SOCKET SO_TIMESTAMP Flag(0), Stored;
     SOL_SOCKET SO_TIMESTAMPNS Flag(0), Stored;
     SOL_SOCKET SO_TIMESTAMPING ANY_NUMBER, Stored;
     SOL_SOCKET SO_RXQ_OVFL Flag(0), Stored;
-    SOL_SOCKET SO_INCOMING_CPU Number(-1, i32::MIN, i32::MAX), Stored;
+    SOL_SOCKET SO_INCOMING_CPU Number(-1, i32::MIN, i32::MAX), Harmless;
     SOL_SOCKET SO_MAX_PACING_RATE Number(-1, i32::MIN, i32::MAX), Stored;
     SOL_SOCKET SO_BINDTODEVICE Bytes(b""), Stored;
     SOL_SOCKET SO_ATTACH_FILTER Bytes(b""), Stored;
     SOL_SOCKET SO_SNDBUFFORCE Refused(libc::EPERM), Simulated;
     SOL_SOCKET SO_RCVBUFFORCE Refused(libc::EPERM), Simulated;
+    SOL_SOCKET SO_INCOMING_NAPI_ID Refused(libc::ENOPROTOOPT), Simulated;
     SOL_SOCKET SO_ZEROCOPY Refused(libc::ENOPROTOOPT), Simulated;
     IPPROTO_IP IP_PKTINFO Flag(0), Simulated;
     IPPROTO_IP IP_FREEBIND Flag(0), Simulated;
     IPPROTO_IP IP_BIND_ADDRESS_NO_PORT Flag(0), Simulated;
     IPPROTO_IP IP_RECVERR Flag(0), Simulated;
     IPPROTO_IP IP_MULTICAST_ALL Flag(1), Simulated;
-    IPPROTO_IP IP_TOS ANY_NUMBER, Stored;
-    IPPROTO_IP IP_TTL Number(64, -1, 255), Stored;
+    IPPROTO_IP IP_TOS ANY_NUMBER, Harmless;
+    IPPROTO_IP IP_TTL Number(64, -1, 255), Harmless;
     IPPROTO_IP IP_OPTIONS Bytes(b""), Stored;
     IPPROTO_IP IP_MTU_DISCOVER Number(1, 0, 5), Stored;
     IPPROTO_IP IP_RECVTOS Flag(0), Stored;
     IPPROTO_IP IP_RECVTTL Flag(0), Stored;
     IPPROTO_IP IP_TRANSPARENT Flag(0), Stored;
-    IPPROTO_IP IP_MULTICAST_TTL Number(1, -1, 255), Stored;
-    IPPROTO_IP IP_MULTICAST_LOOP Flag(1), Stored;
-    IPPROTO_IP IP_MULTICAST_IF Bytes(&[0; 4]), Stored;
-    IPPROTO_IP IP_ADD_MEMBERSHIP Bytes(b""), Stored;
-    IPPROTO_IP IP_DROP_MEMBERSHIP Bytes(b""), Stored;
-    IPPROTO_IP MCAST_JOIN_GROUP Bytes(b""), Stored;
+    IPPROTO_IP IP_MULTICAST_TTL Number(1, -1, 255), Simulated;
+    IPPROTO_IP IP_MULTICAST_LOOP Flag(1), Simulated;
+    IPPROTO_IP IP_MULTICAST_IF Bytes(&[0; 4]), Simulated;
     IPPROTO_TCP TCP_NODELAY Flag(0), Simulated;
     IPPROTO_TCP TCP_QUICKACK Flag(1), Simulated;
     IPPROTO_TCP TCP_KEEPIDLE Number(7_200, 1, 32_767), Simulated;
@@ -120,11 +117,11 @@ const OPTIONS: &[Definition] = definitions! {
     IPPROTO_TCP TCP_LINGER2 Number(60, i32::MIN, i32::MAX), Stored;
     IPPROTO_TCP TCP_WINDOW_CLAMP ANY_NUMBER, Stored;
     IPPROTO_TCP TCP_NOTSENT_LOWAT ANY_NUMBER, Stored;
-    IPPROTO_TCP TCP_FASTOPEN ANY_NUMBER, Stored;
+    IPPROTO_TCP TCP_FASTOPEN ANY_NUMBER, Harmless;
     IPPROTO_TCP TCP_FASTOPEN_CONNECT Flag(0), Stored;
-    IPPROTO_TCP TCP_INQ Flag(0), Stored;
+    IPPROTO_TCP TCP_INQ Flag(0), Harmless;
     IPPROTO_TCP TCP_MD5SIG Bytes(b""), Stored;
-    IPPROTO_TCP TCP_CONGESTION Bytes(b"cubic\0\0\0\0\0\0\0\0\0\0\0"), Stored;
+    IPPROTO_TCP TCP_CONGESTION Bytes(b"cubic\0\0\0\0\0\0\0\0\0\0\0"), Harmless;
     IPPROTO_TCP TCP_ULP Refused(libc::ENOENT), Simulated;
 };
 
@@ -180,14 +177,6 @@ fn find_definition(level: i32, name: i32) -> Option<&'static Definition> {
     OPTIONS.iter().find(|definition| definition.key == (level, name))
 }
 
-/// Returns the gap for an option without a definition, or ENOPROTOOPT if Linux has no such option.
-fn gap_by_number(level: i32, name: i32) -> io::Result<Gap> {
-    let known = LAST_OPTIONS
-        .iter()
-        .find(|(known_level, last, _)| *known_level == level && (1..=*last).contains(&name));
-    known.map_or(fail(libc::ENOPROTOOPT), |(.., kind)| Ok(Gap::Numbered(kind, name.cast_unsigned())))
-}
-
 /// The values that a program has set on one socket, by level and name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Options(IndexMap<(i32, i32), Vec<u8>>);
@@ -196,7 +185,7 @@ impl Options {
     /// Stores a value. Returns a gap if it has no effect.
     pub(super) fn set(&mut self, level: i32, name: i32, value: &[u8]) -> io::Result<Option<Gap>> {
         let Some(definition) = find_definition(level, name) else {
-            let gap = gap_by_number(level, name)?;
+            let gap = find_gap(level, name)?;
             self.0.insert((level, name), value.to_vec());
             return Ok(Some(gap));
         };
@@ -222,13 +211,18 @@ impl Options {
         match (self.0.get(&(level, name)), find_definition(level, name)) {
             (Some(value), _) => Ok((value.clone(), None)),
             (None, Some(definition)) => Ok((definition.format.default_value(), None)),
-            (None, None) => Ok((vec![0; size_of::<i32>()], Some(gap_by_number(level, name)?))),
+            (None, None) => Ok((vec![0; size_of::<i32>()], Some(find_gap(level, name)?))),
         }
     }
 
-    /// Returns whether the program has turned on a flag that is off by default.
+    /// Returns whether an option is not 0.
     pub(super) fn is_set(&self, level: i32, name: i32) -> bool {
-        self.0.get(&(level, name)).is_some_and(|value| to_number(value) != 0)
+        match self.0.get(&(level, name)) {
+            Some(value) => to_number(value) != 0,
+            None => find_definition(level, name).is_some_and(|definition| {
+                matches!(definition.format, Format::Flag(1..) | Format::Number(1.., ..))
+            }),
+        }
     }
 
     /// Returns SO_RCVTIMEO or SO_SNDTIMEO in nanoseconds. `None` if calls wait forever.

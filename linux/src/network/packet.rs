@@ -27,6 +27,8 @@ pub(super) enum PacketType {
     Udp,
     /// A datagram from a connected socket. Only such a socket notices `Unreachable`, so only this type is answered with it.
     ConnectedUdp,
+    /// A multicast or broadcast for the other hosts. The copy that returns to the sender's own host is `Udp`.
+    GroupUdp,
     /// ICMP's "port unreachable".
     Unreachable,
     Open,
@@ -39,9 +41,10 @@ pub(super) enum PacketType {
 }
 
 /// The name of each type, in the order of the variants.
-const TYPE_NAMES: [(PacketType, &str); 10] = [
+const TYPE_NAMES: [(PacketType, &str); 11] = [
     (PacketType::Udp, "udp"),
     (PacketType::ConnectedUdp, "udp"),
+    (PacketType::GroupUdp, "udp"),
     (PacketType::Unreachable, "udp_refused"),
     (PacketType::Open, "tcp_open"),
     (PacketType::Accept, "tcp_accept"),
@@ -54,6 +57,8 @@ const TYPE_NAMES: [(PacketType, &str); 10] = [
 
 /// Ends the header of a [`PacketType::ConnectedUdp`].
 const CONNECTED_SUFFIX: &str = " connected";
+/// Ends the header of a [`PacketType::GroupUdp`].
+const GROUP_SUFFIX: &str = " group";
 
 /// Combined length of the IPv4 and UDP headers.
 const UDP_HEADER_BYTES: u32 = 28;
@@ -83,7 +88,7 @@ impl Packet {
     }
 
     pub(super) fn is_datagram(&self) -> bool {
-        matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp)
+        matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp | PacketType::GroupUdp)
     }
 
     /// Returns the reset that answers a segment which belongs to no connection.
@@ -97,6 +102,7 @@ impl Packet {
         let (packet_header, header_bytes) = match kind {
             PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
             PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
+            PacketType::GroupUdp => (format!("{from} > {to}{GROUP_SUFFIX}"), UDP_HEADER_BYTES),
             _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
         };
         let text = content::as_text(data);
@@ -117,7 +123,11 @@ impl Packet {
         let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
         let (name, _) = name.split_once(':')?;
         let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
-        let kind = if packet_header.ends_with(CONNECTED_SUFFIX) { PacketType::ConnectedUdp } else { kind };
+        let kind = match kind {
+            _ if packet_header.ends_with(CONNECTED_SUFFIX) => PacketType::ConnectedUdp,
+            _ if packet_header.ends_with(GROUP_SUFFIX) => PacketType::GroupUdp,
+            kind => kind,
+        };
         // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
         let (from, to) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);

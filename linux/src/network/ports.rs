@@ -7,8 +7,8 @@ use nix::libc;
 use rumormill_core::base::hash::stable_hash;
 
 use super::caller::fail;
+use super::groups::is_group_address;
 use super::{Endpoints, SocketId, SocketState, SocketTable, names, node_address};
-use crate::Gap;
 
 /// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
@@ -101,7 +101,7 @@ impl SocketTable {
     }
 
     /// Returns the sockets without a TCP connection that are bound to a port, the oldest first.
-    fn sockets_at(&self, port: u16) -> impl Iterator<Item = SocketId> {
+    pub(super) fn sockets_at(&self, port: u16) -> impl Iterator<Item = SocketId> {
         self.ports.range((port, 0)..=(port, SocketId::MAX)).map(|(_, id)| *id)
     }
 
@@ -123,12 +123,7 @@ impl SocketTable {
     ///
     /// A connected socket comes first, then one with a specific address. Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
     pub(super) fn find_receiver(&self, state: SocketState, (local, remote): Endpoints) -> Option<SocketId> {
-        let matches = |id: &SocketId| {
-            let socket = &self.sockets[*id];
-            socket.state == state
-                && addresses_overlap(socket.local, local)
-                && socket.remote.is_none_or(|peer| peer == remote)
-        };
+        let matches = |id: &SocketId| self.sockets[*id].receives(state, (local, remote));
         let rank = |id: &SocketId| {
             let socket = &self.sockets[*id];
             let shares_load = socket.options.reuse().shares_load();
@@ -144,17 +139,13 @@ impl SocketTable {
         if remote.ip().is_unspecified() {
             remote.set_ip(Ipv4Addr::LOCALHOST);
         }
+        if is_group_address(*remote.ip()) {
+            return self.find_route_to_group(id, remote);
+        }
         let socket = &self.sockets[id];
         let is_dns_query = socket.state == SocketState::Udp && remote.port() == names::DNS_PORT;
         let reaches_node = names::address_to_node(*remote.ip()).is_some() && !socket.local.ip().is_loopback();
         if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
-            if is_group_address(*remote.ip()) {
-                self.gaps.push(Gap::Named(if remote.ip().is_multicast() {
-                    "multicast"
-                } else {
-                    "broadcast"
-                }));
-            }
             return fail(libc::ENETUNREACH);
         }
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
@@ -174,11 +165,7 @@ impl SocketTable {
     }
 }
 
-fn is_group_address(ip: Ipv4Addr) -> bool {
-    ip.is_multicast() || ip.is_broadcast() || ip == Ipv4Addr::new(10, 255, 255, 255)
-}
-
 /// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
-fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
+pub(super) fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
     a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
 }

@@ -10,10 +10,12 @@ use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;
 use super::caller::{SocketCaller, fail};
+use super::netlink::NetlinkProtocol;
 use super::options::Options;
 use super::packet::Packet;
+use super::ports::addresses_overlap;
 use super::tcp::{Connection, Phase};
-use super::{SocketOutcome, UNBOUND};
+use super::{Endpoints, SocketOutcome, UNBOUND};
 use crate::ptrace::tracee::duplicate_file;
 
 #[derive(Debug)]
@@ -36,13 +38,15 @@ pub(super) struct Socket {
     pub(super) is_connect_pending: bool,
     pub(super) has_shut_down_reading: bool,
     pub(super) has_shut_down_writing: bool,
+    /// Whether IP_MULTICAST_IF has chosen `lo`.
+    pub(super) multicasts_to_loopback: bool,
     pub(super) options: Options,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SocketState {
     Udp,
-    Netlink,
+    Netlink(NetlinkProtocol),
     /// A TCP socket that neither listens nor has a connection.
     Unconnected,
     Listening,
@@ -86,12 +90,25 @@ impl Socket {
             is_connect_pending: false,
             has_shut_down_reading: false,
             has_shut_down_writing: false,
+            multicasts_to_loopback: false,
             options: Options::default(),
         }
     }
 
     pub(super) fn has_datagrams(&self) -> bool {
-        matches!(self.state, SocketState::Udp | SocketState::Netlink)
+        matches!(self.state, SocketState::Udp | SocketState::Netlink(_))
+    }
+
+    /// Returns whether the socket is in this state, and its addresses match the endpoints of a packet.
+    pub(super) fn receives(&self, state: SocketState, (local, remote): Endpoints) -> bool {
+        self.state == state
+            && addresses_overlap(self.local, local)
+            && self.remote.is_none_or(|peer| peer == remote)
+    }
+
+    /// Returns the number of bytes that wait in the program's end of a stream, as far as its descriptor is known.
+    pub(super) fn unread_bytes(&self) -> usize {
+        self.last_use.duplicate().and_then(|end| ioctl_fionread(end).ok()).unwrap_or(0) as usize
     }
 
     pub(super) fn make_readable(&self) {

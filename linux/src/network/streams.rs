@@ -12,6 +12,7 @@ use super::SocketOutcome::{self, Blocks, PassThrough, Returns};
 use super::activity::SimulatorEnd;
 use super::caller::{SocketCaller, fail};
 use super::calls::SOCKET_FLAGS;
+use super::listing::TcpState;
 use super::socket::SocketState;
 use super::tcp::{Connection, Phase};
 use super::{MAX_QUEUED_PACKETS, SocketId, SocketTable};
@@ -255,18 +256,16 @@ impl SocketTable {
         const SEGMENT_SIZE_OFFSETS: [usize; 2] = [16, 20];
         const SEGMENT_BYTES: u32 = 1_448;
         self.gaps.push(Gap::Named("the statistics of TCP_INFO"));
-        let closes = self.connection_of(id).map(|each| (each.has_sent_close, each.has_received_close));
-        let mut info = vec![0; INFO_BYTES];
-        // Linux's numbers for LISTEN, SYN-SENT, ESTABLISHED, CLOSE-WAIT, LAST-ACK, FIN-WAIT-2 and CLOSED.
-        info[0] = match (self.sockets[id].state, closes) {
-            (SocketState::Listening, _) => 10,
-            (SocketState::Connecting, _) => 2,
-            (SocketState::Connected, Some((false, false))) => 1,
-            (SocketState::Connected, Some((false, true))) => 8,
-            (SocketState::Connected, Some((true, true))) => 9,
-            (SocketState::Connected, _) => 5,
-            _ => 7,
+        let state = match self.sockets[id].state {
+            SocketState::Listening => TcpState::Listen,
+            SocketState::Connecting => TcpState::SynSent,
+            SocketState::Connected => {
+                self.connection_of(id).map_or(TcpState::FinWait2, |each| TcpState::of(each))
+            }
+            _ => TcpState::Closed,
         };
+        let mut info = vec![0; INFO_BYTES];
+        info[0] = state as u8;
         for offset in SEGMENT_SIZE_OFFSETS {
             info[offset..offset + size_of::<u32>()].copy_from_slice(&SEGMENT_BYTES.to_le_bytes());
         }

@@ -130,6 +130,15 @@ impl Connection {
         self.unacked_bytes + self.simulator_end.as_ref().map_or(0, SimulatorEnd::unread_bytes)
     }
 
+    pub(super) fn is_all_acknowledged(&self) -> bool {
+        self.unacked.is_empty()
+    }
+
+    /// Returns the number of bytes that have arrived, but are not yet in the program's socket.
+    pub(super) fn undelivered_bytes(&self) -> usize {
+        self.undelivered.len()
+    }
+
     /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
         // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one with the same endpoints.

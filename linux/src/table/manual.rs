@@ -22,9 +22,7 @@ fn describe(row: &Row) -> Option<String> {
     let name_errno = |errno| if errno == EPERM { "EPERM" } else { "ENOSYS" };
     if let Some(errno) = row.errno_with_disk {
         let gap = match (row.owner, row.gap) {
-            (Owner::Sockets(_), _) => {
-                ", and so with `--sockets`; otherwise they are real, and a failing run names them"
-            }
+            (Owner::Sockets(_), _) => ", and so with `--sockets`",
             (_, Some(_)) => "; otherwise they are real, and a failing run names them",
             (_, None) => "",
         };

@@ -53,8 +53,8 @@ impl Tracer {
                 files.note_closing(caller.pid, &fds);
                 closed_files::close_files(caller, &fds)
             }),
-            Owner::Paths(decode) => files.handle_path_call(caller, decode(arguments)),
-            Owner::Files(decode) => files.handle_file_call(caller, decode(arguments)),
+            Owner::Paths(decode) => files.handle_path_call(caller, sockets.as_ref(), decode(arguments)),
+            Owner::Files(decode) => files.handle_file_call(caller, sockets.as_ref(), decode(arguments)),
             Owner::Objects(decode) => files.get_object(caller, decode(arguments)),
             Owner::Users(decode) => files.change_user(caller, decode(arguments)),
             Owner::Transfers(decode) => descriptors::transfer(caller, files, sockets, decode(arguments)),

@@ -76,6 +76,8 @@ impl TracedMachines {
         scenario: &Scenario,
     ) -> TracedMachines {
         let new_stalls = |id| NodeStalls::new(setup.seed, NodeId(id), &setup.faults, setup.storm_end);
+        let host = SharedHost::default();
+        (0..setup.members.id_count()).for_each(|id| host.subnet().add(NodeId(id)));
         TracedMachines {
             pool,
             seed: setup.seed,
@@ -83,7 +85,7 @@ impl TracedMachines {
             processes: IndexMap::default(),
             orphans: IndexMap::default(),
             stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
-            host: SharedHost::default(),
+            host,
             disks: run.system.disk.as_ref().map(Disks::new),
             caveats: Vec::new(),
             gaps: Vec::new(),
