@@ -226,7 +226,10 @@ fn only_a_failing_report_names_gaps_and_written_files() {
         "{passing:?}"
     );
     let report = run(&workspace, &format!("{TEST} --start-date {PAST} {NODE} gaps")).0.in_one_line();
-    assert!(report.contains("does not simulate: inotify, clock_settime, system call 600"), "{report}");
+    assert!(
+        report.contains("does not simulate: inotify, clock_settime, io_uring, system call 600"),
+        "{report}"
+    );
     assert!(
         report.contains("n0 wrote ./state.db; files outlive a run") && report.contains("--disk"),
         "{report}"

@@ -2,6 +2,8 @@
 //!
 //! Groups are reached through `eth0` without a route. A datagram that passes `lo` has a loopback address as its source.
 
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
@@ -122,6 +124,26 @@ impl SocketTable {
         }
         self.memberships.push(membership);
         Ok(())
+    }
+
+    /// Returns the text of /proc/net/igmp: the groups of each interface, with the number of their members.
+    pub(super) fn format_memberships(&self) -> String {
+        let mut text = "Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter\n".to_owned();
+        for Interface { index, name, .. } in list_interfaces(self.node) {
+            let mut member_counts = BTreeMap::from([(ALL_HOSTS, 1)]);
+            for membership in self.memberships.iter().filter(|each| each.interface_index == index) {
+                *member_counts.entry(membership.group).or_default() += 1;
+            }
+            _ = writeln!(text, "{index}\t{name:10}: {:5}      V3", member_counts.len());
+            for (group, count) in member_counts {
+                _ = writeln!(
+                    text,
+                    "\t\t\t\t{:08X} {count:5} 0:00000000\t\t0",
+                    u32::from_le_bytes(group.octets())
+                );
+            }
+        }
+        text
     }
 
     /// Returns the source and destination addresses for datagrams to a group. Binds the socket if it is unbound.

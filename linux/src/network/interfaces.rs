@@ -130,11 +130,14 @@ impl SocketTable {
         caller.write(argument + IFNAMSIZ as u64, &value)
     }
 
-    /// Returns the text of the file in /proc/net with this name, if it lists interfaces, routes or sockets.
+    /// Returns the text of the file in /proc/net with this name, if it lists interfaces, routes, groups or sockets.
     fn format_network_file(&mut self, name: &str) -> Option<String> {
+        // Sockets that the program has closed must not be listed.
+        self.follow_program();
         let [loopback, ethernet] = list_interfaces(self.node);
         Some(match name {
-            "if_inet6" | "ipv6_route" | "nf_conntrack" => String::new(),
+            "if_inet6" | "ipv6_route" | "igmp6" | "nf_conntrack" => String::new(),
+            "igmp" => self.format_memberships(),
             "dev" => format!(
                 "Inter-|   Receive                                                |  Transmit\n \
                  face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n{}",
@@ -149,11 +152,7 @@ impl SocketTable {
                 u32::from_le_bytes(ethernet.network().octets()),
                 u32::from_le_bytes(NETMASK.octets())
             ),
-            _ => {
-                // A list of sockets must not have those that the program has closed.
-                self.follow_program();
-                self.format_socket_file(name)?
-            }
+            _ => self.format_socket_file(name)?,
         })
     }
 
