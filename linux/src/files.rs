@@ -73,7 +73,7 @@ impl NodeFiles {
         if caller.is_retry || self.is_template {
             None
         } else {
-            handle(&mut HostCall { host: &self.host, caller })
+            handle(&mut HostCall { host: &self.host, caller, real_path: None })
         }
     }
 

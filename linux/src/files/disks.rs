@@ -15,7 +15,7 @@ use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
 use rumormill_core::watch::descriptions::format_seconds;
 
 use crate::system::lock;
-use crate::{DiskOptions, Incarnation};
+use crate::{DiskOptions, Incarnation, PrivatePaths};
 
 mod answers;
 mod content;
@@ -97,6 +97,11 @@ impl Disks {
         let mut disks = Vec::from_iter(lock(&self.0).by_node.clone());
         disks.sort_by_key(|(node, _)| *node);
         disks
+    }
+
+    /// Returns whether nodes can change only those files of the machine that the user has listed.
+    pub(crate) fn is_all_private(&self) -> bool {
+        lock(&self.0).options.private_paths != PrivatePaths::Usual
     }
 
     /// Returns how many syncs the processes of a node have begun since the last call. The simulator must be told of each.

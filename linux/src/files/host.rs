@@ -57,8 +57,11 @@ impl SharedHost {
         ))
     }
 
-    /// Returns a warning if a node has written a file that still exists, unless the warning above is given.
+    /// Returns a warning if a node has written a file that still exists, unless the warning above is given or the user has listed it.
     pub fn describe_written_file(&self, disks: Option<&Disks>) -> Option<String> {
+        if disks.is_some_and(Disks::is_all_private) {
+            return None;
+        }
         let host = &mut *self.lock();
         let (node, path) = host.files.find_written().filter(|_| host.first_change_outside_disk.is_none())?;
         // The file may have been renamed.

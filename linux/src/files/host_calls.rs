@@ -84,6 +84,8 @@ pub(super) fn fix_disk_space(caller: &mut Caller<'_>, address: u64) -> Option<Ac
 pub(super) struct HostCall<'a, 'b> {
     pub(super) host: &'a SharedHost,
     pub(super) caller: &'a mut Caller<'b>,
+    /// The path that the kernel must get, if the program's path leads through its disk.
+    pub(super) real_path: Option<Vec<u8>>,
 }
 
 impl HostCall<'_, '_> {
@@ -145,9 +147,13 @@ impl HostCall<'_, '_> {
         name: CallPath,
         finish: impl FnOnce(&mut Self, u64) -> Option<()>,
     ) -> Option<Action> {
-        let path = self.caller.call.row().is_lookup.then(|| read_path(self.caller, name)).flatten();
-        let replacement = path.and_then(|path| with_real_path(self.caller, name, &path));
-        let executed = self.caller.execute(replacement.as_ref().map_or(self.caller.call, |(call, _)| *call));
+        let executed = if let Some(path) = self.real_path.clone() {
+            self.caller.execute_with(self.caller.call, &[(name.index, path)])
+        } else {
+            let path = self.caller.call.row().is_lookup.then(|| read_path(self.caller, name)).flatten();
+            let replacement = path.and_then(|path| with_real_path(self.caller, name, &path));
+            self.caller.execute(replacement.as_ref().map_or(self.caller.call, |(call, _)| *call))
+        };
         let action = executed.map(|result| finish(self, result)).err();
         if std::mem::take(&mut self.host.lock().files.has_missed_watch) {
             self.caller.notes().add_gap(Gap::Named("times of files (the system refused an inotify watch)"));
@@ -158,7 +164,11 @@ impl HostCall<'_, '_> {
     /// Returns the file that a call names.
     fn resolve(&self, name: CallPath) -> Option<NamedFile> {
         let (thread, process) = (self.caller.tracee.0, self.caller.process());
-        let text = if name.address == 0 { Vec::new() } else { process.memory.read_string(name.address)? };
+        let text = match &self.real_path {
+            Some(path) => path.clone(),
+            None if name.address == 0 => Vec::new(),
+            None => process.memory.read_string(name.address)?,
+        };
         let real_text = str::from_utf8(&text)
             .ok()
             .and_then(|text| to_real_path(text, || process.folder_name(name.folder), self.caller.ids()));

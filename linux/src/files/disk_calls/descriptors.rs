@@ -43,10 +43,10 @@ impl DiskCall<'_, '_> {
             return is_private.then(|| fail(libc::EOPNOTSUPP));
         }
         let Some(file) = self.find_lent_file(fd) else {
-            if !target.place.is_on_disk && attribute != Attribute::Lock {
-                self.note_change_of_machine(PathCall::SetAttributes, &[target]);
+            if target.place.is_on_disk || attribute == Attribute::Lock {
+                return None;
             }
-            return None;
+            return self.check_change_of_machine(PathCall::SetAttributes, &[target]).err().map(fail);
         };
         let copied = self.disk().copy_up(file, &target.place.real);
         Some(copied.and_then(|()| self.reopen(fd, file)).map_or_else(fail, |()| Action::Continue))

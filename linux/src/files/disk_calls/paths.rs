@@ -15,7 +15,7 @@ use super::{DiskCall, Handled, Mount, descriptor_link, read_descriptor_link};
 use crate::files::disks::{
     Disk, Errno, Found, Lookup, NameChange, Resolved, SizeChange, is_of_kernel, to_errno,
 };
-use crate::files::host_calls::{NewTime, read_new_times};
+use crate::files::host_calls::{HostCall, NewTime, read_new_times};
 use crate::machine::process::Process;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::ptrace::tracee::{RESTART_ALWAYS, Tracee};
@@ -159,13 +159,15 @@ impl DiskCall<'_, '_> {
         }
         let target = &targets[0];
         if targets.iter().all(|target| !target.place.is_on_disk) {
-            self.note_change_of_machine(usage, &targets);
+            if let Err(errno) = self.check_change_of_machine(usage, &targets) {
+                return Ok(Some(fail(errno)));
+            }
             return Ok(match usage {
                 PathCall::Execute => self.execute_program(target),
                 PathCall::ReadLink { address, capacity } => {
                     self.read_link_of_proc(target, address, capacity).or_else(|| self.pass_on(&targets))
                 }
-                _ => self.pass_on(&targets),
+                _ => self.ask_host(usage, target).or_else(|| self.pass_on(&targets)),
             });
         }
         match usage {
@@ -230,14 +232,21 @@ impl DiskCall<'_, '_> {
             self.disk().lend(stub);
         }
         // The interpreter of a script must get the path that the program has used.
-        if usage != PathCall::Execute && place.descriptor.is_none() {
-            (place.real, place.is_on_disk, place.is_redirected) = (original, false, true);
+        if place.reaches_original || (usage != PathCall::Execute && place.descriptor.is_none()) {
+            (place.real, place.is_on_disk, place.is_redirected) = (original, false, !place.reaches_original);
         }
         None
     }
 
-    /// Records it for the report if a call is about to change the machine's files.
-    pub(super) fn note_change_of_machine(&mut self, usage: PathCall, targets: &[Target]) {
+    /// Records it for the report if a call is about to change files of the machine that the user has not listed.
+    ///
+    /// # Errors
+    /// If all paths are private. The call has then found a file that no path has opened, as in /proc/self/exe of a script.
+    pub(super) fn check_change_of_machine(
+        &mut self,
+        usage: PathCall,
+        targets: &[Target],
+    ) -> Result<(), Errno> {
         let target = &targets[if usage == PathCall::Link { 1 } else { 0 }];
         let flags = usage.open_flags();
         let (path, is_new) = (&target.place.real, target.place.found == Found::Nothing);
@@ -258,11 +267,30 @@ impl DiskCall<'_, '_> {
             | PathCall::Look
             | PathCall::OpenHow(_) => None,
         };
-        if changed.is_some_and(|changed| !is_of_kernel(changed) && access(changed, Access::WRITE_OK).is_ok())
-        {
+        let Some(changed) = changed.filter(|changed| !is_of_kernel(changed) && !self.disk().is_exempt(path))
+        else {
+            return Ok(());
+        };
+        if self.disk().is_all_private() {
+            return Err(libc::EROFS);
+        }
+        if access(changed, Access::WRITE_OK).is_ok() {
             let node = self.caller.process().incarnation.node;
             self.host.lock().first_change_outside_disk.get_or_insert_with(|| (node, path.clone()));
         }
+        Ok(())
+    }
+
+    /// Gives a listed file virtual times and numbers if its path is redirected. Other calls get them after the disk has passed them on.
+    fn ask_host(&mut self, usage: PathCall, target: &Target) -> Option<Action> {
+        if !target.place.is_redirected || !self.disk().is_exempt(&target.place.real) {
+            return None;
+        }
+        if let PathCall::Space(address) = usage {
+            return self.answer_status(target, address, |disk, _| disk.statfs()).ok()?;
+        }
+        let mut call = HostCall { host: self.host, caller: self.caller, real_path: Some(target.real_text()) };
+        call.handle_path_call(usage, target.argument, None)
     }
 
     /// Returns whether a thread has dropped its privileges, and may be unable to reach a file of the machine by its absolute path.

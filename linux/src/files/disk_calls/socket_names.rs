@@ -86,7 +86,7 @@ impl DiskCall<'_, '_> {
         }
         self.caller.execute_with(call, &replacements)?;
         if !is_on_disk {
-            self.note_change_of_machine(PathCall::Create(NewFile::Other), &[target]);
+            self.check_change_of_machine(PathCall::Create(NewFile::Other), &[target]).map_err(fail)?;
             return Ok(fs::metadata(real).ok());
         }
         // The kernel finds a socket by its inode, so it may move.

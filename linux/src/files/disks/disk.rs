@@ -27,7 +27,7 @@ use crate::files::host::Leftovers;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::system::shortage;
 use crate::table::IpcKind;
-use crate::{DiskOptions, Incarnation};
+use crate::{DiskOptions, Incarnation, PrivatePaths};
 
 /// The number of a file or folder as the program sees it. Numbers are given in order of creation, and never reused.
 pub(crate) type Inode = u64;
@@ -46,6 +46,7 @@ pub(crate) struct Times {
 pub(crate) struct Disk {
     pub(super) node: NodeId,
     pub(super) model: DiskModel,
+    pub(super) private_paths: PrivatePaths,
     /// The key for the order in which folders list their entries.
     pub(super) listing_key: Key,
     pub(super) real: RealFolder,
@@ -94,6 +95,7 @@ impl Disk {
         let mut disk = Disk {
             node: incarnation.node,
             model: options.model,
+            private_paths: options.private_paths.clone(),
             listing_key: Key::new(incarnation.seed, "listing").with(u64::from(incarnation.node.0)),
             real: RealFolder::create()?,
             working_folder: std::env::current_dir()?,
@@ -136,6 +138,10 @@ impl Disk {
             return Err(io::Error::other("the content of --disk-from is larger than --disk-size"));
         }
         disk.show_machine()?;
+        if let PrivatePaths::AllExcept(listed) = &options.private_paths {
+            // A node may create a listed path, but would create the folders above it only on its disk.
+            listed.iter().filter_map(|path| path.parent()).for_each(|folder| _ = fs::create_dir_all(folder));
+        }
         Ok(disk)
     }
 

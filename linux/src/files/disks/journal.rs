@@ -211,6 +211,7 @@ impl Disk {
             return Ok(inode);
         }
         let inode = self.inode(real.ino());
+        self.lower.note_new_name(inode);
         // A file without a name has been passed on in a way that has made it look closed.
         if !self.journal.references.contains_key(&inode) {
             self.adopt_as(inode, path, real)?;

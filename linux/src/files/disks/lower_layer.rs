@@ -19,8 +19,8 @@ use super::copies::{copy_attributes, copy_file};
 use super::disk::{Disk, Inode, ROOT, sorted_names, walk};
 use super::image::PAGE;
 use super::journal::NameChange;
-use super::paths::{HELD, HOST, RUN_PATH, to_private};
-use super::real_folder::remove_tree;
+use super::paths::{HELD, HOST};
+use super::real_folder::{is_name_of_disk, remove_tree};
 use super::resolver::Errno;
 use crate::files::host::FileId;
 use crate::ptrace::memory::NANOS_PER_SECOND;
@@ -40,10 +40,12 @@ pub(super) struct LowerLayer {
     held_count: usize,
     /// Absolute paths of the machine that are private, because a private link leads there.
     claimed: IndexSet<PathBuf>,
+    /// The revealed entries that the node has renamed or linked.
+    moved: IndexSet<Inode>,
     /// The highest number of a file or link from `--disk-from`.
     last_initial_file: Inode,
     /// Number of power losses. After one, /run is revealed again, and its files need new numbers.
-    boot_count: u64,
+    pub(super) boot_count: u64,
 }
 
 #[derive(Debug)]
@@ -80,6 +82,12 @@ impl LowerLayer {
 
     pub(super) fn is_made_by_node(&self, file: Inode) -> bool {
         self.last_initial_file < file && file < FIRST_REVEALED_INODE
+    }
+
+    pub(super) fn note_new_name(&mut self, inode: Inode) {
+        if inode >= FIRST_REVEALED_INODE {
+            self.moved.insert(inode);
+        }
     }
 
     pub(super) fn claim(&mut self, path: PathBuf) {
@@ -175,7 +183,7 @@ impl Disk {
         Ok(inode)
     }
 
-    /// Reveals all entries of a real folder of the disk. Does nothing for any other path.
+    /// Reveals all entries of a real folder of the disk, except the disks of nodes. Does nothing for any other path.
     pub(crate) fn reveal_all(&mut self, folder: &Path) -> io::Result<()> {
         let Some(real) = fs::symlink_metadata(folder).ok().filter(|real| real.is_dir()) else {
             return Ok(());
@@ -184,19 +192,28 @@ impl Disk {
         let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(());
         };
-        for name in sorted_names(&lower.original).unwrap_or_default() {
-            self.reveal(folder, &name)?;
+        for name in
+            sorted_names(&lower.original).unwrap_or_default().iter().filter(|name| !is_name_of_disk(name))
+        {
+            self.reveal(folder, name)?;
         }
         self.lower.folders[&inode].is_listed = true;
         Ok(())
     }
 
-    /// Undoes all changes in /run, as a boot does. The working directory stays, because a disk may be mounted there.
-    pub(super) fn clear_run_folder(&mut self) -> io::Result<()> {
-        self.lower.boot_count += 1;
+    /// Returns whether an entry of the disk stands for one of the machine, and has no other name than that.
+    pub(super) fn is_in_place(&mut self, real: &Metadata) -> bool {
+        let inode = self.inode(real.ino());
+        inode >= FIRST_REVEALED_INODE && !self.lower.moved.contains(&inode)
+    }
+
+    /// Undoes all changes in a folder of the machine, as a boot does. The working directory stays, because a disk may be mounted there.
+    pub(super) fn undo_changes_in(&mut self, original: &str) -> io::Result<()> {
         let host = self.root().join(HOST);
         let kept = PathBuf::from_iter(host.iter().chain(self.working_folder.iter().skip(1)));
-        let mut pending = Some(host.join(&RUN_PATH[1..]));
+        // The node may have replaced a folder on the way by a link to the machine.
+        let mut pending = Some(host.join(&original[1..]))
+            .filter(|folder| folder.canonicalize().is_ok_and(|real| real == *folder));
         while let Some(folder) = pending.take().filter(|folder| *folder != kept) {
             let Some(real) = fs::symlink_metadata(&folder).ok().filter(Metadata::is_dir) else { break };
             let mut kept_names = IndexSet::default();
@@ -253,7 +270,7 @@ impl Disk {
             Err(_) => self.find_lent(link, &fs::metadata(link).ok()?),
         };
         match shared.and_then(|inode| self.lower.shared.get(&inode)) {
-            Some(file) => Some(to_private(&file.original).into_os_string().into_vec()),
+            Some(file) => Some(self.to_private(&file.original).into_os_string().into_vec()),
             None => self.to_virtual(&target),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 use std::fs;
-use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -24,22 +24,27 @@ pub(super) const HELD: &str = ".held";
 pub(super) const UNLISTED: [&str; 3] = [SHARED_MEMORY, HOST, HELD];
 
 pub(super) const SHARED_MEMORY_PATH: &str = "/dev/shm";
-pub(super) const RUN_PATH: &str = "/run";
+
+/// The folders in which Linux keeps files only in memory.
+pub(super) const VOLATILE_FOLDERS: [&str; 2] = [SHARED_MEMORY_PATH, "/run"];
 
 /// Maximum length of a path in a report, in characters.
 const MAX_DESCRIBED_CHARS: usize = 80;
 
 /// Returns whether a path of a report lies where Linux keeps files only in memory.
 pub(super) fn is_volatile(path: &str) -> bool {
-    [SHARED_MEMORY_PATH, RUN_PATH].iter().any(|folder| Path::new(path).starts_with(folder))
-}
-
-/// Returns the path by which a program reaches the private form of an absolute path of the machine.
-pub(super) fn to_private(path: &Path) -> PathBuf {
-    Path::new(MOUNT_POINT).iter().chain([OsStr::new(HOST)]).chain(path.iter().skip(1)).collect()
+    VOLATILE_FOLDERS.iter().any(|folder| Path::new(path).starts_with(folder))
 }
 
 impl Disk {
+    /// Returns the path by which a program reaches the private form of an absolute path of the machine.
+    pub(super) fn to_private(&self, path: &Path) -> PathBuf {
+        if self.is_all_private() {
+            return path.to_owned();
+        }
+        Path::new(MOUNT_POINT).iter().chain([OsStr::new(HOST)]).chain(path.iter().skip(1)).collect()
+    }
+
     /// If the private names of a folder of the machine are kept in a folder of the disk, returns that.
     pub(crate) fn find_private_part(&mut self, folder: &Path) -> Option<Inode> {
         let real = fs::metadata(self.root().join(TEMPORARY)).ok().filter(|_| folder == Path::new("/tmp"))?;
@@ -53,13 +58,16 @@ impl Disk {
 
     /// If a real path lies on the disk, returns it as the program sees it.
     pub(crate) fn to_virtual(&self, real: &Path) -> Option<Vec<u8>> {
+        if let Ok(rest) = real.strip_prefix(self.root().join(HOST)) {
+            return Some(self.to_private(&Path::new("/").join(rest)).into_os_string().into_vec());
+        }
         let rest = real.as_os_str().as_bytes().strip_prefix(self.root().as_os_str().as_bytes())?;
         Some([MOUNT_POINT.as_bytes(), rest].concat())
     }
 
     /// Returns the folder in which the node's processes start, as they see it.
     pub(crate) fn start_folder(&self) -> PathBuf {
-        to_private(&self.working_folder)
+        self.to_private(&self.working_folder)
     }
 
     /// Returns a real path of the disk as a user would write it: `data/log`, `./n0.db` or `/var/lib/x`.

@@ -14,7 +14,7 @@ use super::content::{Content, Update, WHOLE_FILE};
 use super::copies::copy_attributes;
 use super::disk::{Disk, Inode, ROOT, sorted_names, walk};
 use super::journal::{Change, Effect, NameChange};
-use super::paths::{SHARED_MEMORY, is_volatile};
+use super::paths::{SHARED_MEMORY, VOLATILE_FOLDERS, is_volatile};
 use super::real_folder::remove_tree;
 use super::survival::LostChanges;
 use crate::files::host::Leftovers;
@@ -159,7 +159,10 @@ impl Disk {
             remove_tree(&folder.join(&name))?;
             self.change_names(NameChange::Remove, &[&folder.join(name)])?;
         }
-        self.clear_run_folder()?;
+        self.lower.boot_count += 1;
+        for folder in VOLATILE_FOLDERS {
+            self.undo_changes_in(folder)?;
+        }
         self.commit_all();
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! The real folder behind a disk, and three ways to remove it: at the end of its run; by a small process, if the simulator is killed; and by
 //! the next simulator, if that process is killed as well.
 
+use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _};
@@ -64,10 +65,14 @@ fn random_word() -> u64 {
     getrandom::u64().unwrap_or_else(|_| std::process::id().into())
 }
 
+pub(super) fn is_name_of_disk(name: &OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(PREFIX.as_bytes())
+}
+
 /// Removes the folders of this user that no process has locked.
 fn remove_stale_folders(parent: &Path) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-        if entry.file_name().as_encoded_bytes().starts_with(PREFIX.as_bytes())
+        if is_name_of_disk(&entry.file_name())
             && entry.metadata().is_ok_and(|real| real.is_dir() && real.uid() == geteuid().as_raw())
             && let Ok(folder) = File::open(entry.path())
             && flock(&folder, FlockOperation::NonBlockingLockExclusive).is_ok()

@@ -1,9 +1,9 @@
 //! Decides where a node's path leads: to its disk, or to the machine. No other code makes that decision.
 //!
-//! The walk takes one name at a time, as Linux does (path_resolution(7)). Private are the mount point, and so the working directory; /var
-//! and /run; and the names in /tmp and /dev/shm that the machine does not have. A path that has touched any of these stays private:
-//! where a link or `..` leads back to the machine, the walk continues in the [lower layer](super::lower_layer). Only /proc and /sys have
-//! no private form.
+//! The walk takes one name at a time, as Linux does (path_resolution(7)). Usually private are the mount point, and so the working directory;
+//! /var and /run; and the names in /tmp and /dev/shm that the machine does not have. A path that has touched any of these stays private:
+//! where a link or `..` leads back to the machine, the walk continues in the [lower layer](super::lower_layer). With
+//! [`PrivatePaths::AllExcept`], all names are in the lower layer but the listed ones and terminals. /proc and /sys have no private form.
 
 use std::ffi::OsStr;
 use std::fs::{self, Metadata};
@@ -16,6 +16,7 @@ use nix::libc::{EIO, ELOOP, ENOENT, ENOTDIR};
 
 use super::disk::{Disk, Inode};
 use super::paths::{HOST, MOUNT_POINT, SHARED_MEMORY, SHARED_MEMORY_PATH, TEMPORARY};
+use crate::PrivatePaths;
 use crate::machine::ids::Ids;
 use crate::machine::proc_files::to_real_path;
 
@@ -24,6 +25,9 @@ const MAX_LINKS: u32 = 40;
 
 /// The folders of the machine in which some names are private and others are not.
 const JUNCTIONS: [&str; 4] = ["/", "/tmp", "/dev", SHARED_MEMORY_PATH];
+
+/// The folder in which the kernel makes a device for each new terminal.
+const TERMINALS: &str = "/dev/pts";
 
 /// The number of the error that a program gets.
 pub(crate) type Errno = i32;
@@ -66,6 +70,9 @@ pub(crate) struct Resolved {
     pub(crate) is_on_disk: bool,
     /// Whether the kernel would get elsewhere with the program's path.
     pub(crate) is_redirected: bool,
+    /// Whether the program's path leads the kernel to the file of the machine that `real` is, or stands for. Reading that file needs
+    /// no redirection then, which saves a stop and keeps the name of an executed program.
+    pub(crate) reaches_original: bool,
     /// Whether the path, or the target of its last link, ends with a slash.
     pub(crate) has_slash: bool,
     pub(crate) found: Found,
@@ -102,6 +109,7 @@ impl Disk {
     pub(crate) fn resolve(&mut self, lookup: Lookup<'_>) -> Result<Resolved, Errno> {
         let mut walk = Walk {
             host: self.root().join(HOST),
+            has_diverged: !self.is_all_private(),
             disk: self,
             lookup,
             place: Resolved::default(),
@@ -114,12 +122,29 @@ impl Disk {
         }
         walk.walk(lookup.text, Position::Last)?;
         let Resolved { real, is_on_disk, found, has_slash, .. } = &walk.place;
-        if walk.is_private && !is_on_disk && *found == Found::Folder && !is_of_kernel(real) {
+        if !is_on_disk && *found == Found::Folder && walk.has_private_form(real) {
             let (folder, has_slash) = (real.clone(), *has_slash);
             walk.walk_in_lower_layer(&folder, Position::Last)?;
             walk.place.has_slash = has_slash;
         }
+        walk.place.reaches_original = !walk.has_diverged;
+        walk.place.is_redirected &= walk.has_diverged || walk.place.is_on_disk;
         Ok(walk.place)
+    }
+
+    /// Returns whether paths are private unless they are listed.
+    pub(crate) fn is_all_private(&self) -> bool {
+        self.private_paths != PrivatePaths::Usual
+    }
+
+    /// Returns whether a path of the machine is an exception to the rule that all are private.
+    pub(crate) fn is_exempt(&self, path: &Path) -> bool {
+        match &self.private_paths {
+            PrivatePaths::Usual => false,
+            PrivatePaths::AllExcept(listed) => {
+                path.starts_with(TERMINALS) || listed.iter().any(|real| path.starts_with(real))
+            }
+        }
     }
 }
 
@@ -134,6 +159,8 @@ struct Walk<'a> {
     is_private: bool,
     /// Whether the walk has entered the lower layer by a path of the machine, which the program may use again.
     has_left_machine: bool,
+    /// Whether the walk may have met anything but the machine's names in their places.
+    has_diverged: bool,
     link_count: u32,
 }
 
@@ -146,6 +173,7 @@ impl Walk<'_> {
             let on_disk = text.strip_prefix(root.as_os_str().as_bytes());
             let on_disk = on_disk.filter(|rest| rest.starts_with(b"/"));
             self.move_to(on_disk.map_or(Path::new("/"), |_| root).to_owned());
+            self.has_diverged |= on_disk.is_some();
             rest = on_disk.unwrap_or(text);
         }
         let mut names = rest.split(|byte| *byte == b'/').filter(|name| !name.is_empty()).peekable();
@@ -165,6 +193,12 @@ impl Walk<'_> {
             Position::Last => self.lookup.follows_link,
             Position::BeforeLastSlash => self.lookup.follows_link_before_slash,
         }
+    }
+
+    /// Returns whether the walk must continue in the lower layer if it gets to this path of the machine.
+    fn has_private_form(&self, path: &Path) -> bool {
+        !is_of_kernel(path)
+            && if self.disk.is_all_private() { !self.disk.is_exempt(path) } else { self.is_private }
     }
 
     fn move_to(&mut self, folder: PathBuf) {
@@ -199,9 +233,16 @@ impl Walk<'_> {
     }
 
     fn step_on_disk(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
-        if (name == "proc" || name == "sys" || name == &MOUNT_POINT[1..]) && self.place.real == self.host {
-            self.redirect(PathBuf::from("/"));
-            return self.step_on_machine(name, position);
+        if let Ok(rest) = self.place.real.strip_prefix(&self.host) {
+            let folder = Path::new("/").join(rest);
+            let original = folder.join(name);
+            if is_of_kernel(&original)
+                || original.as_os_str() == MOUNT_POINT
+                || self.disk.is_exempt(&original)
+            {
+                self.redirect(folder);
+                return self.step_on_machine(name, position);
+            }
         }
         let path = self.place.real.join(name);
         let mut real = look_up(&path)?;
@@ -210,6 +251,8 @@ impl Walk<'_> {
             real = look_up(&path)?;
         }
         self.place.found = Found::of(real.as_ref());
+        self.has_diverged =
+            self.has_diverged || !real.as_ref().is_some_and(|real| self.disk.is_in_place(real));
         if let Some(link) = real.filter(Metadata::is_symlink) {
             let inode = self.disk.inode(link.ino());
             if self.disk.original_of(inode).is_some() {
@@ -257,15 +300,15 @@ impl Walk<'_> {
             self.redirect(folder);
             return self.step_on_disk(name, position);
         }
-        let is_private = self.is_private
-            || path.as_os_str() == "/var"
-            || path.as_os_str() == "/run"
-            || self.disk.lower.is_claimed(&path);
+        let is_usual = !self.disk.is_all_private();
+        let becomes_private =
+            path.as_os_str() == "/var" || path.as_os_str() == "/run" || self.disk.lower.is_claimed(&path);
         if path.as_os_str() == MOUNT_POINT || path == self.disk.root() {
             self.redirect(self.disk.root().to_owned());
-        } else if is_junction(&path) {
+            self.has_diverged = true;
+        } else if is_usual && is_junction(&path) {
             self.place.real = path;
-        } else if is_private && !is_of_kernel(&path) {
+        } else if self.has_private_form(&path) || (is_usual && becomes_private && !is_of_kernel(&path)) {
             return self.walk_in_lower_layer(&path, position);
         } else {
             self.place.found = Found::of(look_up(&path)?.as_ref());
@@ -280,6 +323,7 @@ impl Walk<'_> {
     /// If the walk is in /tmp or /dev/shm, and this name is not the machine's, returns the folder of the disk that has it.
     fn find_folder_for_new_name(&self, name: &OsStr) -> Option<PathBuf> {
         let private = match self.place.real.to_str()? {
+            _ if self.disk.is_all_private() => return None,
             "/tmp" => self.disk.root().join(TEMPORARY),
             SHARED_MEMORY_PATH => self.disk.root().join(SHARED_MEMORY),
             _ => return None,
@@ -323,6 +367,7 @@ impl Walk<'_> {
     /// Follows a link of a process in /proc, which leads to an open file whatever its text says.
     fn jump(&mut self, link: PathBuf) -> Result<(), Errno> {
         let name = fs::read_link(&link).map_err(to_errno)?;
+        self.has_diverged |= name.starts_with(self.disk.root());
         // A working directory is a folder, and only files are lent. So most relative paths need no stat(2) here.
         if link.ends_with("cwd") {
             self.move_to(name);
@@ -331,6 +376,7 @@ impl Walk<'_> {
         }
         let real = fs::metadata(&link).map_err(to_errno)?;
         let lent = self.disk.find_lent(&link, &real);
+        self.has_diverged |= lent.is_some();
         if let Some(copy) = lent.and_then(|inode| self.disk.find_held_copy(inode)) {
             self.redirect(copy);
             self.place.found = Found::Other;
@@ -358,4 +404,72 @@ fn is_junction(path: &Path) -> bool {
 /// Returns whether a real path lies in /proc or /sys.
 pub(crate) fn is_of_kernel(path: &Path) -> bool {
     path.starts_with("/proc") || path.starts_with("/sys")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use rumormill_core::base::id::NodeId;
+    use rumormill_core::internal::DiskModel;
+
+    use super::*;
+    use crate::files::disks::NameChange;
+    use crate::{DiskOptions, Incarnation};
+
+    /// Returns a folder with `private/file` and `real/link`, which leads to that file, and a disk for which only `real` is real.
+    fn create_tree_and_disk() -> (tempfile::TempDir, PathBuf, Disk) {
+        let folder = tempfile::tempdir().unwrap();
+        let top = folder.path().canonicalize().unwrap();
+        fs::create_dir(top.join("private")).and(fs::create_dir(top.join("real"))).unwrap();
+        fs::write(top.join("private/file"), "")
+            .and(symlink("../private/file", top.join("real/link")))
+            .unwrap();
+        let options = DiskOptions {
+            model: DiskModel::Ordered,
+            size_bytes: 1 << 20,
+            initial_content: None,
+            grace: None,
+            keep_in: None,
+            private_paths: PrivatePaths::AllExcept(vec![top.join("real")]),
+        };
+        (folder, top, Disk::create(&options, Incarnation::first(NodeId(0))).unwrap())
+    }
+
+    fn resolve(disk: &mut Disk, path: &Path) -> Resolved {
+        let pid = std::process::id().cast_signed();
+        let lookup = Lookup {
+            thread: pid,
+            pid,
+            ids: &Ids::new(Incarnation::first(NodeId(0)), pid),
+            start: Path::new(""),
+            text: path.as_os_str().as_bytes(),
+            follows_link: true,
+            follows_link_before_slash: true,
+        };
+        disk.resolve(lookup).unwrap()
+    }
+
+    #[test]
+    fn only_listed_paths_and_those_of_the_kernel_lead_to_the_machine() {
+        let (_folder, top, mut disk) = create_tree_and_disk();
+        for path in ["/", "/new", "/tmp", "/dev/null", "new", "really", "real/..", "real/../new", "real/link"]
+        {
+            assert!(resolve(&mut disk, &top.join(path)).is_on_disk, "{path}");
+        }
+        for path in ["/proc/uptime", "real", "real/new", "private/../real/new"] {
+            let place = resolve(&mut disk, &top.join(path));
+            assert!(!place.is_on_disk && !place.is_redirected, "{path}");
+        }
+    }
+
+    #[test]
+    fn the_kernel_keeps_the_path_of_an_unchanged_file_until_its_folder_moves() {
+        let (_folder, top, mut disk) = create_tree_and_disk();
+        assert!(resolve(&mut disk, &top.join("real/link")).reaches_original);
+        let [old, new] = ["private", "moved"].map(|name| resolve(&mut disk, &top.join(name)).real);
+        fs::rename(&old, &new).and_then(|()| disk.change_names(NameChange::Rename, &[&old, &new])).unwrap();
+        let place = resolve(&mut disk, &top.join("moved/file"));
+        assert!(matches!(place.found, Found::Stub(_)) && !place.reaches_original);
+    }
 }
