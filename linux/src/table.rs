@@ -284,8 +284,9 @@ static ROWS: &[Row] = &[
     call(201, "time").trap(Machine(|[address, ..]| Query::Seconds(address))),
     FUTEX.case(HasBits(1, FUTEX_CMD_MASK, FUTEX_WAIT)).timeout(Span(3)),
     FUTEX.timeout(Deadline(3, Clock::OfFutex)),
-    call(203, "sched_setaffinity").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
-    call(204, "sched_getaffinity").trap(Kernel).only_if(OTHER_TASK).takes(TASK).in_template(Harmless),
+    call(203, "sched_setaffinity").trap(Threads(|[task, ..]| ThreadCall::SetAffinity { task: task as i32 })),
+    call(204, "sched_getaffinity")
+        .trap(Threads(|[task, length, address, ..]| ThreadCall::GetAffinity { task: task as i32, length: length as u32, address })).in_template(Harmless),
     call(205, "set_thread_area"),
     call(206, "io_setup").trap(Kernel).gap("io_setup").refused_with_disk(ENOSYS),
     call(207, "io_destroy"),
@@ -401,7 +402,7 @@ static ROWS: &[Row] = &[
     call(307, "sendmmsg").sockets(Transfers(|[fd, headers, count, flags, ..]| write(fd, Messages(headers, count as u32)).on_socket(flags, [0, 0])))
         .or_with_disk(Always).stalls("sendmmsg"),
     call(308, "setns").trap(Kernel).gap("setns").refused_with_disk(EPERM),
-    call(309, "getcpu").in_template(Harmless),
+    call(309, "getcpu").trap(Machine(|[processor, node, ..]| Query::Processor([processor, node]))).in_template(Harmless),
     call(310, "process_vm_readv").trap(Kernel).takes(TASK),
     call(311, "process_vm_writev").trap(Kernel).takes(TASK),
     call(312, "kcmp").trap(Kernel).takes(TWO_TASKS),
@@ -428,7 +429,7 @@ static ROWS: &[Row] = &[
     call(331, "pkey_free"),
     call(332, "statx").trap(Paths(|[.., address, _]| PathCall::Stat(Statx, address))).looks_up(AT, ByFlags(2)).stalls("stat"),
     call(333, "io_pgetevents").trap(Kernel).waits(Completion).timeout(Span(4)),
-    call(334, "rseq").in_template(Harmless),
+    call(334, "rseq").trap(Machine(|_| Query::RestartableSequences)).in_template(Harmless),
     call(335, "uretprobe"),
     call(336, "uprobe"),
     call(424, "pidfd_send_signal").trap(Signals(|_| SignalCall::Send(Addressing::Pidfd))),
@@ -620,6 +621,9 @@ pub(crate) enum Query {
     /// Reads or changes the state of the clock, as its `struct timex` says.
     AdjustClock(u64),
     SetDumpable(u64),
+    /// The addresses for the numbers of the thread's processor and its NUMA node. Either may be null.
+    Processor([u64; 2]),
+    RestartableSequences,
 }
 
 /// The highest id of a clock: CLOCK_TAI.
@@ -719,6 +723,8 @@ pub(crate) enum ThreadCall {
     ProcessId,
     ThreadId,
     SetRobustList(u64),
+    GetAffinity { task: i32, length: u32, address: u64 },
+    SetAffinity { task: i32 },
     Yield,
     Exit,
     ExitGroup,

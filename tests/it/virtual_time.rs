@@ -1,6 +1,7 @@
 //! What programs see in virtual time: the clock, random numbers, and their child processes.
 
 use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program_disks::{script_command, workspace};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 
@@ -137,4 +138,15 @@ fn the_random_device_of_cpp_and_the_time_stamp_counter_are_virtual() {
     let [first, again, other] = [1, 1, 2].map(|seed| workspace.shell(&format!("{test} {seed}")));
     assert!(first.stderr == again.stderr && first.stderr != other.stderr, "{first:?} {again:?} {other:?}");
     assert!(first.contains("contains the instruction RDRAND"), "{first:?}");
+}
+
+#[test]
+fn every_thread_sees_itself_on_processor_0() {
+    let Some(workspace) = workspace().filter(|_| !skip_without(&["taskset"])) else { return };
+    let script = "python3 -S -c 'import ctypes, os; libc, cpu = ctypes.CDLL(None), ctypes.c_int(7); \
+                  libc.syscall(309, ctypes.byref(cpu), None, None); print(libc.sched_getcpu(), cpu.value, os.sched_getaffinity(0))'
+                  grep Cpus_allowed_list /proc/self/status";
+    let last = "$(grep Cpus_allowed_list /proc/self/status | grep -o '[0-9]*$')";
+    workspace.shell(&format!("taskset -c {last} {}", script_command(&workspace, script, &[], "")));
+    assert_eq!(workspace.read("logs/n0.log"), "0 0 {0}\nCpus_allowed_list:\t0\n");
 }

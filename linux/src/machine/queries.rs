@@ -73,6 +73,15 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
             Some(_) => return Answer::Refused(Gap::Named("adjtimex")),
             None => return Answer::LeftToKernel,
         },
+        Query::Processor(addresses) => {
+            let mut given = addresses.into_iter().filter(|address| *address != 0);
+            return Answer::Returns(to_result(
+                given.try_for_each(|address| memory.write(address, &[0; 4])),
+                0,
+            ));
+        }
+        // The kernel would write the real processor to the thread's memory, and restart its code at real preemptions.
+        Query::RestartableSequences => return Answer::Returns((-libc::ENOSYS).into()),
         // Without the capability SYS_PTRACE, the tracer could no longer see the files of the process.
         Query::SetDumpable(0) => return Answer::Returns(0),
         Query::Usage { .. } | Query::SetDumpable(_) => return Answer::LeftToKernel,

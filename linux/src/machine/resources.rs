@@ -127,6 +127,8 @@ pub(crate) fn status_field(key: &str) -> Option<String> {
         "VmHWM" | "VmRSS" | "VmData" | "RssAnon" => RESIDENT_BYTES,
         "RssFile" | "RssShmem" | "VmPTE" | "VmSwap" => 0,
         "voluntary_ctxt_switches" | "nonvoluntary_ctxt_switches" => return Some("0".to_owned()),
+        "Cpus_allowed" => return Some("1".to_owned()),
+        "Cpus_allowed_list" => return Some("0".to_owned()),
         "SigQ" => return Some("0/32768".to_owned()),
         _ => return None,
     };

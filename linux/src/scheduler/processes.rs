@@ -13,7 +13,7 @@ use super::caller::Caller;
 use super::futex_calls::wake_changed_futexes;
 use super::jobs::report_job_change;
 use super::locks::{release_robust_mutexes, release_robust_mutexes_of_process};
-use super::queues::{Action, ThreadId, WaitKind};
+use super::queues::{Action, ThreadId, WaitKind, fail};
 use crate::ptrace::memory::Memory;
 use crate::ptrace::tracee::{TraceStop, Tracee};
 use crate::system::proc::list_threads;
@@ -43,6 +43,17 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
         ThreadCall::ProcessId => return Action::Return(node.ids.to_virtual(pid).into()),
         ThreadCall::ThreadId => return Action::Return(node.ids.to_virtual(tracee.0).into()),
         ThreadCall::SetRobustList(address) => node.scheduler.thread(id).robust_list = address,
+        ThreadCall::GetAffinity { task, .. } | ThreadCall::SetAffinity { task }
+            if task != 0 && !node.ids.exists(node.ids.to_real(task)) =>
+        {
+            return fail(libc::ESRCH);
+        }
+        ThreadCall::GetAffinity { length, .. } if length == 0 || !length.is_multiple_of(8) => {
+            return fail(libc::EINVAL);
+        }
+        // Every thread sees itself on processor 0, and stays on the real one that the run has chosen.
+        ThreadCall::GetAffinity { address, .. } => return caller.answer(address, &1_u64.to_le_bytes()),
+        ThreadCall::SetAffinity { .. } => return Action::Return(0),
         ThreadCall::Yield => {
             tracee.set_result(0);
             return count_poll(node, id);

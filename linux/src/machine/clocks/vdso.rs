@@ -1,4 +1,4 @@
-//! Replaces the functions that the kernel maps into each process to read the time (vdso(7)).
+//! Replaces the functions that the kernel maps into each process to read the time and the number of its processor (vdso(7)).
 //!
 //! The functions may be as short as a jump, and their sizes differ between kernels. So the new code goes to the end of the vDSO's last
 //! page, which is not part of the loaded library, and each function gets only a jump to it.
@@ -87,7 +87,7 @@ pub(super) fn patch(image: &mut ElfImage, read_counter_address: u64) -> io::Resu
 }
 
 /// Returns the table with the code, and the position of each function.
-fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 4]) {
+fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 5]) {
     let mut code = Code(vec![0; TABLE_BYTES]);
     let clock_gettime = emit_clock_gettime(&mut code, read_counter_address);
 
@@ -113,11 +113,19 @@ fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 4]) {
     // mov rax, -ENOSYS; ret
     code.emit(&[&[0x48, 0xc7, 0xc0], &(-libc::ENOSYS).to_le_bytes(), &[0xc3]]);
 
+    // `int getcpu(unsigned *processor, unsigned *node)`
+    let getcpu = code.position();
+    // xor eax, eax; test rdi, rdi; je node; mov [rdi], eax; node: test rsi, rsi; je end; mov [rsi], eax; end: ret
+    code.emit(&[&[
+        0x31, 0xc0, 0x48, 0x85, 0xff, 0x74, 2, 0x89, 0x07, 0x48, 0x85, 0xf6, 0x74, 2, 0x89, 0x06, 0xc3,
+    ]]);
+
     let entries = [
         (CLOCK_GETTIME, clock_gettime),
         ("__vdso_gettimeofday", gettimeofday),
         ("__vdso_time", time),
         ("__vdso_getrandom", getrandom),
+        ("__vdso_getcpu", getcpu),
     ];
     (code.0, entries)
 }
@@ -200,7 +208,7 @@ mod tests {
 
     #[test]
     fn patches_stay_inside_functions_as_short_as_those_of_linux_5_4() {
-        let functions = [("__vdso_time", 16), (CLOCK_GETTIME, 5), ("__vdso_getcpu", 40)];
+        let functions = [("__vdso_time", 16), (CLOCK_GETTIME, 5), ("__vdso_clock_getres", 40)];
         let (before, mut after) = (library(&functions, 2_048), library(&functions, 2_048));
         assert!(patch(&mut after, 0).unwrap() >= 2_048);
         let changed: Vec<usize> = (0..2_048).filter(|index| before.0[*index] != after.0[*index]).collect();
