@@ -1,7 +1,7 @@
 //! What programs see in virtual time: the clock, random numbers, and their child processes.
 
 use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
-use crate::program_disks::{script_command, workspace};
+use crate::program_disks::{run_script, script_command, workspace};
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 
@@ -149,4 +149,30 @@ fn every_thread_sees_itself_on_processor_0() {
     let last = "$(grep Cpus_allowed_list /proc/self/status | grep -o '[0-9]*$')";
     workspace.shell(&format!("taskset -c {last} {}", script_command(&workspace, script, &[], "")));
     assert_eq!(workspace.read("logs/n0.log"), "0 0 {0}\nCpus_allowed_list:\t0\n");
+}
+
+#[test]
+fn a_thread_does_not_spin_while_another_sleeps_for_its_reads_of_the_clock() {
+    const PROGRAM: &str = r#"
+        #include <pthread.h>
+        #include <sched.h>
+        #include <stdio.h>
+        #include <time.h>
+        static volatile int reads;
+        static void *read_clock(void *unused) {
+          for (; reads < 3000; reads++) time(NULL);
+          return unused;
+        }
+        int main(void) {
+          pthread_t reader;
+          int polls = 0;
+          pthread_create(&reader, NULL, read_clock, NULL);
+          for (; reads < 3000; polls++) sched_yield();
+          printf("%d", polls);
+        }"#;
+    let Some(workspace) = workspace().filter(|_| !skip_without(&["cc"])) else { return };
+    workspace.write("poll.c", PROGRAM);
+    workspace.shell("cc -pthread -o poll poll.c");
+    let polls: u32 = run_script(&workspace, "./poll; echo", &[], "").trim().parse().unwrap();
+    assert!((1..100).contains(&polls), "{polls}");
 }

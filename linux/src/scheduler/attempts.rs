@@ -107,6 +107,10 @@ pub(super) fn read_socket_option(node: &mut Node, id: ThreadId, fd: u64, option:
 
 /// Records an unsuccessful poll. The thread yields or, after too many polls, sleeps so that virtual time advances.
 pub(super) fn count_poll(node: &mut Node, id: ThreadId) -> Action {
+    // The thread may be waiting for another, which sleeps until then because it has read the clock too often.
+    if let Some(deadline) = node.process(id).clock.throttle_deadline() {
+        return node.scheduler.wait(id, WaitKind::Throttled, Some(deadline));
+    }
     match node.scheduler.thread(id).polls.count_poll() {
         true => node.scheduler.wait(id, WaitKind::Throttled, Some(node.scheduler.now + THROTTLE_NANOS)),
         false => node.scheduler.yield_to_others(id, Action::Continue),

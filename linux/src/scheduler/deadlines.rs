@@ -75,9 +75,26 @@ fn first_timer(node: &Node) -> Option<(u64, u64, i32, KernelTimer)> {
 pub(crate) fn expire(node: &mut Node, due: u64) {
     match (first_timer(node), node.scheduler.first_deadline()) {
         (Some((deadline, _, pid, timer)), _) if deadline == due => fire_timer(node, pid, timer),
-        (_, Some((deadline, id))) if deadline == due => node.scheduler.wake(id, Action::TimeOut),
+        (_, Some((deadline, id))) if deadline == due => time_out(node, id),
         _ => {}
     }
+}
+
+/// Ends a wait at its deadline. The throttled threads of a process wake together, when the node's time has reached that of the process.
+/// Otherwise two threads that spin until the other one acts would take turns to sleep, and each would spin up to its limit in vain.
+fn time_out(node: &mut Node, id: ThreadId) {
+    let (pid, clock) = (node.process(id).pid, node.process(id).clock.now());
+    let scheduler = &mut node.scheduler;
+    let is_throttled =
+        |thread: &Thread| thread.pid == pid && matches!(thread.wait, Some((WaitKind::Throttled, _)));
+    if !is_throttled(scheduler.thread(id)) {
+        return scheduler.wake(id, Action::TimeOut);
+    }
+    let throttled = scheduler.find_threads(is_throttled);
+    if throttled.len() > 1 && clock > scheduler.now {
+        return scheduler.throttle_until(id, clock);
+    }
+    throttled.into_iter().for_each(|id| scheduler.wake(id, Action::TimeOut));
 }
 
 /// Expires a timer, and injects the system call that queues its signal or makes its timerfd readable.

@@ -103,6 +103,8 @@ pub(crate) enum WaitKind {
     Blocked,
     /// A forced sleep of a thread that busy-polls or spins on the clock.
     Throttled,
+    /// A forced sleep that the fault `stall` has drawn.
+    Stalled,
     /// A sync of the simulated disk. No signal interrupts it.
     Sync,
     /// A wait for the process with this pid: after vfork(2), until the child execs or exits; in an exiting main thread, until the
@@ -305,7 +307,7 @@ impl Scheduler {
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
             WaitKind::Blocked => _ = self.blocked.remove(&id).or_else(|| self.set_aside.remove(&id)),
-            WaitKind::Throttled | WaitKind::Sync | WaitKind::Process(_) => {}
+            WaitKind::Throttled | WaitKind::Stalled | WaitKind::Sync | WaitKind::Process(_) => {}
         }
     }
 
@@ -325,6 +327,13 @@ impl Scheduler {
                 self.deadlines.insert((original_deadline, id));
             }
         }
+    }
+
+    /// Gives a throttled thread a new deadline.
+    pub(crate) fn throttle_until(&mut self, id: ThreadId, deadline: u64) {
+        self.end_wait(id);
+        self.deadlines.insert((deadline, id));
+        self.thread(id).wait = Some((WaitKind::Throttled, Some(deadline)));
     }
 
     /// Moves the deadline of a thread's pending call by this many nanoseconds, but not into the past.

@@ -69,6 +69,6 @@ impl Stalls {
         let thread = ids.to_virtual(thread.tracee.0).cast_unsigned();
         begun.push(ThreadStall { thread, call: name, lasts, is_before_write: call.row().stalls_write });
         let deadline = scheduler.now.saturating_add(lasts.as_nanos());
-        Some(scheduler.wait(id, WaitKind::Throttled, Some(deadline)))
+        Some(scheduler.wait(id, WaitKind::Stalled, Some(deadline)))
     }
 }
