@@ -16,6 +16,7 @@ use crate::{Caveat, Gap};
 
 mod disk_calls;
 pub(crate) mod disks;
+pub(crate) mod fence;
 pub(crate) mod host;
 mod host_calls;
 mod objects;

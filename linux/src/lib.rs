@@ -34,6 +34,7 @@ mod tracer;
 pub use self::{
     files::Mount,
     files::disks::{Disks, KeptDisks},
+    files::fence::limit_writes_to,
     files::host::SharedHost,
     network::OrphanedSockets,
     ptrace::memory::{Mapping, read_mappings},

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::Command;
 
 use super::{CliResult, Failure};
@@ -22,6 +23,9 @@ pub(super) struct Args {
     /// With --held: stop at calls that concern files, so that the test can simulate a disk, and start the node in this folder of it.
     #[arg(long, value_name = "FOLDER", requires = "held")]
     disk: Option<OsString>,
+    /// With --disk: let the kernel refuse writes outside these folders, if it can.
+    #[arg(long, value_name = "FOLDER", requires = "disk")]
+    writable: Vec<PathBuf>,
     /// Limit on the open files of the node.
     #[arg(long, value_name = "N")]
     files: Option<u64>,
@@ -52,6 +56,9 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     #[cfg(target_arch = "x86_64")]
     if let Some(folder) = &args.disk {
         node.current_dir(folder);
+        if !args.writable.is_empty() {
+            rumormill_linux::limit_writes_to(&args.writable);
+        }
         rumormill_linux::trap_file_calls()
             .map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
     }

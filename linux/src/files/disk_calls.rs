@@ -50,6 +50,11 @@ impl Mount {
         lock(&self.disk).start_folder()
     }
 
+    /// Returns the real folders below which the node can change files, if it cannot do so everywhere.
+    pub fn list_writable_folders(&self) -> Vec<PathBuf> {
+        lock(&self.disk).list_writable_folders()
+    }
+
     /// Mounts the disk of a node.
     ///
     /// # Errors

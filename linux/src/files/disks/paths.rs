@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use rumormill_core::base::text::{printable, truncate_chars};
 
 use super::disk::{Disk, Inode};
+use crate::PrivatePaths;
 
 /// Where every node sees its own disk.
 pub(super) const MOUNT_POINT: &str = "/simdisk";
@@ -68,6 +69,14 @@ impl Disk {
     /// Returns the folder in which the node's processes start, as they see it.
     pub(crate) fn start_folder(&self) -> PathBuf {
         self.to_private(&self.working_folder)
+    }
+
+    /// Returns the real folders below which the node can change files, if it cannot do so everywhere. These are the parents of the disk
+    /// and of the listed paths, because each of those may be removed and created again.
+    pub(crate) fn list_writable_folders(&self) -> Vec<PathBuf> {
+        let PrivatePaths::AllExcept(listed) = &self.private_paths else { return Vec::new() };
+        let paths = listed.iter().map(PathBuf::as_path).chain([self.root()]);
+        paths.map(|path| path.parent().unwrap_or(path).to_owned()).collect()
     }
 
     /// Returns a real path of the disk as a user would write it: `data/log`, `./n0.db` or `/var/lib/x`.

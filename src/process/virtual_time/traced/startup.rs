@@ -87,14 +87,18 @@ impl Invocation {
     }
 
     /// Wraps the program so that its process stops before exec. A tracer can then attach before the program reads the clock.
-    fn to_held_program(&self, folder_on_disk: Option<&str>) -> Program {
+    fn to_held_program(&self, disk: Option<&Mount>) -> Program {
         let mut args = vec!["guard".to_owned(), "--held".to_owned()];
         match self.launch {
             Launch::Plain => {}
             Launch::SameAs(pid) => args.push(format!("--like={pid}")),
             Launch::WithSockets => args.push("--sockets".to_owned()),
         }
-        args.extend(folder_on_disk.map(|folder| format!("--disk={folder}")));
+        if let Some(disk) = disk {
+            args.push(format!("--disk={}", from_os(disk.start_folder().as_os_str())));
+            let folders = disk.list_writable_folders();
+            args.extend(folders.iter().map(|folder| format!("--writable={}", from_os(folder.as_os_str()))));
+        }
         args.extend(file_limit_option());
         // "0" is a placeholder for the runner's pid, which `--held` does not use.
         args.extend(["0".to_owned(), "--".to_owned(), from_os(self.program.path.as_os_str())]);
@@ -141,7 +145,7 @@ impl TracedProcess {
             variables.extend(DISK_ENV);
             variables.push(("PWD", folder));
         }
-        let held_program = invocation.to_held_program(folder.as_deref());
+        let held_program = invocation.to_held_program(disk.as_ref());
         let process = Process::start(&held_program, invocation.variables.environment(&variables))
             .map_err(NotStarted)?;
         let mut traced_process =
