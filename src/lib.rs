@@ -99,6 +99,8 @@ mod cancellation;
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "cli")]
+mod deployment;
+#[cfg(feature = "cli")]
 mod history;
 #[cfg(feature = "cli")]
 mod network_files;

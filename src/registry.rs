@@ -8,6 +8,7 @@ use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::base::figure::{Figure, Unit};
+use crate::deployment::REQUESTS;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
 #[cfg(unix)]
@@ -19,6 +20,10 @@ use crate::workload::{FaultClass, Workload};
 pub(crate) mod command;
 #[doc(hidden)]
 pub mod glossary;
+mod placeholder;
+mod requests;
+
+use placeholder::Placeholder;
 
 /// A registered protocol: its name, its descriptions and the functions that run it.
 #[derive(Clone, Copy)]
@@ -120,10 +125,10 @@ impl Protocols {
 
 impl Registry for Protocols {
     fn add<N: Node<Workload: Workload>>(&mut self, name: &'static str, compiled: CompiledProtocol) {
-        // Programs could use the name of the placeholder before it existed.
-        if name == command::NAME || N::Workload::NAME == command::NAME {
-            self.0.retain(|entry| entry.about != command::Placeholder::ABOUT);
-        }
+        // Programs could use the name of a placeholder before it existed.
+        self.0.retain(|entry| {
+            entry.about != placeholder::ABOUT || ![name, N::Workload::NAME].contains(&entry.name)
+        });
         let is_new = self.find(name).is_none();
         assert!(is_new, "the protocol name {name:?} is already registered; choose another one");
         self.0.push(ProtocolEntry {
@@ -146,7 +151,9 @@ impl Registry for Protocols {
 pub fn all() -> Protocols {
     let mut protocols = Protocols::default();
     add_built_ins(&mut protocols);
-    protocols.and::<command::Placeholder>(command::NAME)
+    protocols
+        .and::<Placeholder<command::Command>>(command::NAME)
+        .and::<Placeholder<requests::Requests>>(REQUESTS)
 }
 
 /// Returns the JSON Schema of scenario files for these protocols.

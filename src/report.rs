@@ -26,6 +26,7 @@ pub(crate) mod sentence;
 pub(crate) mod short;
 mod storm;
 mod summary;
+mod system;
 pub(crate) mod terminal;
 pub(crate) mod verbose;
 mod warnings;

@@ -1,6 +1,7 @@
 //! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
 
 use crate::base::id::NodeId;
+pub use crate::base::id::labels::{find_node_by_label, label_of, set_node_labels};
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
@@ -26,15 +27,18 @@ pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
 };
-pub use crate::run::summary::{describes_state, excuse_refusals, synopsis};
+pub use crate::run::summary::{describes_state, excuse_refusals, resolve_citation, synopsis};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;
 use crate::scenario::links::{Link, Links};
+pub use crate::scenario::names::{is_usable_name, with_node_names};
 use crate::scenario::regions::Regions;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
+pub use crate::scenario::system::{SystemChoices, with_drawn_system};
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
+pub use crate::sim::fault::system::{Action, ClientCut, Direction};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
 pub use crate::sim::untouched_faults::untouched_faults;

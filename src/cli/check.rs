@@ -1,38 +1,59 @@
-//! `check`: validates a scenario file, and prints it with all defaults. Also prints the JSON Schema of scenario files.
+//! `check`: validates a system file, or a scenario, which it prints with all defaults. Also prints the JSON Schemas of both.
 
 use std::io::Write;
 
 use super::load::{Overrides, load};
 use super::save::to_document;
 use super::tested_program::{note_unused, with_program};
-use super::{CliResult, Failure, print};
+use super::{CliResult, Failure, print, system_file};
+use crate::base::text::file_names::to_path;
+use crate::base::text::printable;
+use crate::deployment;
 use crate::registry::{Protocols, schema};
 
 const EXAMPLES: &str = "\
 Examples:
+  rumormill check rumormill.toml
   rumormill check my.json
   rumormill check --schema > scenario.schema.json";
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// A scenario file, or the name of a built-in scenario.
-    #[arg(value_name = "SCENARIO", required_unless_present = "schema")]
+    /// A scenario file, the name of a built-in scenario, or a system file (*.toml).
+    #[arg(value_name = "SCENARIO", required_unless_present_any = ["schema", "system_schema"])]
     scenario: Option<String>,
     #[command(flatten)]
     overrides: Overrides,
     /// Print the JSON Schema of scenario files instead.
     #[arg(long, conflicts_with = "scenario")]
     schema: bool,
+    /// Print the JSON Schema of system files instead.
+    #[arg(long, conflicts_with_all = ["scenario", "schema"])]
+    system_schema: bool,
 }
 
 pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+    if args.system_schema {
+        return print(out, &deployment::schema()).map(|()| 0);
+    }
     let Some(name) = &args.scenario else {
         note_unused(&args.overrides.given(), "the schema is the same for all scenarios");
         let text = serde_json::to_string_pretty(&schema(protocols)).map_err(Failure::internal)?;
         print(out, &(text + "\n"))?;
         return Ok(0);
     };
+    let path = to_path(name);
+    // A scenario could have this extension before there were system files.
+    if path.extension().is_some_and(|extension| extension == "toml")
+        && load(protocols, name, &args.overrides).is_err()
+    {
+        note_unused(&args.overrides.given(), "a system file is no scenario");
+        let file = system_file::load(&path, protocols)?;
+        super::program::read_size(&file)?;
+        let nodes = file.node_names().join(", ");
+        return print(out, &format!("{} is valid. Its nodes are {nodes}.\n", printable(name))).map(|()| 0);
+    }
     let loaded = load(protocols, name, &args.overrides)?;
     let document = with_program(to_document(&loaded.scenario)?, loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;

@@ -21,8 +21,8 @@ const GROUPS: [(&str, &[&str]); 6] = [
 
 const AFTER_HELP: &str = "\
 Examples:
-  rumormill test -w broadcast --bin ./node.py --virtual    your own program
-  rumormill test -w lin-kv --server ./db.sh --client ./c.py    a real server
+  rumormill new --system       a file for your servers, clients and checks
+  rumormill test -w broadcast --bin ./node.py --virtual    your own node
   rumormill run quickstart     25 nodes, lost messages, one partition
   rumormill view quickstart    the same run in your browser
 
@@ -36,9 +36,9 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 const MAIN_OPTIONS: [(&str, &str); 11] = [
     (
         "test",
-        "workload bin virtual sockets server client node-count time-limit latency nemesis seeds shrink log-stderr html verbose",
+        "system nemesis seeds for shrink time-limit log-stderr html junit workload bin virtual sockets disk node-count verbose",
     ),
-    ("regress", "bin virtual sockets server client fail-fast jobs log-stderr junit json verbose"),
+    ("regress", "system bin virtual sockets fail-fast jobs log-stderr junit json verbose"),
     ("run", "bin virtual sockets seed set log-stderr trace html json verbose"),
     ("replay", "bin virtual sockets seed set from until node against"),
     ("view", "bin virtual sockets seed set out live svg format from until"),

@@ -9,7 +9,7 @@ use rumormill_core::internal::SavedProgram;
 
 use super::output_paths::ReservedFile;
 use super::program::StartDate;
-use super::{Exit, Failure, builtin, program, shell_word, shell_words, tested_program};
+use super::{Exit, Failure, builtin, program, shell_word, shell_words, system_file, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
@@ -30,6 +30,7 @@ mod file;
 mod named_file;
 mod round_trips;
 
+pub(super) use file::read_bytes;
 use named_file::Source;
 pub(super) use round_trips::equal_ranges;
 
@@ -302,6 +303,12 @@ fn load_with<'a>(
     round_trips::inline_matrix(name, &source_of, &mut document)?;
     tested_program::migrate_about(&mut document);
     let saved_program = tested_program::saved_program(&document);
+    let has_program = protocols.iter().any(|entry| !entry.protocol.arguments().is_empty());
+    if let Some((deployment, options)) =
+        program::system_file().zip(program::in_virtual_time()).filter(|_| has_program)
+    {
+        system_file::fit_scenario(&mut document, deployment, &options.env)?;
+    }
     let date_assignment = choose_start_date(&document);
     if let Some(assignment) = &date_assignment {
         document.set(assignment).map_err(Failure::bad_scenario)?;
@@ -352,7 +359,7 @@ fn load_with<'a>(
 
 /// Returns the assignment that gives a scenario the date of the command line, if it needs one.
 fn choose_start_date(document: &Document) -> Option<String> {
-    let has = |path: &str| document.root().find(path).is_some_and(|item| item.json() != "null");
+    let has = |path: &str| system_file::has_key(document, path);
     match program::start_date()? {
         // A scenario that was saved from a run or has a digest describes one run, also without a date.
         StartDate::Default(_) if has("start_date") || has("tested_program") || has("expect.digest") => None,
@@ -517,7 +524,7 @@ fn read_scenario(name: &str) -> Result<String, Failure> {
         let text = format!("{name}: this is a folder; name a scenario file, or one of: {}", names.join(", "));
         return Err(Failure { exit: Exit::Io, text });
     }
-    let bytes = to_utf8(file::read_bytes(name, path)?);
+    let bytes = to_utf8(read_bytes(name, path)?);
     String::from_utf8(bytes).map_err(|error| {
         let valid_prefix = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
         let line = valid_prefix.matches('\n').count() + 1;

@@ -57,6 +57,7 @@ mod spread;
 mod stored_sweep;
 mod summary;
 mod sweep;
+mod system_file;
 mod test;
 mod tested_program;
 mod text_file;
@@ -81,7 +82,7 @@ enum Exit {
 
 // Headings that group the options in the help of commands.
 const CHANGES: &str = "Change the scenario";
-const PROGRAM: &str = "Your own program as the nodes";
+const PROGRAM: &str = "Your own programs";
 const WINDOW: &str = "A part of the run";
 const EFFORT: &str = "Time and threads";
 const OUTPUT: &str = "Output";
@@ -147,6 +148,7 @@ type CliResult = Result<u8, Failure>;
 fn format_welcome(program: &str) -> String {
     format!(
         "rumormill finds out why a distributed program fails.\n\n  \
+         {program} new --system       describe your servers and checks in one file\n  \
          {program} test -h            test your own program, with random faults\n  \
          {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
          {program} list               the workloads, protocols and scenarios\n  \
@@ -224,9 +226,9 @@ enum Command {
     Compare(compare::Args),
     /// Find the smallest scenario that fails for the same reason.
     Shrink(shrink::Args),
-    /// Check a scenario file, and print it with all defaults filled in.
+    /// Check a system file, or a scenario, which it prints with all defaults.
     Check(check::Args),
-    /// Create a scenario file, a Rust crate with a node, or the examples.
+    /// Create a system file, a scenario, a Rust crate with a node, or the examples.
     New(new::Args),
     /// List workloads, protocols and scenarios.
     List(list::Args),
@@ -284,6 +286,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if let Some(args) = guard::parse_alone(&words) {
         return end_command(guard::guard(&args, out), out);
     }
+    let words = system_file::add_default(words, command);
     let command =
         if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };
     let matches = command.try_get_matches_from(words);
@@ -354,9 +357,9 @@ const COMMANDS_WITH_BIN: [&str; 8] =
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     let Some(dashes_index) = args.iter().position(|arg| arg == "--") else { return args };
     let (before, after) = args.split_at(dashes_index);
-    let has_bin = before
-        .iter()
-        .any(|arg| ["--bin", "--client"].iter().any(|option| arg.to_string_lossy().starts_with(option)));
+    let has_bin = before.iter().any(|arg| {
+        ["--bin", "--client", "--system"].iter().any(|option| arg.to_string_lossy().starts_with(option))
+    });
     let accepts_bin = before.iter().skip(1).any(|arg| COMMANDS_WITH_BIN.iter().any(|name| arg == name));
     let Some(file) = after.get(1).filter(|_| accepts_bin && !has_bin) else { return args };
     // Prefix "./" if the file name looks like an option.

@@ -1,4 +1,4 @@
-//! `new`: creates a scenario file to start from, a Rust crate with a node, or the examples of the manual. It never overwrites a file.
+//! `new`: creates a system file or a scenario to start from, a Rust crate with a node, or the examples of the manual. It never overwrites a file.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
@@ -13,11 +13,13 @@ mod examples;
 mod folder;
 mod library_source;
 mod own_crate;
+mod system;
 
 use own_crate::Example;
 
 const EXAMPLES: &str = "\
 Examples:
+  rumormill new --system
   rumormill new my-scenario
   rumormill new my-cluster --regions 3 --nodes 50
   rumormill new --examples demo
@@ -27,9 +29,12 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// Name of the scenario. The file is NAME.json in the current folder. With --crate or --examples, the name of the new folder.
-    #[arg(value_name = "NAME")]
-    name: String,
+    /// Name of the scenario. The file is NAME.json in the current folder. With --system, --crate or --examples, the name of the new folder.
+    #[arg(value_name = "NAME", required_unless_present = "system")]
+    name: Option<String>,
+    /// Write a system file instead of a scenario: rumormill.toml, with a small server that passes. Without NAME, into this folder.
+    #[arg(long, conflicts_with_all = ["examples", "own_crate", "example", "regions", "nodes"])]
+    system: bool,
     /// Write the examples of the manual instead of a scenario: a folder NAME with nodes in Python and other languages, and scenarios.
     #[arg(long, conflicts_with_all = ["own_crate", "example", "regions"])]
     examples: bool,
@@ -50,24 +55,27 @@ pub(super) struct Args {
 }
 
 pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> CliResult {
+    let Some(given_name) = args.name.as_deref().filter(|_| !args.system) else {
+        print(out, &system::write(args.name.as_deref())?)?;
+        return Ok(0);
+    };
     if args.examples {
-        print(out, &examples::write(&args.name)?)?;
+        print(out, &examples::write(given_name)?)?;
         return Ok(0);
     }
     if args.own_crate {
         let example = args.example.unwrap_or(Example::Gossip);
-        if let Some(advice) = own_crate::write(protocols, &args.name, example)? {
+        if let Some(advice) = own_crate::write(protocols, given_name, example)? {
             print(out, &advice)?;
         }
-        print(out, &format_next_steps(&args.name, example))?;
+        print(out, &format_next_steps(given_name, example))?;
         return Ok(0);
     }
-    let name = args.name.strip_suffix(".json").unwrap_or(&args.name);
+    let name = given_name.strip_suffix(".json").unwrap_or(given_name);
     let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_allowed) {
         let text = format!(
-            "{:?} is not a valid name; use letters, digits, - and _, and begin with a letter or digit",
-            args.name
+            "{given_name:?} is not a valid name; use letters, digits, - and _, and begin with a letter or digit"
         );
         return Err(Failure::usage(text));
     }

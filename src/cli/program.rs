@@ -1,4 +1,4 @@
-//! The options that put programs of the user in place of the protocol: `--bin`, `--server`, `--client` and those for their machines.
+//! The options that put programs of the user in place of the protocol: `--system`, `--bin`, `--server`, `--client` and those for their machines.
 //!
 //! They are declared here for all commands. A [`SavedProgram`] is their value in a file, and [`to_words`] prints it back as options.
 
@@ -10,8 +10,10 @@ use std::path::{Path, PathBuf};
 use clap::builder::Resettable;
 use rumormill_core::internal::{SavedDisk, SavedProgram};
 
+use super::system_file::HERE;
 use super::{Failure, PROGRAM, shell_words};
 use crate::base::text::file_names::from_os;
+use crate::deployment::Deployment;
 use crate::registry::Protocols;
 use crate::scenario::Date;
 
@@ -24,15 +26,21 @@ mod start;
 pub(super) mod start_errors;
 
 use disk::DiskArgs;
+pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
 pub(super) use running::{
     StartDate, in_virtual_time, inherited_names, is_restricted, require_start, resource_failure, start_date,
+    system_file,
 };
 
-// A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --virtual or --client.
+// A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --system, --virtual or --client.
 #[derive(Clone, Debug, Default, clap::Args)]
-#[command(group = clap::ArgGroup::new("in_virtual_time").args(["virtual", "client"]).multiple(true))]
+#[command(group = clap::ArgGroup::new("in_virtual_time").args(["system", "virtual", "client"]).multiple(true))]
 pub(super) struct ExternalProgramArgs {
+    /// The file that describes your servers, clients and checks (default: ./rumormill.toml). The default applies if no other option
+    /// names a program, a protocol or a workload, and to scenarios that were saved from such a file or name no protocol.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["bin", "virtual", "server", "ready", "setup", "client"], help_heading = PROGRAM)]
+    pub(super) system: Option<PathBuf>,
     /// Run this program as every node instead of the scenario's protocol. This needs --virtual. Arguments for the program come
     /// after --.
     #[arg(long, value_name = "PROGRAM", requires = "in_virtual_time", help_heading = PROGRAM)]
@@ -93,6 +101,7 @@ impl ExternalProgramArgs {
                 "Run the program in virtual time. This is fast and deterministic, so that a failure can be repeated and shrunk. On \
                  x86-64 Linux it works with any program. Elsewhere the program must use one of the libraries in contrib/nodes",
             ),
+            "system" => arg.conflicts_with_all(["protocol", "node_count", "nodes"]),
             "args" => arg.requires(Resettable::Reset).last(false),
             _ => arg,
         }
@@ -104,7 +113,7 @@ impl ExternalProgramArgs {
     }
 
     pub(super) fn has_client(&self) -> bool {
-        self.client.is_some()
+        self.client.is_some() || self.system.is_some()
     }
 
     pub(super) fn is_real_time(&self) -> bool {
@@ -112,7 +121,7 @@ impl ExternalProgramArgs {
     }
 
     pub(super) fn has_disks(&self) -> bool {
-        self.to_saved_disk().is_some()
+        self.disk.has_model() || self.has_client()
     }
 
     /// Returns the path of `--bin`, or an empty one.
@@ -132,12 +141,13 @@ impl ExternalProgramArgs {
             return Ok(Cow::Borrowed(protocols));
         }
         #[cfg(unix)]
-        return Ok(Cow::Owned(protocols.clone().with_program(self.start_pool()?)));
+        return Ok(Cow::Owned(protocols.clone().with_program(self.start_pool(protocols)?)));
         #[cfg(not(unix))]
         return Err(Failure::usage("programs of your own can only be run on Unix; on Windows, use WSL"));
     }
 
-    fn to_saved(&self) -> SavedProgram {
+    /// Returns the options as a failure keeps them. `deployment` is the system that they describe or name.
+    fn to_saved(&self, deployment: Option<&Deployment>) -> SavedProgram {
         let mut saved = SavedProgram::new(from_os(self.path().as_os_str()));
         ExternalProgramArgs {
             server: saved.server,
@@ -149,7 +159,8 @@ impl ExternalProgramArgs {
             args: saved.arguments,
             ..
         } = self.clone();
-        saved.disk = self.to_saved_disk();
+        saved.system = self.system.as_ref().map(|path| from_os(path.as_os_str()));
+        saved.disk = self.to_saved_disk(deployment);
         saved
     }
 }
@@ -167,9 +178,11 @@ pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
         true => vec![format!("{option}={value}")],
         false => vec![option.to_owned(), value.to_owned()],
     };
-    let mut words = match program.client {
-        Some(_) => list_commands(program).flat_map(with_value).collect(),
-        None => [with_value(("--bin", &program.bin)), vec!["--virtual".to_owned()]].concat(),
+    let mut words = match (program.system.as_deref(), &program.client) {
+        (Some(HERE), _) => Vec::new(),
+        (Some(path), _) => with_value(("--system", path)),
+        (None, Some(_)) => list_commands(program).flat_map(with_value).collect(),
+        (None, None) => [with_value(("--bin", &program.bin)), vec!["--virtual".to_owned()]].concat(),
     };
     words.extend(program.sockets.then(|| "--sockets".to_owned()));
     let is_implied = |word: &String| program.client.is_some() && word == "--disk";

@@ -19,7 +19,8 @@ use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
 use super::progress::now;
 use super::save::{sanitize_file_name, save_failure_of_program};
-use super::tested_program::{program_arguments, program_of};
+use super::system_file::{HERE, needs_system_file};
+use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, program_of};
 use super::tracing::{self, RecordOptions, TracedRun};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
@@ -53,8 +54,9 @@ Examples:
 A file that passes is run again with other timing, so that a change which only
 misses the bug does not pass. The first such run that fails is saved.
 
-A file starts no program by itself. The program on the command line runs all
-files, except failures that were saved from a built-in protocol.
+A file starts no program by itself. Failures of a system file run with the
+rumormill.toml of this folder. A program on the command line runs all files,
+except failures that were saved from a built-in protocol.
 
 Exit codes: 0 all pass; 1 one still fails; else 64, 65 or 74 if one cannot be
 run or a folder has none; else 2 if a verdict is unknown.
@@ -94,6 +96,11 @@ pub(super) fn format_command(path: &str, program_options: &str) -> String {
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = shell_word(&if path.starts_with('-') { format!("./{path}") } else { path.to_owned() });
     format!("{} regress {path} {}", load::program_path(), program_options.trim()).trim_end().to_owned()
+}
+
+/// Returns the files that the command runs for these paths.
+pub(super) fn list_files(paths: &[String]) -> Vec<String> {
+    files::find(paths).into_iter().map(|file| file.name).collect()
 }
 
 /// Returns the row with which the report of a saved failure points to this command.
@@ -154,6 +161,8 @@ struct Regression<'a> {
     built_in: &'a Protocols,
     /// The registry with the program of the command line, or why it cannot be started. `None` if there is no program.
     with_program: Option<Result<Cow<'a, Protocols>, Failure>>,
+    /// Whether that program is the system file of the working directory, which no option names.
+    has_default_system: bool,
     max_neighbours: Option<u64>,
     /// Number of threads for the neighbours of one file.
     jobs_per_file: usize,
@@ -187,6 +196,7 @@ fn run_files(
     let regression = Regression {
         built_in,
         with_program: has_program.then(|| args.external.apply_to(built_in)),
+        has_default_system: args.external.system.as_deref() == Some(Path::new(HERE)),
         max_neighbours: args.neighbours,
         jobs_per_file: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
         saving: Mutex::default(),
@@ -248,11 +258,16 @@ impl Regression<'_> {
         let loaded = match (&self.with_program, as_written) {
             (_, Ok(loaded)) if is_saved_from_protocol(&loaded) => loaded,
             (None, as_written) => as_written?,
+            // Nobody has asked for the system file of the folder to run other scenarios than its own.
+            (Some(_), as_written) if self.has_default_system && !needs_system_file(name) => as_written?,
             (Some(Ok(protocols)), _) => load::load(protocols, name, &Overrides::default())?,
             (Some(Err(failure)), _) => return Err(failure.clone()),
         };
         let Some(saved) = &loaded.saved_program else { return Ok(loaded) };
-        let advice = match in_virtual_time() {
+        let advice = match in_virtual_time().filter(|_| loaded.scenario.program.is_some()) {
+            None if saved.system.is_some() => {
+                return Err(Failure::usage(format!("{name}: {NEEDS_SYSTEM_FILE}")));
+            }
             None => "a file starts no program by itself; add",
             Some(given) if lacks_simulation(saved, given) => {
                 "needs the same simulated sockets, disks and servers; use"
@@ -390,19 +405,23 @@ impl Regression<'_> {
     fn describe_other_nodes(&self, loaded: &LoadedScenario<'_>) -> Option<String> {
         if loaded.scenario.program.is_none() {
             let protocol = &loaded.scenario.protocol.name;
-            return self.with_program.as_ref().map(|_| {
+            return self.with_program.as_ref().filter(|_| !self.has_default_system).map(|_| {
                 format!("it has run the built-in {protocol}; remove its key `protocol` to run your program")
             });
         }
         let (saved, given) = (loaded.saved_program.as_ref()?, in_virtual_time()?);
         // Folders are ignored, because that of a build may have another name each time.
         let identify = |program: &SavedProgram| {
-            let options = format_options(program);
+            let mut program = program.clone();
+            program.system = program.system.map(|_| HERE.to_owned());
+            let options = format_options(&program);
             let words = options.split(' ').map(|word| word.rsplit('/').next().unwrap_or(word));
             words.map(|word| word.replace('\'', "")).collect::<Vec<_>>()
         };
-        (identify(saved) != identify(given))
-            .then(|| format!("it was saved from a run with {}", format_options(saved)))
+        (identify(saved) != identify(given)).then(|| match format_options(saved).as_str() {
+            "" => "it was saved from a run without these options".to_owned(),
+            options => format!("it was saved from a run with {options}"),
+        })
     }
 }
 
@@ -424,9 +443,10 @@ fn has_neighbours(scenario: &Scenario) -> bool {
 fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
     let model = |program: &SavedProgram| program.disk.as_ref().map(|disk| disk.model);
     let has_sockets = |program: &SavedProgram| program.sockets || program.client.is_some();
-    (has_sockets(saved) && !has_sockets(given))
-        || (saved.server.is_some() && given.server.is_none())
-        || (saved.disk.is_some() && model(saved) != model(given))
+    given.system.is_none()
+        && ((has_sockets(saved) && !has_sockets(given))
+            || (saved.server.is_some() && given.server.is_none())
+            || (saved.disk.is_some() && model(saved) != model(given)))
 }
 
 /// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe the failure.

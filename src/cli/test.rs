@@ -46,8 +46,9 @@ const CRASH_ALL: &str = "crash-all";
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill test -w broadcast -p gossip --nemesis partition --seeds 0..100
+  rumormill test --nemesis swarm --seeds 0..20 --shrink    with ./rumormill.toml
   rumormill test -w broadcast --bin ./node.py --virtual --seeds 0..20 --shrink
+  rumormill test -w broadcast -p gossip --nemesis partition --seeds 0..100
   rumormill test -w broadcast --bin ./node.py --virtual --for 10m --fail-fast
   rumormill test -w lin-kv --server ./etcd.sh --client ./client.py --nemesis crash
   rumormill test -w lin-kv --bin python3 --time-limit 20s -- node.py --verbose
@@ -58,8 +59,10 @@ milliseconds. docs/reference/maelstrom.md lists what differs from Maelstrom.";
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("logs", |arg| arg.alias("out")))]
 #[command(mut_arg("for", |arg| arg.conflicts_with_all(["trace", "edn"])))]
-#[command(mut_args(describe_seed), mut_args(ExternalProgramArgs::allow_real_time))]
+#[command(mut_args(describe_seed), mut_args(ExternalProgramArgs::allow_real_time), mut_args(list_first))]
 pub(super) struct Args {
+    #[command(flatten)]
+    program: ExternalProgramArgs,
     #[command(flatten)]
     scenario: ScenarioArgs,
     /// Run many seeds: A..B excludes B, A..=B includes it.
@@ -81,8 +84,6 @@ pub(super) struct Args {
     /// Stop shrinking after this time, and keep the smallest scenario found so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, requires = "shrink", help_heading = FAILURES)]
     budget: Span,
-    #[command(flatten)]
-    program: ExternalProgramArgs,
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = nodes::parse_name, conflicts_with = "node_count", alias = "node", help_heading = super::PROGRAM)]
     nodes: Vec<NodeId>,
@@ -109,6 +110,27 @@ pub(super) struct Args {
     save: Option<PathBuf>,
 }
 
+/// The options with which `--help` begins, in this order.
+const FIRST_OPTIONS: [&str; 10] = [
+    "system",
+    "nemesis",
+    "seeds",
+    "shrink",
+    "time-limit",
+    "log-stderr",
+    "html",
+    "workload",
+    "bin",
+    "virtual",
+];
+
+fn list_first(arg: clap::Arg) -> clap::Arg {
+    match FIRST_OPTIONS.iter().position(|name| arg.get_long() == Some(name)) {
+        Some(position) => arg.help_heading(None).display_order(position),
+        None => arg,
+    }
+}
+
 /// Lists `--seed` with the other options for seeds: `test` has no scenario file whose seed it would replace.
 fn describe_seed(arg: clap::Arg) -> clap::Arg {
     match arg.get_id() == "seed" {
@@ -129,7 +151,10 @@ impl Args {
         } else if terminal.is_verbose() {
             Some(report.text(terminal.colours))
         } else {
-            let hint = Row::text("more", "add --verbose for all figures, or --html FILE to see the run");
+            let hint = match self.program.system.is_some() && self.scenario.faults.nemesis.is_empty() {
+                true => Row::text("next", "add --nemesis swarm --seeds 0..20 for random faults"),
+                false => Row::text("more", "add --verbose for all figures, or --html FILE to see the run"),
+            };
             report.is_plain_pass().then(|| report.pass_text(terminal, now() - started_at, Vec::new(), hint))
         }
     }

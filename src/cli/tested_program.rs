@@ -1,11 +1,12 @@
 //! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the key `tested_program`, and
 //! commands that run it again require `--bin`.
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{SavedProgram, with_node_names};
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
+use super::system_file::{HERE, has_key};
 use super::{Failure, print_note, shell_word, shell_words};
 use crate::base::text::printable;
 use crate::registry::Protocols;
@@ -22,6 +23,9 @@ pub(super) use migration::migrate_about;
 
 /// The key of a scenario that has a [`SavedProgram`].
 const KEY: &str = "tested_program";
+
+/// The error for a scenario of a system file that is run without one.
+pub(super) const NEEDS_SYSTEM_FILE: &str = "this scenario needs the commands of a system file; run it in the folder of its rumormill.toml, or add --system FILE";
 
 /// The arguments that select a run: the scenario, changes to it, the program of its nodes, and what they log.
 #[derive(clap::Args)]
@@ -98,6 +102,9 @@ pub(super) fn check_program_given<'a>(
     let is_replaced = loaded.scenario.program.is_some() || changed_keys.any(|key| key == "protocol");
     let Some(program) = loaded.saved_program.as_ref().filter(|_| !is_replaced) else { return Ok(()) };
     let (file, options) = (&loaded.arguments[0], printable(&format_options(program)));
+    if program.system.is_some() {
+        return Err(Failure::usage(format!("{file}: {NEEDS_SYSTEM_FILE}")));
+    }
     let built_in = &loaded.scenario.protocol.name;
     Err(Failure::usage(format!(
         "{file}: this scenario was saved from a run of a program; add {options}\n  \
@@ -108,11 +115,19 @@ pub(super) fn check_program_given<'a>(
 
 /// Returns the value of the key `tested_program`. An invalid value is reported when the scenario is parsed.
 pub(super) fn saved_program(document: &Document) -> Option<SavedProgram> {
-    document.get(KEY)?.ok()
+    let of_system = || {
+        let mut program = SavedProgram::new(String::new());
+        program.system = Some(HERE.to_owned());
+        has_key(document, "system").then_some(program)
+    };
+    document.get(KEY).and_then(Result::ok).or_else(of_system)
 }
 
 /// Returns the document with this program in the key `tested_program`, or without the key.
 pub(super) fn with_program(mut document: Document, program: Option<&SavedProgram>) -> Document {
+    if has_key(&document, "system") {
+        document = with_node_names(&document);
+    }
     match program {
         Some(program) => {
             let json = serde_json::to_string(program).expect("a program can be written as JSON");

@@ -20,6 +20,7 @@ use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{RecordedFault, Recording};
+use rumormill_core::internal::label_of;
 
 /// The version of the data format.
 const FORMAT: u32 = 2;
@@ -39,6 +40,9 @@ struct PageData<'a> {
     unit: TimeUnit,
     end: u64,
     nodes: u32,
+    /// The name of each node, if a system file gives them any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    names: Vec<String>,
     shape: Option<Shape>,
     kinds: Vec<&'a str>,
     event_texts: Vec<&'a str>,
@@ -162,6 +166,7 @@ pub(super) fn page_data(
         unit,
         end,
         nodes: view.members.id_count(),
+        names: (0..view.members.id_count()).map(NodeId).map_while(label_of).map(str::to_owned).collect(),
         shape,
         kinds: run.kinds.iter().collect(),
         event_texts: run.event_texts.iter().collect(),

@@ -98,13 +98,13 @@ fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
 /// Returns whether a fault affects links, and not nodes.
 fn is_link_fault(fault: &Fault) -> bool {
     use FaultKind::{
-        Aimed, Busy, Crash, Cut, Disk, Hold, Join, Kill, Link, Partition, Pause, PauseClients, Skew, Stall,
-        Suspend, Wipe,
+        Action, Aimed, Busy, Crash, Cut, CutClients, Disk, Hold, Join, Kill, Link, Partition, Pause,
+        PauseClients, Skew, Stall, Suspend, Wipe,
     };
     match fault.fault {
-        Partition(_) | Cut { .. } | Hold { .. } | Link(_) => true,
+        Partition(_) | Cut { .. } | Hold { .. } | Link(_) | CutClients(_) => true,
         Crash(_) | Wipe(_) | Pause(_) | Skew(_) | Kill(_) | Join(_) | Busy(_) | Disk(_) | Suspend(_) => false,
-        Stall(_) | Aimed(_) | PauseClients(_) => false,
+        Stall(_) | Aimed(_) | PauseClients(_) | Action(_) => false,
     }
 }
 

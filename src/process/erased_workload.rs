@@ -1,13 +1,15 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
-use rumormill_core::internal::{EndedCluster, Ordeal, Recovery, WarningKind, check_recovery};
+use rumormill_core::internal::{
+    EndedCluster, Ordeal, Recovery, WarningKind, check_recovery, resolve_citation,
+};
 
 use super::sized_values::to_sized_text;
 use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
 use crate::base::byte_size::ByteSize;
-use crate::base::id::{ClientId, Members};
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
 use crate::base::value::{Value, ValueSizes};
@@ -21,8 +23,8 @@ use crate::sim::fault::FaultHistory;
 use crate::watch::lost_values::LostValueTraces;
 use crate::watch::recording::Recording;
 use crate::workload::{
-    ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase, Problem,
-    ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
+    Citation, ClientSession, Entry, EntryOf, EventCollector as _, Evidence, Operation, Outcome, Phase,
+    Problem, ReadOrWrite, ResponseAction, RunContext, Verdict, Workload,
 };
 
 mod power_losses;
@@ -30,6 +32,9 @@ mod typed_cluster;
 
 pub(super) use power_losses::Grace;
 use typed_cluster::TypedCluster;
+
+/// Maximum number of operations that a check can cite. A diagram shows them all.
+const MAX_CITED_OPERATIONS: usize = 12;
 
 /// A workload whose requests and responses are JSON bodies.
 pub trait ErasedWorkload: Sync {
@@ -89,6 +94,17 @@ pub trait ErasedWorkload: Sync {
     /// Checks that a cluster whose run has ended has kept its data, and serves again.
     fn check_recovery(&self, _: &Scenario, _: &Ordeal, _: &mut dyn EndedCluster<Body, Body>) -> Recovery {
         Recovery::default()
+    }
+
+    /// Returns the evidence of the operations at these positions in a history, and of these nodes. Its operations keep their positions.
+    fn cite(
+        &self,
+        _history: &[Entry<Body, Body>],
+        _positions: &[usize],
+        nodes: Vec<NodeId>,
+        now: Time,
+    ) -> Evidence {
+        Evidence::at(now, nodes)
     }
 }
 
@@ -189,6 +205,20 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     ) -> Recovery {
         let mut cluster = TypedCluster { cluster, value_sizes: scenario.value_sizes(), _workload: self };
         check_recovery::<W>(scenario, &scenario.workload_config::<W>(), ordeal, &mut cluster)
+    }
+
+    fn cite(
+        &self,
+        history: &[Entry<Body, Body>],
+        positions: &[usize],
+        nodes: Vec<NodeId>,
+        now: Time,
+    ) -> Evidence {
+        let mut cited =
+            positions.iter().take(MAX_CITED_OPERATIONS).map(|position| history[*position].invoked);
+        let Some(first) = cited.next() else { return Evidence::at(now, nodes) };
+        let history: Vec<_> = history.iter().cloned().map(parse_entry::<W>).collect();
+        resolve_citation::<W>(&history, Citation::of(first).with_all(cited).with_nodes(nodes), now)
     }
 }
 

@@ -35,6 +35,8 @@ pub enum Timer {
     Task(Task),
     /// The turn of the client program with this index, which runs on the node.
     Client(usize),
+    /// The start of the node's server, unless the node has started more often than this.
+    Start(u32),
 }
 
 impl ExternalNode {

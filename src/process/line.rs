@@ -181,7 +181,8 @@ pub(super) fn parse_response(
 pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Result<(), Violation> {
     let excerpt = shorten_line(body.as_bytes());
     let fields: RawJsonFields<'_> = serde_json::from_str(body).unwrap_or_default();
-    if fields.get("msg_id").is_some_and(|id| !is_integer(id.get())) {
+    let is_users_key = allowed_keys.iter().any(|key| key == "msg_id");
+    if !is_users_key && fields.get("msg_id").is_some_and(|id| !is_integer(id.get())) {
         let text = format!("sends {tag} with a msg_id that is not an integer: {excerpt}; omit the msg_id");
         return Err((ViolationKind::WrongShape, text));
     }

@@ -16,6 +16,8 @@ mod erased_workload;
 mod external_node;
 mod failures;
 mod guard;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod history_lines;
 mod java;
 mod line;
 mod open_file_limit;

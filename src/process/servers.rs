@@ -1,30 +1,34 @@
-//! Runs with `--client`: nodes are servers that speak no JSON, and client programs carry out the requests. All of them are traced.
+//! Runs of a system file or `--client`: nodes are servers that speak no JSON, and client programs carry out the requests. All of them are traced.
 //!
 //! The servers start in a simulation of their own (`boot`), which ends when they are ready (`readiness`). The scenario's time 0 is that
 //! instant, so its times do not depend on how long a start takes. Clients (`clients`), their packets, and all packets before time 0 are
 //! events of an [`Agenda`], which the simulator merges with its own queue.
 
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Display;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use rumormill_core::internal::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, LogQueue, RECOVERY_TIME,
 };
 
 use super::external_node::{Body, ExternalNode, NodeContext, Timer};
+use super::line::shorten_line;
 use super::lock;
 use super::stderr::{Destination, StderrLog};
-use super::system::{ClientKind, ClientPlace, Deployment, Role, RoleId, Task};
+use super::system::{ClientKind, Task};
 use super::violations::ViolationKind;
-use super::virtual_time::nodes::{Machines, Nodes, Warnings};
+use super::virtual_time::nodes::{CheckProgress, Machines, Nodes, Warnings};
 use super::virtual_time::run_state::RunState;
 use super::virtual_time::stepped_process::{ProcessFailure, StepInput};
 use super::virtual_time::traced::{TracedMachines, TracedProcess};
 use super::virtual_time::{StartError, UnsupportedProgram};
 use crate::base::hash::IndexMap;
-use crate::base::id::{NodeId, NodeSet};
+use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::Reseed;
+use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
+use crate::deployment::{Deployment, REQUESTS, Role, RoleId};
 use crate::node::{Input, InputOf};
 use crate::scenario::Scenario;
 use crate::sim::Setup;
@@ -34,19 +38,31 @@ use crate::workload::{Entry, Outcome, Phase, Problem};
 
 mod agenda;
 mod boot;
+mod checks;
 mod client_processes;
 mod clients;
+mod exits;
+mod faults;
+mod host_shell;
+mod log_patterns;
 mod outcomes;
+mod preparation;
 mod readiness;
 mod responses;
 mod scripts;
+mod tasks;
 
 pub(super) use boot::boot;
+pub(super) use preparation::{Preparations, Preparer};
 
 use agenda::Agenda;
+use checks::Checks;
 use clients::Client;
+use host_shell::SPARE_HOST;
+use log_patterns::LogPatterns;
 use outcomes::Outcomes;
-use readiness::{MAX_WAIT, Server, Stage};
+use readiness::{RoleStage, Server, Stage};
+use scripts::Scripts;
 
 /// Time that a packet of the agenda takes in addition to the network's latency. So a client that retries without a pause lets time pass.
 const MIN_LATENCY: Span = Span::from_nanos(100_000);
@@ -58,8 +74,13 @@ pub(super) struct Servers {
     deployment: &'static Deployment,
     /// The role of each node, by index.
     roles: Vec<RoleId>,
+    scripts: Scripts,
     client_kind: ClientKind,
+    /// Whether the requests are the user's, and not those of a built-in workload.
+    has_own_requests: bool,
     stage: Stage,
+    /// The stage of each role, by index.
+    role_stages: Vec<RoleStage>,
     /// The nodes that run before time 0.
     first_nodes: Vec<NodeId>,
     /// Their processes, until the simulation of the scenario takes them over.
@@ -71,7 +92,14 @@ pub(super) struct Servers {
     workers: u32,
     timeout: Span,
     faults: Vec<Fault>,
+    /// The indices of the faults that cut clients off.
+    client_cuts: Vec<usize>,
+    /// The indices of those faults, and of the actions, that have had no effect so far.
+    untouched_faults: BTreeSet<usize>,
+    /// The nodes whose upgrade has not begun, the next first.
+    upgrades: VecDeque<NodeId>,
     storm_end: Time,
+    settle: Span,
     agenda: Agenda<Event>,
     /// Draws the latency of the agenda's packets. It loses none.
     links: Network,
@@ -81,6 +109,8 @@ pub(super) struct Servers {
     /// The time until which a final read is repeated.
     repeats_until: Time,
     outcomes: Outcomes,
+    checks: Checks,
+    log_patterns: Option<Arc<LogPatterns>>,
 }
 
 enum Event {
@@ -98,6 +128,16 @@ enum Event {
     Listened(NodeId),
     /// The time for this stage is over.
     Deadline(Stage),
+    /// The time for this stage of a role is over.
+    RoleDeadline(RoleId, RoleStage),
+    /// A node starts its server, unless it has started more often than this.
+    Start(NodeId, u32),
+    /// The action that is the fault with this index begins.
+    Action(usize),
+    /// The host of checks begins the present one.
+    BeginCheck,
+    /// The clock of that host advances.
+    WakeCheck,
     /// The final reads are about to begin.
     Settled,
 }
@@ -114,15 +154,21 @@ impl Servers {
         let late_nodes = NodeSet::from_nodes(joins.filter_map(Fault::hosts).flat_map(NodeSet::iter));
         let ids = (0..setup.members.id_count()).map(NodeId);
         (run.boot_time, run.boot_logs) = (None, ids.clone().map(|_| LogQueue::default()).collect());
-        let mut agenda = Agenda::default();
-        agenda.add(Time::ZERO + MAX_WAIT, Event::Deadline(Stage::Starting));
+        let log_patterns = LogPatterns::new(&deployment.logs, run.log_sink.clone());
+        run.log_sink = log_patterns.clone().map(|patterns| patterns as _).or(run.log_sink);
+        let stage = if run.first_violation().is_some() { Stage::Failed } else { Stage::Starting };
+        let mut checks = Checks::default();
+        checks.waits_until = setup.storm_end + scenario.settle;
         Servers {
             run,
             machines,
             deployment,
-            roles: deployment.assign_roles(&setup.members),
+            roles: ids.clone().map(|node| deployment.role_of(node)).collect(),
+            scripts: Scripts::new(deployment, scenario),
+            has_own_requests: scenario.workload.name == REQUESTS,
+            role_stages: vec![RoleStage::Waiting; deployment.roles.len()],
             client_kind: ClientKind::for_workload(&scenario.workload.name),
-            stage: Stage::Starting,
+            stage,
             first_nodes: setup.members.iter().filter(|node| !late_nodes.contains(*node)).collect(),
             booted: IndexMap::default(),
             nodes: ids.map(|_| Server::default()).collect(),
@@ -130,22 +176,41 @@ impl Servers {
             workers: setup.workers.max(1),
             timeout: setup.timeout,
             faults: setup.faults.clone(),
+            client_cuts: Vec::new(),
+            untouched_faults: BTreeSet::new(),
+            upgrades: VecDeque::new(),
             storm_end: setup.storm_end,
-            agenda,
+            settle: scenario.settle,
+            agenda: Agenda::default(),
             links: new_links(setup, None),
             requests_wait_until: Time::ZERO,
             recovery_deadline: setup.storm_end + scenario.settle + RECOVERY_TIME,
             repeats_until: Time::ZERO,
             outcomes: Outcomes::default(),
+            checks,
+            log_patterns,
         }
     }
 
     fn role_of(&self, node: NodeId) -> &'static Role {
-        &self.deployment.roles[self.roles[node.index()].0]
+        self.deployment.role(self.roles[node.index()])
+    }
+
+    /// Returns the command with which a node now starts its server.
+    fn server_command(&self, node: NodeId) -> Option<&'static str> {
+        let role = self.role_of(node);
+        role.upgrade.as_deref().filter(|_| self.nodes[node.index()].is_upgraded).or(role.run.as_deref())
+    }
+
+    /// Returns the nodes that get requests, without those whose servers have exited.
+    fn list_served(&self) -> Vec<NodeId> {
+        let mut nodes = self.deployment.nodes_of(self.deployment.served_role(), &self.run.members);
+        nodes.retain(|node| !self.nodes[node.index()].has_left);
+        nodes
     }
 
     fn has_clients_on_nodes(&self) -> bool {
-        self.deployment.clients.place == ClientPlace::Node
+        self.deployment.has_clients_on_nodes()
     }
 
     /// Gives the shell of a node and its children an input, and follows what they do with it.
@@ -155,6 +220,9 @@ impl Servers {
             self.machines.allow_stalls(me);
         }
         let result = self.machines.run_process(&mut self.run, input, ctx);
+        if let Some(Ok(output)) = &result {
+            self.report_crashed_child(&output.child_exits, me, ctx.host_time());
+        }
         let output = match self.find_end_of_server(me).map(|_| Err(ProcessFailure::Ended)).or(result) {
             Some(Ok(mut output)) => {
                 // The failures of tasks say nothing about the server.
@@ -166,7 +234,7 @@ impl Servers {
                 output
             }
             Some(Err(failure)) => {
-                if self.machines.is_to_blame(&mut self.run, failure, ctx) {
+                if !self.accept_end(ctx) && self.machines.is_to_blame(&mut self.run, failure, ctx) {
                     self.report_server_failure(me, ctx.host_time(), failure);
                 }
                 self.machines.kill(me);
@@ -185,11 +253,30 @@ impl Servers {
         output.timer_updates.apply(ctx);
     }
 
+    fn run_task(&mut self, task: Task, ctx: &mut NodeContext<'_>) {
+        let role = self.role_of(ctx.me());
+        let command = match task {
+            Task::Ready => role.ready.as_deref(),
+            Task::Setup => role.setup.as_deref(),
+            Task::Sync => Some("sync"),
+            Task::Action(index) => self.find_action(index).and_then(|(_, command)| command),
+            Task::Check => return self.step(StepInput::Script(&self.check_script()), ctx),
+            Task::Stop => return self.stop_server(ctx),
+        };
+        self.step(StepInput::Script(&Scripts::for_task(task, command.unwrap_or(":"))), ctx);
+    }
+
     /// Lets a packet travel in the agenda, and not in the simulator's network. One to an unknown address is dropped.
     fn schedule_packet(&mut self, sender: NodeId, receiver: NodeId, packet: Body, now: Time) {
-        let exists = receiver.index() < self.nodes.len() || self.find_client(receiver).is_some();
-        if exists && let Delivery::Once(due) = self.links.route(sender, receiver, now) {
-            self.agenda.add(due + MIN_LATENCY, Event::Packet(receiver, packet));
+        let exists = receiver.index() < self.nodes.len()
+            || receiver == SPARE_HOST
+            || self.find_client(receiver).is_some();
+        let sent = self.end_of_client_cuts(sender, receiver, now);
+        if exists
+            && sent < Time::MAX
+            && let Delivery::Once(due) = self.links.route(sender, receiver, now)
+        {
+            self.agenda.add(due + sent.since(now) + MIN_LATENCY, Event::Packet(receiver, packet));
         }
     }
 
@@ -198,9 +285,7 @@ impl Servers {
         match event {
             Event::Client(index) | Event::Overdue(index) => Some(*index),
             Event::Packet(receiver, _) => self.find_client(*receiver),
-            Event::Task(..) | Event::Probe(..) | Event::Listened(_) | Event::Deadline(_) | Event::Settled => {
-                None
-            }
+            _ => None,
         }
     }
 
@@ -208,11 +293,18 @@ impl Servers {
     fn node_of(&self, event: &Event) -> NodeId {
         match (self.client_of(event), event) {
             (Some(index), _) => self.clients[index].node,
+            (None, Event::Packet(SPARE_HOST, _) | Event::BeginCheck | Event::WakeCheck) => {
+                self.deployment.first_node(self.deployment.served_role())
+            }
             (
                 None,
-                Event::Packet(node, _) | Event::Task(node, _) | Event::Probe(node, _) | Event::Listened(node),
+                Event::Packet(node, _)
+                | Event::Task(node, _)
+                | Event::Probe(node, _)
+                | Event::Listened(node)
+                | Event::Start(node, _),
             ) => *node,
-            (None, Event::Client(_) | Event::Overdue(_) | Event::Deadline(_) | Event::Settled) => NodeId(0),
+            (None, _) => NodeId(0),
         }
     }
 
@@ -225,6 +317,9 @@ impl Servers {
             return None;
         }
         match (event, client) {
+            (Event::Packet(SPARE_HOST, packet), None) => {
+                self.step_check_host(StepInput::Packet(&packet.text), ctx)
+            }
             (Event::Packet(_, packet), None) => return Some(HostedInput::Message(packet)),
             (Event::Packet(_, packet), Some(index)) => self.step_client(index, Some(&packet.text), ctx),
             // A client on a node runs only when the node does.
@@ -239,6 +334,11 @@ impl Servers {
                 return self.begin_probe(node, count, now).map(HostedInput::Timer);
             }
             (Event::Deadline(stage), _) => self.miss_deadline(stage, now),
+            (Event::RoleDeadline(role, stage), _) => self.miss_role_deadline(role, stage, now),
+            (Event::Start(_, count), _) => return Some(HostedInput::Timer(Timer::Start(count))),
+            (Event::Action(index), _) => self.begin_action(index, now),
+            (Event::BeginCheck, _) => self.begin_check_on_host(ctx),
+            (Event::WakeCheck, _) => self.step_check_host(StepInput::Time, ctx),
             (Event::Settled, _) => {
                 if !self.has_only_failed_without_faults() {
                     self.repeats_until = self.recovery_deadline;
@@ -247,6 +347,44 @@ impl Servers {
             }
         }
         None
+    }
+
+    /// Returns where lines go that are not a server's own, so that the patterns of `[logs]` do not apply to them.
+    fn remark_destination(&self, ctx: &NodeContext<'_>) -> Destination {
+        let destination = self.run.stderr_destination(ctx);
+        match &self.log_patterns {
+            Some(patterns) => Destination { sink: patterns.next.clone(), ..destination },
+            None => destination,
+        }
+    }
+
+    /// Returns where the stderr of a client goes. One that runs on a node is what is tested.
+    fn client_destination(&self, ctx: &NodeContext<'_>) -> Destination {
+        if self.has_clients_on_nodes() {
+            self.run.stderr_destination(ctx)
+        } else {
+            self.remark_destination(ctx)
+        }
+    }
+
+    fn write_remark(&self, label: &dyn Display, text: &str, ctx: &NodeContext<'_>) {
+        write_to_log(self.remark_destination(ctx), label, text.as_bytes());
+    }
+
+    /// Fails the run if a server has logged what it never should.
+    fn report_forbidden_line(&mut self) {
+        let Some((at, node, line)) = self.log_patterns.as_ref().and_then(|log| log.take_forbidden_line())
+        else {
+            return;
+        };
+        let text = format!(
+            "at {}, {node} logged a line that matches logs.never: {}",
+            format_time(at),
+            shorten_line(line.as_bytes())
+        );
+        let log = self.machines.processes.get(&node).map(|shell| shell.process.stderr_log.last_lines());
+        let logs = vec![(format!("The log of {node} ends with"), log.unwrap_or_default())];
+        self.report_with_logs(node, at, ViolationKind::ForbiddenLine, text, logs);
     }
 
     fn report_start_error(&mut self, error: StartError, ctx: &NodeContext<'_>) {
@@ -303,7 +441,7 @@ impl Nodes for Servers {
     /// Starts the shell of a node and its server, or continues with those that have booted.
     fn start(&mut self, ctx: &mut NodeContext<'_>) {
         let me = ctx.me();
-        if self.stage == Stage::Failed {
+        if self.stage == Stage::Failed || self.role_stages[self.roles[me.index()].0] == RoleStage::Waiting {
             return;
         }
         if self.take_over_booted(ctx) {
@@ -314,7 +452,7 @@ impl Nodes for Servers {
         }
         self.machines.processes[&me].allow_long_steps();
         self.note_start(me, ctx.host_time());
-        let script = scripts::for_node(self.role_of(me), me, &self.run.members);
+        let script = self.scripts.for_node(self.server_command(me), me);
         self.step(StepInput::Script(&script), ctx);
     }
 
@@ -322,9 +460,8 @@ impl Nodes for Servers {
         match input {
             Input::Message(_, packet) => self.step(StepInput::Packet(&packet.text), ctx),
             Input::Timer(Timer::Tick) => self.step(StepInput::Time, ctx),
-            Input::Timer(Timer::Task(task)) => {
-                self.step(StepInput::Script(&scripts::for_task(self.role_of(ctx.me()), task)), ctx);
-            }
+            Input::Timer(Timer::Task(task)) => self.run_task(task, ctx),
+            Input::Timer(Timer::Start(count)) => self.start_again(count, ctx),
             Input::Timer(Timer::Client(index)) => self.step_client_on_node(index, ctx),
             // Requests go to the hosts of clients.
             Input::Request(..)
@@ -344,13 +481,30 @@ impl Nodes for Servers {
     fn finish(&mut self) {
         self.clients.clear();
         self.booted.clear();
+        self.checks = Checks::default();
+        self.run.reached = self.log_patterns.take().map(|patterns| patterns.list_seen()).unwrap_or_default();
     }
 
     fn find_reason_to_stop(&mut self, now: Time) -> Option<Problem> {
+        self.report_forbidden_line();
         if self.is_hopeless(now) {
             self.report_no_success(now);
         }
         self.run.first_violation()
+    }
+
+    fn list_served_members(&self) -> Option<Members> {
+        let served = self.list_served();
+        let others = (0..self.run.members.id_count()).map(NodeId).filter(|node| !served.contains(node));
+        self.deployment.file.as_ref().map(|_| self.run.members.clone().without(&NodeSet::from_nodes(others)))
+    }
+
+    fn list_untouched_faults(&self) -> Vec<usize> {
+        self.untouched_faults.iter().copied().collect()
+    }
+
+    fn advance_checks(&mut self, history: &[Entry<Body, Body>], now: Time) -> CheckProgress {
+        self.continue_checks(history, now)
     }
 
     fn explain_clients(&mut self, history: &[Entry<Body, Body>], ended: Time) -> Warnings {

@@ -10,7 +10,7 @@ use rumormill_linux::DiskOptions;
 
 use super::program::Program;
 use super::variables::ChosenVariables;
-use crate::base::id::Members;
+use crate::deployment::{Deployment, RoleId};
 use crate::scenario::Date;
 
 /// The program that runs all commands.
@@ -34,48 +34,8 @@ pub(crate) struct System {
 pub(crate) enum Software {
     /// Every node runs this program, which reads requests and messages as lines of JSON (`--bin`).
     Program(Program),
-    /// Nodes run shell commands, and client programs carry out the requests (`--client`).
-    Servers(Deployment),
-}
-
-/// The roles of the nodes, and the clients that use them.
-#[derive(Clone, Debug)]
-pub(crate) struct Deployment {
-    /// At least one, indexed by [`RoleId`].
-    pub(crate) roles: Vec<Role>,
-    pub(crate) clients: ClientProgram,
-}
-
-/// The index of a role in its deployment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct RoleId(pub(super) usize);
-
-/// The shell commands of a node.
-#[derive(Clone, Debug)]
-pub(crate) struct Role {
-    /// The server. Without one, the node only has a disk for its clients, and is ready at once.
-    pub(crate) run: Option<String>,
-    /// Is repeated until it succeeds. Without it, a server is ready soon after it listens on a port.
-    pub(crate) ready: Option<String>,
-    /// Runs when all nodes are ready: on the first node of the role or, without a server, on each.
-    pub(crate) setup: Option<String>,
-}
-
-/// The shell command of each client.
-#[derive(Clone, Debug)]
-pub(crate) struct ClientProgram {
-    pub(crate) run: String,
-    pub(crate) arguments: Vec<String>,
-    pub(crate) place: ClientPlace,
-}
-
-/// Where a client runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ClientPlace {
-    /// On a host that is no member of the cluster.
-    OwnHost,
-    /// On the node that it talks to, with that node's disk and faults.
-    Node,
+    /// Nodes run shell commands, and client programs carry out the requests (a system file, or `--client`).
+    Servers(&'static Deployment),
 }
 
 /// How a client program is used.
@@ -96,6 +56,31 @@ pub enum Task {
     Setup,
     /// Makes what the node has written so far durable.
     Sync,
+    /// The present check.
+    Check,
+    /// Asks the server to exit.
+    Stop,
+    /// The action that is the fault with this index.
+    Action(usize),
+}
+
+impl Task {
+    /// Returns the number with which a script reports the end of this task.
+    pub(super) fn code(self) -> usize {
+        match self {
+            Task::Ready => 0,
+            Task::Setup => 1,
+            Task::Sync => 2,
+            Task::Check => 3,
+            Task::Stop => 4,
+            Task::Action(index) => 5 + index,
+        }
+    }
+
+    pub(super) fn from_code(code: usize) -> Task {
+        let named = [Task::Ready, Task::Setup, Task::Sync, Task::Check, Task::Stop];
+        named.get(code).copied().unwrap_or_else(|| Task::Action(code - named.len()))
+    }
 }
 
 impl System {
@@ -118,6 +103,14 @@ impl System {
         }
     }
 
+    /// Returns the servers if a system file describes them.
+    pub(crate) fn file(&self) -> Option<&'static Deployment> {
+        match self.software {
+            Software::Servers(deployment) => deployment.file.is_some().then_some(deployment),
+            Software::Program(_) => None,
+        }
+    }
+
     pub(super) fn has_client_programs(&self) -> bool {
         matches!(self.software, Software::Servers(_))
     }
@@ -130,9 +123,11 @@ impl System {
     /// Returns the name of what is tested, for reports and file names.
     pub(super) fn name(&self) -> String {
         let name = match &self.software {
+            Software::Servers(Deployment { name: Some(name), .. }) => name.as_ref(),
             Software::Program(Program { path, .. }) => path.file_name().unwrap_or(path.as_os_str()),
-            Software::Servers(Deployment { roles, clients }) => {
-                find_name(roles[0].run.as_ref().unwrap_or(&clients.run)).unwrap_or("server".as_ref())
+            Software::Servers(deployment) => {
+                let command = deployment.role(RoleId(0)).run.as_ref().or(deployment.clients.run.as_ref());
+                command.and_then(|command| find_name(command)).unwrap_or("server".as_ref())
             }
         };
         name.to_string_lossy().into_owned()
@@ -147,13 +142,6 @@ fn find_name(command: &str) -> Option<&OsStr> {
     let path = paths.clone().take(2).filter(|path| path.is_file()).last().or_else(|| paths.next())?;
     let is_generic = path.file_stem().is_some_and(|stem| stem == "server" || stem == "client");
     path.parent().filter(|_| is_generic).and_then(Path::file_name).or(path.file_name())
-}
-
-impl Deployment {
-    /// Returns the role of each node of a run, by index. The options describe a single role.
-    pub(super) fn assign_roles(&self, members: &Members) -> Vec<RoleId> {
-        vec![RoleId(0); members.id_count() as usize]
-    }
 }
 
 impl ClientKind {

@@ -56,6 +56,10 @@ rumormill_core::identifiers! {
         NotReady = "server did not start",
         SetupFailed = "setup failed",
         ServerEnded = "server exited",
+        /// A process of a system has died of a signal such as SIGSEGV.
+        FatalSignal = "fatal signal",
+        /// A line matches a pattern of `logs.never`.
+        ForbiddenLine = "forbidden log line",
         /// A client program has printed something else than a response, has broken a limit, or does not exist.
         BadClient = "faulty client",
         /// Requests of client programs have failed, and none has succeeded.
@@ -124,6 +128,8 @@ impl ViolationKind {
             | Self::NotReady
             | Self::SetupFailed
             | Self::ServerEnded
+            | Self::FatalSignal
+            | Self::ForbiddenLine
             | Self::BadClient
             | Self::NoSuccess
             | Self::RefusedAtStart => MaelstromBehaviour::Aborts,

@@ -17,6 +17,8 @@ use std::io;
 use std::path::Path;
 use std::sync::{Mutex, OnceLock};
 
+use rumormill_core::internal::LogQuote;
+
 use super::erased_workload::ErasedWorkload;
 use super::external_node::ExternalNode;
 use super::semaphore::Semaphore;
@@ -30,12 +32,14 @@ use crate::scenario::Scenario;
 use crate::sim::Setup;
 use crate::workload::Problem;
 
+mod checks;
 mod lockstep;
 mod message_nodes;
 pub(super) mod node_clock;
 pub(super) mod nodes;
 #[cfg_attr(not(target_os = "linux"), path = "virtual_time/unpinned.rs")]
 mod processor;
+mod resolve;
 pub(super) mod run_state;
 mod scenarios;
 pub(super) mod stepped_process;
@@ -84,6 +88,13 @@ pub(crate) enum StartError {
     Exited(String),
     /// The process cannot be traced, or does not wait for input. The text is printed after the program's name.
     Unready(String),
+}
+
+/// Why a command that a run needs beforehand has failed: `requests` or `prepare`.
+#[derive(Clone, Debug)]
+pub(crate) struct PreparationError {
+    pub(crate) text: String,
+    pub(crate) quote: Option<LogQuote>,
 }
 
 impl StartError {
@@ -137,6 +148,17 @@ pub(super) trait Launcher: fmt::Debug + Send + Sync {
 
     /// Creates the nodes of a run.
     fn begin_run(&'static self, run: RunState, setup: Setup<ExternalNode>, scenario: &Scenario) -> BegunRun;
+
+    /// Runs the command of a system file that prints this many requests for a scenario. Only traced programs can have one.
+    fn print_requests(
+        &self,
+        _: &System,
+        _command: &str,
+        _: &Scenario,
+        _count: u64,
+    ) -> Result<Vec<Vec<u8>>, PreparationError> {
+        Ok(Vec::new())
+    }
 
     fn is_lockstep(&self) -> bool {
         false

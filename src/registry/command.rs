@@ -5,11 +5,12 @@
 use rumormill_core::internal::RecoveryPlan;
 use serde::{Deserialize, Serialize};
 
+use super::placeholder::Stub;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
-use crate::node::{Call, Context, Interface, Node};
+use crate::node::Interface;
 use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{
@@ -112,35 +113,8 @@ impl Workload for Command {
     }
 }
 
-/// The protocol that scenarios of this workload name. The shrinker uses it as the example of a correct system.
-#[derive(Debug)]
-pub(crate) struct Placeholder;
-
-impl Node for Placeholder {
-    const ABOUT: &'static str = "a placeholder for --server and --client, whose commands always succeed";
-    type Config = ();
-    type Workload = Command;
-    type Message = crate::protocol::echo::Message;
-    type Timer = crate::protocol::echo::Timer;
-    type Durable = ();
-
-    fn start((): &(), (): (), _: &mut Context<'_, Placeholder>) -> Placeholder {
-        Placeholder
-    }
-
-    fn on_request(&mut self, Request::Run: Request, call: Call, ctx: &mut Context<'_, Placeholder>) {
-        ctx.reply(call, Response::RunOk { status: 0 });
-    }
-
-    fn on_message(&mut self, _: NodeId, message: Self::Message, _: &mut Context<'_, Placeholder>) {
-        match message {}
-    }
-
-    fn on_timer(&mut self, timer: Self::Timer, _: &mut Context<'_, Placeholder>) {
-        match timer {}
-    }
-
-    fn durable(&self) -> &() {
-        &()
+impl Stub for Command {
+    fn respond(Request::Run: Request) -> Response {
+        Response::RunOk { status: 0 }
     }
 }

@@ -39,7 +39,8 @@ pub(super) fn failure_rows(scenario: &Scenario, texts: &[&str]) -> Vec<Row> {
 /// Returns the rows for the verbose report, as (label, text).
 pub(super) fn verbose_rows(scenario: &Scenario) -> Vec<(&'static str, String)> {
     let names = scenario.names.iter().enumerate().map(|(id, name)| format!("n{id} {name}"));
-    let names = Some(names.collect::<Vec<_>>().join(", ")).filter(|names| !names.is_empty());
+    let names = Some(names.collect::<Vec<_>>().join(", "))
+        .filter(|names| !names.is_empty() && scenario.system.is_none());
     let rows = [
         ("round trips", describe_round_trips(scenario)),
         ("links", describe_links(scenario)),
@@ -53,6 +54,8 @@ fn estimate_row(scenario: &Scenario) -> Option<Row> {
 }
 
 fn names_row(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>, max_count: usize) -> Option<Row> {
+    // The nodes of a system are already called by their names.
+    let nodes = nodes.filter(|_| scenario.system.is_none());
     let describe = |node: NodeId| {
         Some(format!("{node} {}", truncate_chars(scenario.names.get(node.index())?, MAX_NAME_CHARS)))
     };

@@ -110,7 +110,9 @@ fn shorten_problem(text: &str) -> String {
 
 /// Capitalizes the first word, unless it is a name such as n0.
 pub(crate) fn as_sentence_start(text: &str) -> String {
-    let is_word = text.chars().take_while(|c| *c != ' ').all(char::is_alphabetic);
+    let first = text.split(' ').next().unwrap_or_default();
+    let is_word = first.chars().all(char::is_alphabetic)
+        && rumormill_core::internal::find_node_by_label(first).is_none();
     if is_word { capitalized(text) } else { text.to_owned() }
 }
 

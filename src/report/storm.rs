@@ -80,6 +80,8 @@ pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
             (true, false) => "kills in a stall",
         },
         FaultKind::PauseClients(_) => "pauses of clients",
+        FaultKind::CutClients(_) => "cuts of clients",
+        FaultKind::Action(_) => "actions",
     }
 }
 
@@ -158,6 +160,8 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
         | FaultKind::Stall(_)
         | FaultKind::Aimed(_)
         | FaultKind::PauseClients(_)
+        | FaultKind::CutClients(_)
+        | FaultKind::Action(_)
         | FaultKind::Hold { .. } => describe_fault(fault),
     };
     let format = |time: Time| format_span(time.since(Time::ZERO));

@@ -95,7 +95,9 @@ impl Report<'_> {
         for fault in storm::describe_faults(self.summary) {
             text += &paragraph(&format!("{:15} {}", "", self.name_regions(fault)), 18);
         }
-        text.extend(network::verbose_rows(self.scenario).iter().map(|(label, value)| row(label, value)));
+        let facts =
+            [network::verbose_rows(self.scenario), super::system::list_facts(self.scenario, self.summary)];
+        text.extend(facts.iter().flatten().map(|(label, value)| row(label, value)));
         let seconds = ended.as_nanos() as f64 / 1e9;
         // Runs with real processes count no events.
         match counters.events {

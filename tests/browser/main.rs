@@ -293,7 +293,7 @@ fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes."));
     // The time in which most nodes get the value fills most of the time axis.
     let share = "(() => { const { at, count } = run.spreads[0], { x, right } = timeAxis(); \
-        return (x(at[count.indexOf(57)]) - x(at[0])) / (right - GUTTER); })()";
+        return (x(at[count.indexOf(57)]) - x(at[0])) / (right - gutter()); })()";
     assert!(chrome.eval(share).as_f64().unwrap() > 0.3);
 
     let many = r#""workload": { "broadcast": { "rate": 220, "time_limit": "20s" } }, "settle": "10s",

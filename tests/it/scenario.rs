@@ -284,6 +284,8 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::Stall(_)
         | FaultKind::Aimed(_)
         | FaultKind::PauseClients(_)
+        | FaultKind::CutClients(_)
+        | FaultKind::Action(_)
         | FaultKind::Suspend(_) => false,
     };
     assert_eq!(fewer, faults.iter().filter(of_kind).cloned().collect::<Vec<_>>());

@@ -14,6 +14,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::bit_set::BitSet;
 
+pub(crate) mod labels;
+
 /// Maximum number of nodes in a cluster.
 pub const MAX_NODES: u32 = 1_000_000;
 
@@ -78,7 +80,7 @@ pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
 
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.with_name(|name| f.pad(name))
+        self.with_name(|name| f.pad(labels::label_of(*self).unwrap_or(name)))
     }
 }
 
@@ -174,8 +176,8 @@ impl NodeSet {
     /// Formats each range, as "n3" or "n0..n11".
     fn range_names(&self) -> Vec<String> {
         let name = |(first, last): &(NodeId, NodeId)| match first == last {
-            true => first.to_string(),
-            false => format!("{first}..{last}"),
+            true => format!("{first:?}"),
+            false => format!("{first:?}..{last:?}"),
         };
         self.ranges.iter().map(name).collect()
     }
@@ -234,7 +236,9 @@ impl FromStr for NodeSet {
 
 impl fmt::Display for NodeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.range_names().join(", "))
+        // A range of labels could span several roles.
+        let labels: Option<Vec<&str>> = self.iter().map(labels::label_of).collect();
+        f.write_str(&labels.map_or_else(|| self.range_names().join(", "), |labels| labels.join(", ")))
     }
 }
 

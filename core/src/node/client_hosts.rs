@@ -1,6 +1,6 @@
 //! The hosts of client programs, which take the requests of a workload and speak a server's own protocol to the nodes.
 //!
-//! They are not members of the cluster: no fault cuts their links, and their packets are no events of a run. Only external programs have
+//! They are not members of the cluster: they apply the faults of their links themselves, and their packets are no events of a run. Only external programs have
 //! such hosts, and users have no path to these types.
 
 use super::{Call, Context, Node, RequestOf};

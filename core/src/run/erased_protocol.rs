@@ -29,6 +29,12 @@ pub trait Protocol: Sync {
     #[doc(hidden)]
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
 
+    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is no such file.
+    #[doc(hidden)]
+    fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
+        None
+    }
+
     /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario. Empty if the workload has none.
     #[doc(hidden)]
     fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {

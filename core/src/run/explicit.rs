@@ -28,6 +28,8 @@ pub struct ExplicitScenario {
 /// Makes a scenario explicit while it observes a run that is needed anyway. [`explicit`] makes a run of its own.
 #[derive(Debug)]
 pub struct ExplicitRecorder {
+    /// The scenario, if the protocol has [resolved](Protocol::resolve) it.
+    resolved: Option<Scenario>,
     schedule: DrawnSchedule,
     /// For each scheduled operation, whether it has been sent. Final reads have higher indices and are not recorded.
     is_sent: Vec<bool>,
@@ -38,8 +40,14 @@ pub struct ExplicitRecorder {
 impl ExplicitRecorder {
     /// Draws the operations and faults of the scenario.
     pub fn new(protocol: &dyn Protocol, scenario: &Scenario) -> ExplicitRecorder {
-        let schedule = protocol.drawn(scenario);
-        ExplicitRecorder { is_sent: vec![false; schedule.operations.len()], schedule, sent: Vec::new() }
+        let resolved = protocol.resolve(scenario);
+        let schedule = protocol.drawn(resolved.as_ref().unwrap_or(scenario));
+        ExplicitRecorder {
+            resolved,
+            is_sent: vec![false; schedule.operations.len()],
+            schedule,
+            sent: Vec::new(),
+        }
     }
 
     /// Returns whether the recorder must observe a run. If a free client takes over the request of a busy one, only a run shows which client
@@ -55,6 +63,7 @@ impl ExplicitRecorder {
         } else {
             self.schedule.operations.into_iter().enumerate().unzip()
         };
+        let scenario = self.resolved.as_ref().unwrap_or(scenario);
         let scenario = Scenario {
             operations: Some(operations),
             faults: self.schedule.faults,

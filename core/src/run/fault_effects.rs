@@ -54,8 +54,10 @@ pub enum NoEffectCause {
     NoStalls,
     /// An aimed fault has waited in vain.
     NeverTriggered,
-    /// The fault pauses clients, but they are no programs.
+    /// The fault affects clients, but they are no programs.
     NoClientPrograms,
+    /// An action has not run, or has not exited with status 0.
+    ActionFailed,
 }
 
 impl NoEffectCause {
@@ -75,6 +77,7 @@ impl NoEffectCause {
             NoEffectCause::NoStalls => "no thread stalled",
             NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
             NoEffectCause::NoClientPrograms => "the clients are not programs",
+            NoEffectCause::ActionFailed => "its command did not succeed",
         }
     }
 }
@@ -125,7 +128,9 @@ impl Run<'_> {
                 Some(NoEffectCause::NoSyncs)
             }
             FaultKind::Stall(_) if !self.has_programs => Some(NoEffectCause::NoThreads),
-            FaultKind::PauseClients(_) if !self.has_programs => Some(NoEffectCause::NoClientPrograms),
+            FaultKind::PauseClients(_) | FaultKind::CutClients(_) if !self.has_programs => {
+                Some(NoEffectCause::NoClientPrograms)
+            }
             FaultKind::Aimed(_) if self.summary.counters.crashes == 0 => Some(NoEffectCause::NeverTriggered),
             FaultKind::Crash(nodes)
             | FaultKind::Wipe(nodes)
@@ -134,6 +139,8 @@ impl Run<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => if_absent(nodes),
+            FaultKind::CutClients(cut) => if_absent(&cut.nodes),
+            FaultKind::Action(action) => if_absent(&action.nodes),
             FaultKind::Busy(busy) => if_absent(&busy.nodes),
             FaultKind::Skew(skew) => if_absent(&skew.nodes),
             FaultKind::Disk(disks) => if_absent(&disks.nodes),
@@ -156,6 +163,8 @@ impl Run<'_> {
             FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_) => {
                 Some(NoEffectCause::NodesIdle)
             }
+            FaultKind::CutClients(_) => Some(NoEffectCause::LinksUnused),
+            FaultKind::Action(_) => Some(NoEffectCause::ActionFailed),
             FaultKind::Disk(_) => Some(NoEffectCause::MissedSyncs),
             FaultKind::Stall(_) => Some(NoEffectCause::NoStalls),
             FaultKind::Aimed(_) => Some(NoEffectCause::NeverTriggered),

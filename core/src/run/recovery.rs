@@ -49,6 +49,11 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
     /// Waits until the faults have ended, and until restarted servers are ready or have had their time. Returns those that are not ready.
     fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
 
+    /// Lets virtual time pass. A cluster in real time cannot.
+    fn run_until(&mut self, _end: Time) -> Option<()> {
+        None
+    }
+
     /// Sends a request at each of these times and to each of these nodes, each from a new client. Returns the ended operations in that order.
     fn ask(
         &mut self,

@@ -29,7 +29,7 @@ mod evidence;
 mod final_answers;
 pub(crate) mod programs;
 
-pub(super) use evidence::resolve_citation;
+pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
 pub use final_answers::{describes_state, excuse_refusals};

@@ -368,5 +368,6 @@ fn advice_for(cause: NoEffectCause) -> &'static str {
         NoThreads => "Use --bin PROGRAM --virtual",
         NodesIdle | MissedSyncs | NoStalls | NeverTriggered => "Try a higher rate of requests",
         NoClientPrograms => "Use --client",
+        ActionFailed => "--log-stderr shows its output",
     }
 }

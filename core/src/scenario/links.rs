@@ -70,7 +70,7 @@ fn parse_node(word: &str) -> Option<NodeId> {
 impl Serialize for Links {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let to_words = |link: &Link| {
-            let nodes = link.ends.iter().map(NodeId::to_string);
+            let nodes = link.ends.iter().map(|node| format!("{node:?}"));
             nodes.chain(link.latency.map(|span| span.to_string())).collect::<Vec<_>>()
         };
         serializer.collect_seq(self.0.iter().map(to_words))

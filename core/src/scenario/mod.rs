@@ -33,10 +33,11 @@ mod graph;
 pub mod groups;
 pub mod links;
 mod load_ranges;
-mod names;
+pub(crate) mod names;
 pub mod regions;
 mod rest;
 pub(crate) mod saved_program;
+pub(crate) mod system;
 #[cfg(feature = "cli")]
 pub mod tested_program;
 mod types;
@@ -168,6 +169,10 @@ pub struct Scenario {
     /// 2037-01-01; but with `--sockets` the command line sets it to the coming midnight, so that certificates are valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start_date: Option<Date>,
+    /// The roles, checks and settings of the system file that runs the scenario. Commands take them from that file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub system: Option<system::SystemChoices>,
     /// Expected results of the run.
     #[serde(default)]
     #[doc(hidden)]
@@ -393,7 +398,11 @@ impl Scenario {
 
     /// Returns the members of the cluster.
     pub fn members(&self) -> Members {
-        Members::all(self.nodes).without(&self.absent)
+        let members = Members::all(self.nodes).without(&self.absent);
+        match &self.system {
+            Some(system) => members.without(&system.draw_absent(self.seed)),
+            None => members,
+        }
     }
 
     /// Returns the nodes that a fault takes down or stops for the rest of the run.

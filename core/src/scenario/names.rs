@@ -1,4 +1,4 @@
-//! Names that stand for nodes: those of regions, and those that `names` gives to single nodes.
+//! Names that stand for nodes: those of regions and roles, and those that `names` gives to single nodes.
 //!
 //! They are replaced by their nodes before the document is parsed as a scenario, so the simulator knows only n0, n1 and so on.
 
@@ -14,6 +14,12 @@ use crate::base::time::Span;
 /// Words of faults that are not replaced, even if a node has such a name.
 const KEYWORDS: [&str; 7] = ["rest", "ever", "halves", "ring", "isolate-one", "minority-third", "bridge"];
 
+/// Keys of faults whose text is never a node.
+const KEYS_WITHOUT_NODES: [&str; 4] = ["name", "direction", "during", "fault"];
+
+/// Returns what a text is replaced by: a node, or a list of nodes.
+type Meanings<'a> = &'a dyn Fn(&str) -> Option<Value>;
+
 /// Finds a name too many, or one that two nodes have. Returns its index and a description.
 pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, String)> {
     if names.len() > node_count as usize {
@@ -25,32 +31,53 @@ pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, 
     Some((index, format!("two nodes have the name `{}`", names[index])))
 }
 
-/// Replaces the names of regions and of nodes. A region wins over a node of the same name.
+/// Replaces the names of regions, roles and nodes. A region or a role wins over a node of the same name.
 pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
-    let is_usable = |name: &str| {
-        !KEYWORDS.contains(&name) && name.parse::<NodeSet>().is_err() && name.parse::<Span>().is_err()
-    };
     let mut meanings = BTreeMap::new();
-    for (id, name) in (0..).zip(names).filter(|(_, name)| is_usable(name)) {
-        meanings.insert(name, json!(NodeId(id).to_string()));
+    for (id, name) in (0..).zip(names).filter(|(_, name)| is_usable_name(name)) {
+        meanings.insert(name, json!(format!("{:?}", NodeId(id))));
     }
     let mut document = Cow::Borrowed(document);
-    replace_names(&mut document, &["regions.nodes", "edges"], &meanings);
     if !meanings.is_empty() {
-        replace_in_operations(&mut document, &meanings);
+        let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_operation_nodes(&document)];
+        replace_names(&mut document, &paths.concat(), &|name| meanings.get(name).cloned());
     }
-    let regions: BTreeMap<String, NodeSet> =
-        document.get("regions.nodes").and_then(Result::ok).unwrap_or_default();
-    meanings.extend(regions.into_iter().map(|(name, nodes)| (name, json!(nodes))));
-    replace_names(&mut document, &["faults", "network.links", "groups", "absent"], &meanings);
+    for path in ["system.roles", "regions.nodes"] {
+        let sets: BTreeMap<String, NodeSet> = document.get(path).and_then(Result::ok).unwrap_or_default();
+        meanings.extend(sets.into_iter().map(|(name, nodes)| (name, json!(nodes))));
+    }
+    if !meanings.is_empty() {
+        let paths = ["faults", "network.links", "groups", "absent"].map(str::to_owned);
+        replace_names(&mut document, &paths, &|name| meanings.get(name).cloned());
+    }
     document
 }
 
-/// Replaces the names in the values at these paths. `meanings` has a node or a list of nodes for each name.
-fn replace_names(document: &mut Cow<'_, Document>, paths: &[&str], meanings: &BTreeMap<String, Value>) {
+/// Returns whether a name can stand for a node, because it means nothing else in a fault.
+pub fn is_usable_name(name: &str) -> bool {
+    !KEYWORDS.contains(&name) && name.parse::<NodeSet>().is_err() && name.parse::<Span>().is_err()
+}
+
+/// Returns a document in which faults and operations call the nodes by their `names`.
+pub fn with_node_names(document: &Document) -> Document {
+    let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
+    let to_names = |text: &str| {
+        let nodes = text.parse::<NodeSet>().ok()?;
+        let names: Vec<&String> = nodes.iter().map(|node| names.get(node.index())).collect::<Option<_>>()?;
+        Some(if let [name] = names[..] { json!(name) } else { json!(names) })
+    };
+    let paths =
+        [["faults", "network.links", "absent"].map(str::to_owned).into(), list_operation_nodes(document)];
+    let mut document = Cow::Borrowed(document);
+    replace_names(&mut document, &paths.concat(), &to_names);
+    document.into_owned()
+}
+
+/// Replaces the names in the values at these paths.
+fn replace_names(document: &mut Cow<'_, Document>, paths: &[String], meanings: Meanings<'_>) {
     let mut changes = Vec::new();
-    for path in paths.iter().filter(|_| !meanings.is_empty()) {
+    for path in paths {
         let value = document.root().find(path).and_then(|item| serde_json::from_str(&item.json()).ok());
         if let Some(value) = value {
             collect_replacements(&value, path, meanings, &mut changes);
@@ -61,29 +88,28 @@ fn replace_names(document: &mut Cow<'_, Document>, paths: &[&str], meanings: &BT
     }
 }
 
-/// Replaces only the `node` of each operation, because its request is the user's data.
-fn replace_in_operations(document: &mut Cow<'_, Document>, meanings: &BTreeMap<String, Value>) {
+/// Returns the path of the `node` of each operation. Its request is the user's data.
+fn list_operation_nodes(document: &Document) -> Vec<String> {
     let paths = (0..).map(|index| format!("operations.{index}.node"));
-    let paths: Vec<String> = paths.take_while(|path| document.root().find(path).is_some()).collect();
-    replace_names(document, &paths.iter().map(String::as_str).collect::<Vec<_>>(), meanings);
+    paths.take_while(|path| document.root().find(path).is_some()).collect()
 }
 
 /// Finds names in `value` recursively. For each value that contains one, appends its path and its expanded JSON to `changes`.
 fn collect_replacements(
     value: &Value,
     path: &str,
-    meanings: &BTreeMap<String, Value>,
+    meanings: Meanings<'_>,
     changes: &mut Vec<(String, String)>,
 ) {
-    let meaning = |item: &Value| meanings.get(item.as_str()?);
+    let meaning = |item: &Value| meanings(item.as_str()?);
     match value {
         Value::String(_) => changes.extend(meaning(value).map(|nodes| (path.to_owned(), nodes.to_string()))),
         Value::Array(items) if items.iter().any(|item| meaning(item).is_some()) => {
             let mut expanded = Vec::new();
             for item in items {
                 match meaning(item) {
-                    Some(Value::Array(nodes)) => expanded.extend(nodes.iter().cloned()),
-                    node => expanded.push(node.unwrap_or(item).clone()),
+                    Some(Value::Array(nodes)) => expanded.extend(nodes),
+                    node => expanded.push(node.unwrap_or_else(|| item.clone())),
                 }
             }
             changes.push((path.to_owned(), Value::Array(expanded).to_string()));
@@ -94,7 +120,9 @@ fn collect_replacements(
             }
         }
         Value::Object(fields) => {
-            for (key, item) in fields {
+            let may_have_nodes =
+                |key: &str, item: &Value| !(item.is_string() && KEYS_WITHOUT_NODES.contains(&key));
+            for (key, item) in fields.iter().filter(|(key, item)| may_have_nodes(key, item)) {
                 collect_replacements(item, &format!("{path}.{key}"), meanings, changes);
             }
         }

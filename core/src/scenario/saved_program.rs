@@ -14,6 +14,9 @@ pub struct SavedProgram {
     /// The value of `--bin`, such as "./node.py".
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub bin: String,
+    /// The value of `--system`; "." for the rumormill.toml of the working directory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub system: Option<String>,
     /// The command of `--server`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server: Option<String>,
@@ -51,6 +54,7 @@ impl SavedProgram {
     pub fn new(bin: String) -> SavedProgram {
         SavedProgram {
             bin,
+            system: None,
             server: None,
             ready: None,
             setup: None,

@@ -4,7 +4,7 @@ use super::document::ScenarioError;
 use super::{FORMAT, LoadRanges, MAX_CLIENTS, Scenario, groups, names};
 use crate::base::id::Members;
 use crate::base::time::{Span, Time};
-use crate::sim::fault::{Fault, FaultKind, Nemesis};
+use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::LinkOverride;
 
 impl Scenario {
@@ -22,6 +22,15 @@ impl Scenario {
         }
         if let Some((index, text)) = names::find_problem(&self.names, self.nodes) {
             return error(&format!("names.{index}"), text);
+        }
+        if self.system.as_ref().is_some_and(|system| system.exceeds(self.nodes)) {
+            return error("system", format!("it names more nodes than the {} of `nodes`", self.nodes));
+        }
+        let is_action = |fault: &FaultKind| matches!(fault, FaultKind::Action(_));
+        if let (None, Some(path)) =
+            (&self.system, self.find_fault(is_action, |kind| kind == NemesisKind::Action))
+        {
+            return error(&path, "only a system file has actions; add --system FILE, or remove this".into());
         }
         let members = self.members();
         if members.present_count() == 0 {

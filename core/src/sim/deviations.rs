@@ -183,7 +183,7 @@ impl fmt::Display for InputSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             InputSource::Peer(node) => match self.to_disk_event() {
-                None => write!(f, "{node}"),
+                None => write!(f, "{node:?}"),
                 Some(DiskEvent::Sync) => f.write_str("sync"),
                 Some(DiskEvent::Write { state }) => write!(f, "write, state {state}"),
             },

@@ -21,6 +21,7 @@ mod partition;
 mod schedule;
 mod stall;
 mod swarm;
+pub(crate) mod system;
 mod validation;
 
 pub use super::disk::DiskFault;
@@ -29,6 +30,7 @@ pub use history::FaultHistory;
 pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
 pub use stall::StallFault;
+use system::{Action, ClientCut};
 
 pub use schedule::{
     FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse, schedule_transitions,
@@ -103,6 +105,12 @@ pub enum FaultKind {
     Aimed(AimedFault),
     /// Pauses the client programs (`--client`) of these nodes.
     PauseClients(NodeSet),
+    /// Cuts the links between client programs and some nodes.
+    #[doc(hidden)]
+    CutClients(ClientCut),
+    /// Begins an action of the system file.
+    #[doc(hidden)]
+    Action(Action),
 }
 
 /// A clock fault: clocks are ahead or behind by an offset, run too fast or too slowly, or both.
@@ -142,7 +150,7 @@ impl Fault {
     }
 
     /// Returns the fault with its nodes renumbered. Its random choices must already be resolved.
-    #[cfg(all(unix, feature = "cli"))]
+    #[cfg(feature = "cli")]
     pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
         let map_set = |nodes: NodeSet| NodeSet::from_nodes(nodes.iter().map(&map));
         let fault = match self.fault {
@@ -170,6 +178,10 @@ impl Fault {
             FaultKind::Kill(nodes) => FaultKind::Kill(map_set(nodes)),
             FaultKind::Suspend(nodes) => FaultKind::Suspend(map_set(nodes)),
             FaultKind::PauseClients(nodes) => FaultKind::PauseClients(map_set(nodes)),
+            FaultKind::CutClients(cut) => {
+                FaultKind::CutClients(ClientCut { nodes: map_set(cut.nodes), ..cut })
+            }
+            FaultKind::Action(action) => FaultKind::Action(Action { nodes: map_set(action.nodes), ..action }),
             FaultKind::Join(nodes) => FaultKind::Join(map_set(nodes)),
             FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: map_set(busy.nodes), ..busy }),
             FaultKind::Disk(disks) => FaultKind::Disk(DiskFault { nodes: map_set(disks.nodes), ..disks }),
@@ -212,7 +224,9 @@ impl Fault {
             | FaultKind::Hold { .. }
             | FaultKind::Stall(_)
             | FaultKind::Aimed(_)
-            | FaultKind::PauseClients(_) => None,
+            | FaultKind::PauseClients(_)
+            | FaultKind::CutClients(_)
+            | FaultKind::Action(_) => None,
         }
     }
 

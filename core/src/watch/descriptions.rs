@@ -5,6 +5,7 @@
 use serde_json::value::RawValue;
 
 use crate::base::hash::IndexMap;
+use crate::base::id::NodeSet;
 use crate::base::rounded::format_span;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
@@ -106,7 +107,10 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => format!("{from} to {to}"),
         FaultKind::Link(change) => {
             let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
-            let text = compact_json(&json).replace('"', "");
+            let to_label = |word: &str| {
+                word.parse::<NodeSet>().map_or_else(|_| word.to_owned(), |nodes| nodes.to_string())
+            };
+            let text: String = compact_json(&json).split('"').map(to_label).collect();
             text.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&text).to_owned()
         }
         FaultKind::Crash(nodes)
@@ -116,6 +120,8 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         | FaultKind::Join(nodes)
         | FaultKind::PauseClients(nodes)
         | FaultKind::Suspend(nodes) => nodes.to_string(),
+        FaultKind::CutClients(cut) => cut.describe(),
+        FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
         FaultKind::Disk(disks) => {
             let sync_time = disks.sync.map(|time| time.typical()).unwrap_or_default();

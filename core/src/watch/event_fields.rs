@@ -108,7 +108,7 @@ pub(super) enum Endpoint {
 impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Endpoint::Node(node) => node.fmt(f),
+            Endpoint::Node(node) => write!(f, "{node:?}"),
             Endpoint::Client(client) => client.fmt(f),
             Endpoint::Service(service) => service.fmt(f),
         }

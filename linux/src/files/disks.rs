@@ -58,6 +58,8 @@ pub struct Disks(Arc<Mutex<RunDisks>>);
 struct RunDisks {
     options: DiskOptions,
     by_node: IndexMap<NodeId, SharedDisk>,
+    /// The disks whose data some nodes begin with.
+    prepared: IndexMap<NodeId, SharedDisk>,
     /// What each crash has lost.
     losses: Vec<(Time, NodeId, String)>,
     /// The first error of a disk that has been wiped, or could not be created.
@@ -69,6 +71,7 @@ impl Disks {
         let disks = RunDisks {
             options: options.clone(),
             by_node: IndexMap::default(),
+            prepared: IndexMap::default(),
             losses: Vec::new(),
             error: None,
         };
@@ -81,11 +84,21 @@ impl Disks {
             return Ok(disk);
         }
         let disks = &mut *lock(&self.0);
-        let disk = Disk::create(&disks.options, incarnation).map_err(|error| {
+        let mut options = disks.options.clone();
+        if let Some(prepared) = disks.prepared.get(&incarnation.node) {
+            options.initial_content = Some(lock(prepared).root().join(paths::DATA));
+        }
+        let disk = Disk::create(&options, incarnation).map_err(|error| {
             disks.error.get_or_insert(explain(incarnation.node, &error));
             explain(incarnation.node, &error)
         })?;
         Ok(Arc::clone(disks.by_node.entry(incarnation.node).or_insert(Arc::new(Mutex::new(disk)))))
+    }
+
+    /// Lets each new disk of a node begin with the data that the node has in `source`.
+    pub fn begin_with_data_of(&self, node: NodeId, source: &Disks) {
+        let prepared = source.find(node).map(|disk| (node, disk));
+        lock(&self.0).prepared.extend(prepared);
     }
 
     fn find(&self, node: NodeId) -> Option<SharedDisk> {

@@ -16,6 +16,8 @@ pub struct DiskOptions {
     pub grace: Option<Span>,
     /// The folder to which the disks of failing runs are copied.
     pub keep_in: Option<PathBuf>,
+    /// The real folder in which programs start. It is absolute and canonical.
+    pub working_folder: PathBuf,
     pub private_paths: PrivatePaths,
 }
 

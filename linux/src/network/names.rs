@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use rumormill_core::base::id::NodeId;
+use rumormill_core::internal::find_node_by_label;
 
 use crate::node_address;
 
@@ -38,7 +39,7 @@ pub(super) fn answer_query(query: &[u8]) -> Option<Vec<u8>> {
             (node, name.map(|name| [&[name.len() as u8], name.as_bytes(), &[0]].concat()))
         }
         labels => {
-            let node = labels.first().and_then(|label| label.parse::<NodeId>().ok());
+            let node = labels.first().and_then(|label| find_node_by_label(label));
             (node, node.filter(|_| kind == TYPE_A).map(|node| node_address(node).octets().to_vec()))
         }
     };

@@ -10,7 +10,7 @@ use crate::cli::{Exit, Failure};
 pub(super) const MAX_SCENARIO_BYTES: u64 = 256 << 20;
 
 /// Reads a file of at most [`MAX_SCENARIO_BYTES`].
-pub(super) fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
+pub(in crate::cli) fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Failure> {
     // Refuse a named pipe, because opening it blocks until it has a writer. The pipe of `<(...)` has no canonical path, and passes.
     if path.canonicalize().is_ok_and(|path| is_pipe(&path)) {
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");

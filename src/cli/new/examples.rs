@@ -98,7 +98,7 @@ pub(super) fn write(name: &str) -> Result<String, Failure> {
 }
 
 /// Returns how to call this program after a `cd`.
-fn program_from_anywhere() -> String {
+pub(super) fn program_from_anywhere() -> String {
     let is_relative = |path: &Path| path.is_relative() && path.components().count() > 1;
     match (std::env::args_os().next(), std::env::current_exe()) {
         (Some(called), Ok(absolute)) if is_relative(Path::new(&called)) => {

@@ -28,6 +28,25 @@ pub(super) fn write_new_folder(
     Ok(())
 }
 
+/// Creates these files, if none of them exists yet.
+pub(super) fn write_new_files<'a>(files: impl Iterator<Item = (PathBuf, &'a str)>) -> Result<(), Failure> {
+    let files: Vec<_> = files.collect();
+    if let Some((path, _)) = files.iter().find(|(path, _)| path.symlink_metadata().is_ok()) {
+        let text = format!(
+            "{}: this file exists already; add the name of a new folder to the command",
+            path.display()
+        );
+        return Err(Failure { exit: Exit::Io, text });
+    }
+    for (index, (path, text)) in files.iter().enumerate() {
+        write_file(path, text).map_err(|error| {
+            files[..=index].iter().for_each(|(written, _)| _ = std::fs::remove_file(written));
+            Failure::file(path, &error)
+        })?;
+    }
+    Ok(())
+}
+
 fn write_file(path: &Path, text: &str) -> io::Result<()> {
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
     let mut options = OpenOptions::new();

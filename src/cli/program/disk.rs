@@ -7,9 +7,11 @@ use rumormill_core::internal::{DiskModel, SavedDisk};
 use super::ExternalProgramArgs;
 use crate::base::text::file_names::from_os;
 use crate::base::time::Span;
-use crate::cli::{Failure, PROGRAM};
+use crate::cli::{Failure, PROGRAM, system_file};
+use crate::deployment::Deployment;
 #[cfg(unix)]
 use crate::process::{DiskOptions, PrivatePaths};
+use crate::scenario::document::ScenarioError;
 
 /// The size of a disk without `--disk-size`, in bytes.
 const DEFAULT_BYTES: u64 = 1 << 30;
@@ -48,7 +50,7 @@ pub(in crate::cli) struct DiskArgs {
 
 /// A size, and how the user has written it.
 #[derive(Clone, Debug)]
-struct Size {
+pub(in crate::cli) struct Size {
     bytes: u64,
     text: String,
 }
@@ -77,15 +79,30 @@ fn parse_size(text: &str) -> Result<Size, &'static str> {
     size.ok_or("write a number with kB, MB, GB, KiB, MiB or GiB, from 64KiB to 1024GiB")
 }
 
+/// Returns the `disk_size` of a system file.
+pub(in crate::cli) fn read_size(file: &Deployment) -> Result<Option<Size>, Failure> {
+    let size = file.disk_size.as_deref().map(parse_size).transpose();
+    size.map_err(|text| system_file::to_failure(file, ScenarioError::at("disk_size", text)))
+}
+
+impl DiskArgs {
+    pub(super) fn has_model(&self) -> bool {
+        self.disk.is_some()
+    }
+}
+
 impl ExternalProgramArgs {
-    /// Returns the options as a saved failure has them, or `None` without a disk. `--client` implies `--disk`.
-    pub(super) fn to_saved_disk(&self) -> Option<SavedDisk> {
+    /// Returns the options as a saved failure has them, or `None` without a disk. `--client` implies `--disk`. A system file has its own
+    /// settings, so only options that change them are kept.
+    pub(super) fn to_saved_disk(&self, deployment: Option<&Deployment>) -> Option<SavedDisk> {
         let DiskArgs { disk, disk_size, disk_from, grace, .. } = &self.disk;
-        let mut saved = SavedDisk::new(disk.or(self.has_client().then_some(DiskModel::Ordered))?);
+        let implied = deployment.map(|deployment| deployment.disk.unwrap_or(DiskModel::Ordered));
+        let mut saved = SavedDisk::new(disk.or(implied)?);
         saved.size = disk_size.as_ref().map(|size| size.text.clone());
         saved.from = disk_from.as_ref().map(|folder| from_os(folder.as_os_str()));
         saved.grace = *grace;
         Some(saved)
+            .filter(|saved| self.system.is_none() || Some(saved) != implied.map(SavedDisk::new).as_ref())
     }
 
     /// Rejects the options that have no effect without a disk.
@@ -104,9 +121,21 @@ impl ExternalProgramArgs {
 
     /// Checks the folders that the options name. Returns `None` without a disk.
     #[cfg(unix)]
-    pub(super) fn to_disk_options(&self) -> Result<Option<DiskOptions>, Failure> {
-        let Some(SavedDisk { model, grace, .. }) = self.to_saved_disk() else { return Ok(None) };
-        let DiskArgs { disk_size, disk_from, keep_disks, .. } = self.disk.clone();
+    pub(super) fn to_disk_options(
+        &self,
+        deployment: Option<&Deployment>,
+    ) -> Result<Option<DiskOptions>, Failure> {
+        let DiskArgs { disk, disk_size, disk_from, keep_disks, grace } = self.disk.clone();
+        let Some(model) = disk.or(deployment.map(|deployment| deployment.disk.unwrap_or(DiskModel::Ordered)))
+        else {
+            return Ok(None);
+        };
+        let file = deployment.filter(|deployment| deployment.file.is_some());
+        let disk_size = disk_size.or(file.map(read_size).transpose()?.flatten());
+        let folder = file.map_or_else(std::env::current_dir, |file| Ok(file.to_absolute(".")));
+        let working_folder = folder.map_err(|error| Failure::io("the working directory", &error))?;
+        let list_real_paths =
+            |file: &Deployment| file.real_paths.iter().map(|path| file.to_absolute(path)).collect();
         if let Some(folder) = &disk_from
             && let Err(error) = std::fs::read_dir(folder)
         {
@@ -125,9 +154,10 @@ impl ExternalProgramArgs {
             model,
             size_bytes: disk_size.map_or(DEFAULT_BYTES, |size| size.bytes),
             initial_content: disk_from,
-            grace,
+            grace: grace.or(file.and_then(|file| file.grace)),
+            working_folder,
             keep_in: keep_disks,
-            private_paths: PrivatePaths::Usual,
+            private_paths: file.map(list_real_paths).map_or(PrivatePaths::Usual, PrivatePaths::AllExcept),
         }))
     }
 }

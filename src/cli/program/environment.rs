@@ -1,10 +1,12 @@
 //! The options `--clean-env` and `--env`, which choose the environment variables of a program in virtual time.
 
 use std::fs::Metadata;
+use std::path::Path;
 
 use rumormill_core::internal::SavedProgram;
 
 use crate::cli::{Failure, PROGRAM, shell_word};
+use crate::deployment::Deployment;
 #[cfg(unix)]
 use crate::process::ChosenVariables;
 
@@ -40,8 +42,9 @@ fn parse_variable(text: &str) -> Result<String, &'static str> {
 }
 
 /// Returns the words of a shell command, and of each text file that it names.
-fn mentioned_words(command: &str) -> Vec<String> {
+fn mentioned_words(command: &str, folder: &Path) -> Vec<String> {
     let read_script = |path: &str| {
+        let path = &folder.join(path);
         let is_small_file = |metadata: &Metadata| metadata.is_file() && metadata.len() <= MAX_SCRIPT_BYTES;
         std::fs::metadata(path).ok().filter(is_small_file).and_then(|_| std::fs::read_to_string(path).ok())
     };
@@ -57,12 +60,18 @@ fn mentioned_words(command: &str) -> Vec<String> {
 ///
 /// Servers and clients always have a clean environment, with the variables that their commands and scripts mention.
 #[cfg(unix)]
-pub(super) fn choose_variables(options: &SavedProgram) -> Result<ChosenVariables, Failure> {
+pub(super) fn choose_variables(
+    options: &SavedProgram,
+    deployment: Option<&Deployment>,
+) -> Result<ChosenVariables, Failure> {
     let mut chosen = ChosenVariables { is_clean: options.clean_env, ..ChosenVariables::default() };
-    if options.client.is_some() {
-        let commands = super::list_commands(options).map(|(_, command)| command);
+    if let Some(deployment) = deployment {
+        chosen.assigned.extend(deployment.env.iter().map(|(name, value)| (name.clone(), value.to_string())));
+        let commands = deployment.list_commands().into_iter().map(|(_, command)| command);
         let arguments = options.arguments.iter().map(String::as_str);
-        chosen.mentioned.extend(commands.chain(arguments).flat_map(mentioned_words));
+        chosen.mentioned.extend(
+            commands.chain(arguments).flat_map(|command| mentioned_words(command, deployment.folder())),
+        );
         if !options.clean_env {
             chosen.mentioned.extend(LIBRARY_PATHS.map(str::to_owned));
         }

@@ -8,6 +8,7 @@ use rumormill_core::internal::SavedProgram;
 #[cfg(unix)]
 use super::start_errors::spawn_failure;
 use crate::cli::Failure;
+use crate::deployment::Deployment;
 use crate::run::Summary;
 use crate::scenario::Date;
 #[cfg(unix)]
@@ -40,6 +41,14 @@ pub(in crate::cli) fn in_virtual_time() -> Option<&'static SavedProgram> {
     RUNNING.get().map(|running| &running.options)
 }
 
+/// Returns the system file that this command runs, if any.
+pub(in crate::cli) fn system_file() -> Option<&'static Deployment> {
+    #[cfg(unix)]
+    return RUNNING.get()?.pool.system().file();
+    #[cfg(not(unix))]
+    return None;
+}
+
 /// Returns the names of the variables that the program of this command inherits. `None` if the command traces no program.
 pub(in crate::cli) fn inherited_names() -> Option<BTreeSet<String>> {
     #[cfg(unix)]
@@ -62,7 +71,10 @@ pub(in crate::cli) fn resource_failure() -> Option<Failure> {
     return RUNNING.get().and_then(|RunningProgram { options, pool, .. }| {
         let error = pool.resource_error()?;
         Some(match error.raw_os_error() {
-            Some(_) => spawn_failure(&to_path(options.client.as_ref().unwrap_or(&options.bin)), error),
+            Some(_) => spawn_failure(
+                &options.client.as_deref().map_or_else(|| pool.system().node_program().path, to_path),
+                error,
+            ),
             None => Failure { exit: Exit::Io, text: error.to_string() },
         })
     });

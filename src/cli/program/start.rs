@@ -1,17 +1,18 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
-use std::path::Path;
-
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{SavedProgram, set_node_labels};
 
 use super::environment::choose_variables;
 use super::running::{RUNNING, RunningProgram, StartDate};
-use super::start_errors::{check_program, start_failure};
-use super::{ExternalProgramArgs, format_options, list_commands};
-use crate::cli::{Failure, print_note};
-use crate::process::system::{ClientPlace, ClientProgram, Deployment, Role, Software, System};
+use super::start_errors::{check_program, find_program_problem, start_failure};
+use super::{ExternalProgramArgs, format_options};
+use crate::cli::{Failure, print_note, system_file};
+use crate::deployment::Deployment;
+use crate::process::system::{Software, System};
 use crate::process::{Program, ProgramPool};
+use crate::registry::Protocols;
 use crate::scenario::Date;
+use crate::scenario::document::ScenarioError;
 
 impl ExternalProgramArgs {
     /// Returns the program of `--bin`.
@@ -24,23 +25,43 @@ impl ExternalProgramArgs {
         Ok(Program::supervised(path, args))
     }
 
-    /// Returns what runs where. `options` are these options, perhaps with further variables.
-    fn to_system(&self, options: &SavedProgram, probe_date: Date) -> Result<System, Failure> {
-        for (option, command) in list_commands(options) {
-            if let Some(path) = command.split_whitespace().next().filter(|first| first.contains('/')) {
-                check_program(&format!("{option} {command}"), Path::new(path))?;
+    /// Returns the servers that the options describe or name, if any.
+    fn to_deployment(&self, protocols: &Protocols) -> Result<Option<Deployment>, Failure> {
+        let ExternalProgramArgs { system, server, ready, setup, client, args, .. } = self.clone();
+        let mut deployment = match (system, client) {
+            (Some(path), _) => system_file::load(&path, protocols)?,
+            (None, Some(client)) => Deployment::with_one_role([server, ready, setup], client),
+            (None, None) => return Ok(None),
+        };
+        deployment.clients.arguments = args;
+        system_file::apply_variables(&mut deployment, &self.environment.env);
+        for (key, command) in deployment.list_commands() {
+            let path = command.split_whitespace().next().filter(|first| first.contains('/'));
+            if let Some(text) = path.and_then(|path| find_program_problem(&deployment.folder().join(path))) {
+                let (key, text) = if deployment.file.is_some() {
+                    (key, format!("{command}: {text}"))
+                } else {
+                    (format!("{key} {command}"), text.to_owned())
+                };
+                return Err(system_file::to_failure(&deployment, ScenarioError::at(key, text)));
             }
         }
-        let ExternalProgramArgs { server, ready, setup, client, args: arguments, .. } = self.clone();
-        let place = if server.is_some() { ClientPlace::OwnHost } else { ClientPlace::Node };
-        let software = match client {
-            Some(run) => Software::Servers(Deployment {
-                roles: vec![Role { run: server, ready, setup }],
-                clients: ClientProgram { run, arguments, place },
-            }),
+        Ok(Some(deployment))
+    }
+
+    /// Returns what runs where. `options` are these options, perhaps with further variables.
+    fn to_system(
+        &self,
+        deployment: Option<&'static Deployment>,
+        options: &SavedProgram,
+        probe_date: Date,
+    ) -> Result<System, Failure> {
+        let software = match deployment {
+            Some(deployment) => Software::Servers(deployment),
             None => Software::Program(self.to_program()?),
         };
-        let (disk, variables) = (self.to_disk_options()?, choose_variables(options)?.into());
+        let (disk, variables) =
+            (self.to_disk_options(deployment)?, choose_variables(options, deployment)?.into());
         Ok(System { software, has_sockets: self.has_sockets(), disk, variables, probe_date })
     }
 
@@ -49,26 +70,30 @@ impl ExternalProgramArgs {
     }
 
     /// Starts the programs in virtual time, and makes them the running ones of this command.
-    pub(super) fn start_pool(&self) -> Result<&'static ProgramPool, Failure> {
+    pub(super) fn start_pool(&self, protocols: &Protocols) -> Result<&'static ProgramPool, Failure> {
+        // This and the pool are leaked, since `Protocols` needs `'static` references.
+        let deployment = self.to_deployment(protocols)?.map(|deployment| &*Box::leak(Box::new(deployment)));
+        if let Some(file) = deployment.filter(|deployment| deployment.file.is_some()) {
+            set_node_labels(file.node_names());
+        }
         let needs_today = self.has_sockets() && !self.are_runs_stored;
         let default_date = needs_today.then(|| StartDate::Default(coming_midnight()));
         let start_date = self.start_date.map(StartDate::Given).or(default_date);
         let date =
             start_date.map_or(Date::DEFAULT, |(StartDate::Given(date) | StartDate::Default(date))| date);
         let start = |options: &SavedProgram| {
-            let system = self.to_system(options, date)?;
+            let system = self.to_system(deployment, options, date)?;
             let path = system.node_program().path;
             ProgramPool::start(system, format!(" {}", format_options(options)))
                 .map_err(|error| start_failure(&path, error))
         };
-        let mut options = self.to_saved();
+        let mut options = self.to_saved(deployment);
         let mut pool = start(&options)?;
         if pool.needs_unbuffered_python() {
             print_note("this program does not flush stdout, so it runs with --env PYTHONUNBUFFERED=1");
             options.env.push("PYTHONUNBUFFERED=1".to_owned());
             pool = start(&options)?;
         }
-        // Leaked, since `Protocols` needs a `'static` reference.
         let pool = Box::leak(Box::new(pool));
         _ = RUNNING.set(RunningProgram { options, start_date, pool });
         Ok(pool)

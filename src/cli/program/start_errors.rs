@@ -28,7 +28,7 @@ pub(super) fn check_program(option: &str, path: &Path) -> Result<(), Failure> {
     find_program_problem(path).map_or(Ok(()), |text| Err(Failure::usage(format!("{option}: {text}"))))
 }
 
-fn find_program_problem(path: &Path) -> Option<&'static str> {
+pub(super) fn find_program_problem(path: &Path) -> Option<&'static str> {
     if path.is_dir() {
         return Some("is a folder; name the program in it");
     }

@@ -9,18 +9,18 @@ use crate::cli::load;
 // Doc comments on these structs would become the text of the command.
 #[derive(clap::Args)]
 pub(super) struct ScenarioArgs {
-    /// The workload, such as broadcast. `list` shows all of them.
-    #[arg(short, long, value_name = "NAME")]
-    pub(super) workload: String,
+    /// The workload, such as broadcast. `list` shows all of them. A system file has its own.
+    #[arg(short, long, value_name = "NAME", required_unless_present = "system")]
+    pub(super) workload: Option<String>,
     /// The protocol to test, such as gossip or gossip:fanout=3 (default: the first one that supports the workload).
     #[arg(short, long, value_name = "NAME")]
     pub(super) protocol: Option<String>,
     #[command(flatten)]
-    pub(super) network: NetworkArgs,
+    pub(super) faults: FaultArgs,
     #[command(flatten)]
     pub(super) clients: ClientArgs,
     #[command(flatten)]
-    pub(super) faults: FaultArgs,
+    pub(super) network: NetworkArgs,
     #[command(flatten)]
     pub(super) transactions: TransactionArgs,
 }
@@ -60,9 +60,9 @@ pub(super) struct ClientArgs {
     /// Maximum number of requests per second from all clients together; 0 for none (default: 5). The report shows the rate that was reached.
     #[arg(long, value_name = "HZ", value_parser = load::parse_number, allow_hyphen_values = true)]
     pub(super) rate: Option<f64>,
-    /// How long clients send requests: 20 or 20s.
-    #[arg(long, value_name = "TIME", default_value_t = 60.0, value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) time_limit: f64,
+    /// How long clients send requests: 20 or 20s. The default is 60s, or what the system file says.
+    #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
+    pub(super) time_limit: Option<f64>,
     /// Size of each value of broadcast and g-set, such as 10kB. Programs get texts of this length.
     #[arg(long, value_name = "SIZE")]
     pub(super) size: Option<ByteSize>,
@@ -77,9 +77,9 @@ pub(super) struct ClientArgs {
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
     #[arg(long, value_name = "SHARE", value_parser = parse_share, allow_hyphen_values = true)]
     pub(super) availability: Option<String>,
-    /// Time without faults and requests before the final reads: 10 or 10s.
-    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) settle: f64,
+    /// Time without faults and requests before the final reads: 10 or 10s (default: 10s).
+    #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
+    pub(super) settle: Option<f64>,
     /// How long a client waits for a response: 5 or 5s (default: 5s; for lin-kv without --client ten times --latency, and at least 1s;
     /// for the workload command a minute more than --time-limit).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
@@ -93,14 +93,14 @@ pub(super) struct ClientArgs {
 #[derive(clap::Args)]
 #[command(next_help_heading = "Faults")]
 pub(super) struct FaultArgs {
-    /// Kinds of random faults, such as partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
+    /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
     /// crash-all, kill-all (all nodes at once); slow-sync, crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall,
-    /// kill-in-stall; pause-clients. With swarm, each seed draws its own kinds and rates.
+    /// kill-in-stall; pause-clients; action. With swarm, each seed draws its own kinds and rates.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     pub(super) nemesis: Vec<String>,
-    /// Mean time until a fault begins, and mean time until it ends: 10 or 10s.
-    #[arg(long, value_name = "TIME", default_value_t = 10.0, value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) nemesis_interval: f64,
+    /// Mean time until a fault begins, and mean time until it ends: 10 or 10s (default: 10s).
+    #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
+    pub(super) nemesis_interval: Option<f64>,
     /// Time with requests before the first fault (default: none; with --disk or --server a quarter of --time-limit, at most 5s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true, requires = "nemesis")]
     pub(super) nemesis_delay: Option<f64>,

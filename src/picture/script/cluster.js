@@ -144,9 +144,9 @@ function paintNode(drawing, node, ring) {
   if (ring) canvas.circle(point, radius + 4, ring, { width: 3 });
   if (isSmall || isDense) return;
   // The name, if there is room for those of all nodes. A sign takes its place, and moves it below the node.
-  const size = Math.min(12, 2.7 * radius / `n${run.nodes - 1}`.length), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
-  const isLabelled = sign && (size >= 8 || run.shows === "members"), label = `n${node}${run.present.length <= 50 ? status : ""}`;
+  const size = Math.min(12, 2.7 * radius / longestName()), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
+  const isLabelled = sign && (size >= 8 || run.shows === "members"), label = `${nodeName(node)}${run.present.length <= 50 ? status : ""}`;
   if (isLabelled) canvas.text(label, x, y + radius + 11, colours.ink, { align: "center", font: "10px", halo: colours.paper });
   const ink = share > 0.5 && !isAway ? colours.paper : colours.ink;
-  if (size >= 8) canvas.text(sign ?? `n${node}`, x, y + size * 0.36, ink, { align: "center", font: `${sign ? 600 : 400} ${size}px` });
+  if (size >= 8) canvas.text(sign ?? nodeName(node), x, y + size * 0.36, ink, { align: "center", font: `${sign ? 600 : 400} ${size}px` });
 }

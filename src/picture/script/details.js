@@ -2,7 +2,7 @@
 
 const heading = (text) => element("h2", {}, text);
 const link = (text, changes) => button(text, () => jump(changes), { class: "link" });
-const nodeLink = (node) => link(`n${node}`, { node });
+const nodeLink = (node) => link(nodeName(node), { node });
 const timeLink = (at) => link(seconds(at), { at });
 const valueLink = (value) => link(shortened(run.values.label[value], 40), { value });
 const messageLink = (message) => link(messageText(message), { message, at: run.messages.at[message] });
@@ -57,7 +57,7 @@ function aboutNode(node) {
   const { traffic, operations, lifecycle, events } = run;
   const describeChange = (row) => (lifecycle.lost?.[row] ? `loses ${lifecycle.lost[row]}` : LIFECYCLE[lifecycle.kind[row]]);
   return [
-    heading(`Node n${node}`),
+    heading(`Node ${nodeName(node)}`),
     run.failure?.node === node && run.failure.operation === null ? failureNote() : [],
     element("p", { id: "status" }),
     paragraph(`In the whole run it sent ${counted(traffic.sent[node], "message")} and received ${traffic.received[node]}; `,
@@ -80,8 +80,8 @@ function aboutMessage(message) {
     listLine("Known values:", valuesThat(KNOWN), 20, valueLink),
     listLine("Values that no later read returned:", valuesThat(MISSING), 20, valueLink),
     listLine("Values that the receiver lacked:", rowsWith(missed.message, message).map((row) => missed.value[row]), 20, valueLink),
-    listLine(`n${src[message]} had just received`, rowsWith(at, sent[message]).filter((other) => triggers(other, message)), 3, messageLink),
-    listLine(`In response, n${dst[message]} sent`, rowsWith(sent, at[message]).filter((other) => triggers(message, other)), 6, messageLink),
+    listLine(`${nodeName(src[message])} had just received`, rowsWith(at, sent[message]).filter((other) => triggers(other, message)), 3, messageLink),
+    listLine(`In response, ${nodeName(dst[message])} sent`, rowsWith(sent, at[message]).filter((other) => triggers(message, other)), 6, messageLink),
     bodyBlock(({ messages }) => messages[message - run.firstBody]),
   ];
 }
@@ -112,11 +112,11 @@ function showLogs() {
   if (at.length === 0) return;
   const lastOfEach = () => run.present.flatMap((node) => state.latestLines(node, 1)).sort(ascending).slice(-25);
   const lines = selected === null ? lastOfEach() : state.latestLines(selected, view.value === null ? 20 : 4);
-  const origin = (line) => `${seconds(at[line])}${selected === null ? ` n${node[line]}` : ""} `;
+  const origin = (line) => `${seconds(at[line])}${selected === null ? ` ${nodeName(node[line])}` : ""} `;
   const item = (line) => element("li", {}, element("span", { class: "quiet" }, origin(line)), text[line]);
   const [from, until] = run.logPeriod.map((time) => seconds(time));
   const hint = state.hasLogs() ? "Nothing so far." : `The page has the log from ${from} to ${until}. For another time, use --until.`;
-  const title = selected === null ? "The last log line of each node" : `The log of n${selected} until now`;
+  const title = selected === null ? "The last log line of each node" : `The log of ${nodeName(selected)} until now`;
   byId("logs")?.replaceChildren(element("h3", {}, title), lines.length > 0 ? element("ul", {}, lines.map(item)) : paragraph(hint));
   // The newest lines must be visible without scrolling.
   const list = byId("logs")?.querySelector("ul"), panel = byId("details");

@@ -60,7 +60,7 @@ function selectionAt({ clientX, clientY }) {
     const right = to[0] - from[0], down = to[1] - from[1];
     return between(from, to, clamp(((x - from[0]) * right + (y - from[1]) * down) / (right * right + down * down || 1), 0, 1));
   };
-  return nearest(rows.marks, nearestPoint, [x, y], 7)?.selection ?? (x < GUTTER && rows.nodeAt(y) >= 0 ? { node: rows.nodeAt(y) } : {});
+  return nearest(rows.marks, nearestPoint, [x, y], 7)?.selection ?? (x < gutter() && rows.nodeAt(y) >= 0 ? { node: rows.nodeAt(y) } : {});
 }
 
 // A drag moves the cursor, or selects a time range with Shift. A click also selects what is below it.

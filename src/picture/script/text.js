@@ -21,6 +21,8 @@ function element(tag, attributes = {}, ...children) {
 }
 
 const seconds = (at, digits = 3) => `${(at * run.unit / 1e9).toFixed(digits)} s`;
+const nodeName = (node) => run.names?.[node] ?? `n${node}`;
+const longestName = () => Math.max(...(run.names ?? [nodeName(run.nodes - 1)]).map((name) => name.length));
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const shortened = (text, max) => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
 
@@ -31,8 +33,8 @@ function duration(span) {
   return `${+(isTie ? 2 * Math.round(number * scale / 2) / scale : number).toFixed(digits)} ${name}`;
 }
 
-const messageText = (message) => `${run.kinds[run.messages.kind[message]]} n${run.messages.src[message]} → n${run.messages.dst[message]}`;
-const requestText = (operation) => `c${run.operations.client[operation]} → n${run.operations.node[operation]}`;
+const messageText = (message) => `${run.kinds[run.messages.kind[message]]} ${nodeName(run.messages.src[message])} → ${nodeName(run.messages.dst[message])}`;
+const requestText = (operation) => `c${run.operations.client[operation]} → ${nodeName(run.operations.node[operation])}`;
 const responderOf = (operation) => run.operations[run.operations.responder[operation] === NONE ? "node" : "responder"][operation];
 const functionText = (operation) => run.functions[run.operations.function[operation]];
 
@@ -81,7 +83,7 @@ function nowText() {
 }
 
 function failureText({ node, operation }) {
-  if (operation === null) return node === null ? "✗ the run fails" : `✗ the run fails at n${node}`;
+  if (operation === null) return node === null ? "✗ the run fails" : `✗ the run fails at ${nodeName(node)}`;
   return `✗ the run fails at the ${functionText(operation)} of c${run.operations.client[operation]}`;
 }
 

@@ -1,6 +1,6 @@
 // The drawings over time: how the values spread, and a row for each node. Both have the same time axis.
 
-const GUTTER = 44;
+const gutter = () => (run.names ? Math.max(44, 12 + 7 * longestName()) : 44);
 const MAX_ROWS = 60;
 const MAX_DRAWN_MESSAGES = 600;
 // The colour and the opacity for each kind of period.
@@ -10,16 +10,16 @@ const isVisible = (from, until) => from <= view.until && until >= view.from;
 
 // Maps times to pixels and back.
 function timeAxis() {
-  const { from, until, value, isStretched } = view, right = byId("time").clientWidth - (run.failure ? 20 : 8), room = right - GUTTER;
+  const { from, until, value, isStretched } = view, right = byId("time").clientWidth - (run.failure ? 20 : 8), room = right - gutter();
   const linear = { position: (at) => (at - from) / (until - from), at: (position) => from + position * (until - from) };
   const scale = isStretched ? stretchedScale(run, from, until, value) : linear;
-  return { x: (at) => GUTTER + scale.position(at) * room, at: (x) => scale.at((x - GUTTER) / room), right };
+  return { x: (at) => gutter() + scale.position(at) * room, at: (x) => scale.at((x - gutter()) / room), right };
 }
 
 // Draws lines at round times. On a stretched axis, each is as round as the scale near it allows.
 function paintTicks(canvas, { at, x, right }) {
   const second = 1e9 / run.unit;
-  for (let left = GUTTER, last = -Infinity; left <= right; left += 20) {
+  for (let left = gutter(), last = -Infinity; left <= right; left += 20) {
     const start = Math.min(left - 10, right - 100), minStep = Math.max(at(start + 100) - at(start), 1) / second;
     const step = [1, 2, 5, 10].map((digit) => digit * 10 ** Math.floor(Math.log10(minStep))).find((step) => step >= minStep * 0.999);
     const tick = Math.ceil(at(left) / second / step - 1e-9) * step, position = x(tick * second);
@@ -35,7 +35,7 @@ function paintTicks(canvas, { at, x, right }) {
 function paintFaults(canvas, axis, hasNames) {
   const lineEnds = [0, 0];
   for (const fault of run.faults.filter((fault) => isVisible(fault.from, fault.until))) {
-    const left = Math.max(axis.x(fault.from), GUTTER), length = Math.max(Math.min(axis.x(fault.until), axis.right) - left, 2);
+    const left = Math.max(axis.x(fault.from), gutter()), length = Math.max(Math.min(axis.x(fault.until), axis.right) - left, 2);
     const colour = fault.groups ? colours.cut : colours.down, line = lineEnds.findIndex((end) => end < left);
     canvas.box(left, 0, length, canvas.height - 16, colour, 0.13);
     canvas.box(left, 0, length, 3, colour);
@@ -51,8 +51,8 @@ function paintCurves(canvas, axis) {
   paintFaults(canvas, axis, true);
   paintTicks(canvas, axis);
   for (const share of [0, 0.5, 1]) {
-    canvas.text(`${100 * share} %`, GUTTER - 6, y(share * all) + 4, colours.quiet, { align: "right" });
-    canvas.box(GUTTER, y(share * all), axis.right - GUTTER, 1, colours.line);
+    canvas.text(`${100 * share} %`, gutter() - 6, y(share * all) + 4, colours.quiet, { align: "right" });
+    canvas.box(gutter(), y(share * all), axis.right - gutter(), 1, colours.line);
   }
   // Returns the points of a line that keeps each count until the next time.
   const steps = ({ at, count }) =>
@@ -66,8 +66,8 @@ function paintCurves(canvas, axis) {
   };
   const shown = run.spreads.filter(isShown), selected = run.spreads[view.value];
   const alpha = clamp(50 / shown.length, 0.14, 1) * (selected ? 0.45 : 1);
-  canvas.clip(GUTTER, axis.right);
-  canvas.pen(colours.lost, { alpha: 0.28 }).fill(pathOf([[[GUTTER, y(0)], ...steps(run.stale), [axis.right, y(0)]]]));
+  canvas.clip(gutter(), axis.right);
+  canvas.pen(colours.lost, { alpha: 0.28 }).fill(pathOf([[[gutter(), y(0)], ...steps(run.stale), [axis.right, y(0)]]]));
   for (const spread of shown) paintSpread(spread, { width: 1.2, alpha });
   canvas.lines([run.why.map(([at, share]) => [axis.x(at), y(share * all)])], colours.info, { width: 2 });
   if (isShown(selected)) paintSpread(selected, { width: 6 }, colours.paper);
@@ -88,11 +88,11 @@ function paintRows(canvas, axis) {
   paintTicks(canvas, axis);
   for (let row = 0; row < count; row += Math.ceil(13 / pitch)) {
     const node = nodes[Math.ceil(row * perRow)];
-    canvas.text(`n${node}`, GUTTER - 6, rowY(row) + 4, node === view.node ? colours.ink : colours.quiet, { align: "right" });
+    canvas.text(nodeName(node), gutter() - 6, rowY(row) + 4, node === view.node ? colours.ink : colours.quiet, { align: "right" });
   }
-  canvas.clip(GUTTER, axis.right);
+  canvas.clip(gutter(), axis.right);
   paintPeriods(drawing);
-  for (let row = 0; row < count && pitch >= 6; row++) canvas.box(GUTTER, rowY(row), canvas.width, 1, colours.line);
+  for (let row = 0; row < count && pitch >= 6; row++) canvas.box(gutter(), rowY(row), canvas.width, 1, colours.line);
   if (perRow === 1) paintFlights(drawing);
   paintOperations(drawing);
   for (const update of arrivals) paintArrival(drawing, update);

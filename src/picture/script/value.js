@@ -25,7 +25,7 @@ function momentsOf(value) {
   const add = (time, text, isWorst = false) => moments.push({ at: time, text, isWorst });
   const holders = (time) => `${count[lowerBound(at, time + 1) - 1] ?? 0} of ${all}`;
   const reaches = (share) => at[count.findIndex((nodes) => nodes >= all * share)];
-  add(at[0], `n${run.updates.node[run.updatesOf(value)[0]]} has it first`);
+  add(at[0], `${nodeName(run.updates.node[run.updatesOf(value)[0]])} has it first`);
   const faults = run.faults.filter(({ until }) => until > at[0] && until <= end && until < run.end);
   const fault = faults.sort((one, other) => one.until - other.until).at(-1);
   if (fault) add(fault.until - 1, `${holders(fault.until - 1)} have it at the end of ${shortened(fault.text, 30)}`, true);

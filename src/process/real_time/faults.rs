@@ -69,7 +69,11 @@ impl Runner<'_> {
                 }
                 FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => {}
                 FaultKind::Skew(_) | FaultKind::Disk(_) | FaultKind::Hold { .. } => {}
-                FaultKind::Stall(_) | FaultKind::Aimed(_) | FaultKind::PauseClients(_) => {}
+                FaultKind::Stall(_)
+                | FaultKind::Aimed(_)
+                | FaultKind::PauseClients(_)
+                | FaultKind::CutClients(_)
+                | FaultKind::Action(_) => {}
             }
         }
     }
@@ -93,7 +97,11 @@ impl Runner<'_> {
                 }
                 FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::Link(_) => {}
                 FaultKind::Skew(_) | FaultKind::Disk(_) | FaultKind::Hold { .. } => {}
-                FaultKind::Stall(_) | FaultKind::Aimed(_) | FaultKind::PauseClients(_) => {}
+                FaultKind::Stall(_)
+                | FaultKind::Aimed(_)
+                | FaultKind::PauseClients(_)
+                | FaultKind::CutClients(_)
+                | FaultKind::Action(_) => {}
             }
         }
         Ok(())

@@ -1,6 +1,8 @@
 //! The simulation in which servers start, before time 0 of the scenario, and the handover of their processes to the scenario.
 
+use std::io::{self, Write as _};
 use std::sync::Mutex;
+use std::time::Duration;
 
 use rumormill_core::internal::{log_queue, run_until};
 
@@ -11,11 +13,15 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::process::external_node::{ExternalNode, NodeContext};
-use crate::process::lock;
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::BegunRun;
+use crate::process::{lock, read_clock};
+use crate::report::ci_log::escape_commands;
 use crate::sim::{Setup, Sim, WhenBusy};
 use crate::workload::Phase;
+
+/// Real time after which a boot first says what it waits for.
+const FIRST_NOTE_DELAY: Duration = Duration::from_secs(20);
 
 /// Starts the servers, and runs them until they are ready and set up.
 pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> BegunRun {
@@ -23,15 +29,34 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
     let is_absent = |node: &NodeId| !lock(servers).first_nodes.contains(node);
     let boot_setup: Setup<ExternalNode> = Setup {
         members: Members::all(count).without(&NodeSet::from_nodes((0..count).map(NodeId).filter(is_absent))),
-        // One wait for each of the stages before time 0.
-        end: Time::ZERO + MAX_WAIT + MAX_WAIT + MAX_WAIT,
+        // Each role may start and be set up after another. Then the disks are synced.
+        end: Time::ZERO
+            + Span::from_nanos(MAX_WAIT.as_nanos() * (2 * lock(servers).role_stages.len() as u64 + 1)),
         max_events: setup.max_events,
         ..Setup::new(setup.seed, count, setup.config.clone())
     };
     lock(servers).advance_stage(Time::ZERO);
     let (mut sim, cancellation) = (Sim::new(boot_setup, ()), Cancellation::new());
+    let (began, mut next_note) = (read_clock(), FIRST_NOTE_DELAY);
     let problem = run_until(&mut sim, setup.max_events, || {
-        let servers = lock(servers);
+        let mut servers = lock(servers);
+        servers.report_forbidden_line();
+        let elapsed = read_clock() - began;
+        if elapsed >= next_note
+            && let Some(state) = servers.describe_boot()
+        {
+            next_note = 2 * elapsed;
+            // A failed write to stderr cannot be reported anywhere.
+            _ = writeln!(
+                io::stderr(),
+                "{}",
+                escape_commands(&format!(
+                    "seed {} has booted for {} s: {state}",
+                    setup.seed,
+                    elapsed.as_secs()
+                ))
+            );
+        }
         servers.stage == Stage::Running
             || servers.run.first_violation().is_some()
             || cancellation.check().is_some()
@@ -56,6 +81,7 @@ impl Servers {
         self.booted = std::mem::take(&mut self.machines.processes);
         self.agenda.move_earlier(boot_time);
         self.links = new_links(&setup, setup.reseed);
+        self.schedule_faults();
         if setup.operations.iter().any(|operation| operation.phase == Phase::Final) {
             self.agenda.add(setup.end, Event::Settled);
         }

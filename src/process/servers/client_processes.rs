@@ -4,7 +4,7 @@ use rumormill_core::internal::LineKind;
 use rumormill_linux::{FIRST_CLIENT_HOST, OrphanedSockets};
 
 use super::clients::OpenRequest;
-use super::{Event, Servers, scripts, write_to_log};
+use super::{Event, Servers, write_to_log};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::process::external_node::{Body, NodeContext};
@@ -15,7 +15,7 @@ use crate::process::virtual_time::traced::{TracedOutput, TracedProcess};
 use crate::process::virtual_time::{SpawnMode, StartError};
 
 /// Virtual time that a sync takes on the host of a client.
-const SYNC_TIME: Span = Span::from_millis(1);
+pub(super) const SYNC_TIME: Span = Span::from_millis(1);
 
 /// The `restart_count` of the first client on a node. Together with the node it gives a process its id, which must differ from the shell's.
 const FIRST_START_ON_NODE: u32 = 512;
@@ -72,13 +72,7 @@ impl Servers {
     fn spawn_client(&mut self, index: usize, clocks: ClockReading) -> Result<ClientProcess, StartError> {
         let (pool, client) = (self.machines.pool, &self.clients[index]);
         let mut shell = pool.invocation.clone();
-        let script = scripts::for_client(
-            &self.deployment.clients,
-            self.client_kind,
-            client.number,
-            client.node,
-            &self.run.members,
-        );
+        let script = self.scripts.for_client(self.client_kind, client.number, client.node);
         shell.program.args = vec!["-c".to_owned(), script];
         let (node, restart_count) = if self.has_clients_on_nodes() {
             let on_node = self.clients.iter().filter(|other| other.node == client.node);
@@ -89,8 +83,10 @@ impl Servers {
         };
         self.clients[index].start_count += 1;
         let incarnation = self.machines.incarnation(node, restart_count);
-        // A process with a disk cannot be forked, so clients that may start often have none.
-        let has_disk = node.0 < FIRST_CLIENT_HOST || self.client_kind == ClientKind::Command;
+        // A process with a disk cannot be forked, so clients that may start often have none, unless all their paths are private.
+        let has_disk = node.0 < FIRST_CLIENT_HOST
+            || self.client_kind == ClientKind::Command
+            || self.deployment.file.is_some();
         let mut traced = match self.machines.disks.as_ref().filter(|_| has_disk) {
             None if self.run.spawn_mode == SpawnMode::Fork => {
                 pool.client_templates.spawn(&shell, incarnation)?
@@ -155,7 +151,7 @@ impl Servers {
         match result {
             Ok(output) => {
                 write_to_log(
-                    self.run.stderr_destination(ctx),
+                    self.client_destination(ctx),
                     &name,
                     &process.traced.process.stderr_log.take_unassigned_text(),
                 );
@@ -168,6 +164,9 @@ impl Servers {
 
     fn apply_client_output(&mut self, index: usize, mut output: TracedOutput, ctx: &mut NodeContext<'_>) {
         let now = ctx.host_time();
+        if let Some(words) = self.find_crashed_child(&output.child_exits, ctx.me()) {
+            self.report_crashed_client(index, &words, Vec::new(), ctx);
+        }
         self.machines.record_caveats_and_stalls(&mut output, ctx);
         self.send_client_packets(index, output.packets, now);
         if let Some(id) = self.clients[index].wake_up.take() {

@@ -1,6 +1,6 @@
 //! Client programs: each gets one request at a time as a line, and is started again after a timeout or an exit.
 //!
-//! A client has a host of its own, or runs on its node (`ClientPlace`).
+//! A client has a host of its own, or runs on its node if that has no server.
 
 use rumormill_core::internal::{HostedRequest, describes_state};
 use rumormill_linux::FIRST_CLIENT_HOST;
@@ -9,7 +9,7 @@ use super::agenda::EventId;
 use super::client_processes::ClientProcess;
 use super::outcomes::Setback;
 use super::{Event, Servers};
-use crate::base::id::{ClientId, NodeId};
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::node::{Call, ErrorCode, Rejection};
@@ -78,7 +78,9 @@ impl Servers {
             return index;
         }
         // A worker keeps its number when shrinking removes other workers.
-        let is_usual = worker % self.nodes.len() as u32 == node.0
+        let served =
+            self.deployment.nodes_of(self.deployment.served_role(), &Members::all(self.nodes.len() as u32));
+        let is_usual = served[worker as usize % served.len()] == node
             && self.clients.iter().all(|client| client.number != worker);
         let next_number = self.clients.iter().map(|client| client.number + 1).fold(self.workers, u32::max);
         self.clients.push(Client {
@@ -228,9 +230,19 @@ impl Servers {
         self.machines.start_syncs(ctx);
     }
 
-    pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &NodeContext<'_>) {
+    pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &mut NodeContext<'_>) {
         let HostedRequest { request: body, call, client: name, worker, is_final } = request;
-        let index = self.find_idle_client(worker.0 % self.workers, ctx.me());
+        // The final reads of a built-in workload ask every node, but those of the user need only one.
+        let has_left = self.nodes[ctx.me().index()].has_left;
+        let substitute = self.list_served().first().copied().filter(|_| self.has_own_requests);
+        let node = match (is_final && has_left, substitute) {
+            (false, _) => ctx.me(),
+            (true, Some(node)) => node,
+            (true, None) => {
+                return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the server has exited");
+            }
+        };
+        let index = self.find_idle_client(worker.0 % self.workers, node);
         let request = OpenRequest { call, body, is_written: false, is_final, retry_count: 0, overdue: None };
         self.schedule_attempt(index, request, ctx.host_time());
         let client = &mut self.clients[index];

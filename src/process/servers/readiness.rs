@@ -1,21 +1,23 @@
-//! The life of servers: their start, the wait until they are ready and set up, the same wait before the final reads, and their end.
+//! The start of servers: the wait until each role is ready and set up, and the same wait before the final reads.
 
 use std::net::SocketAddrV4;
 
 use rumormill_core::internal::ProcessEnd;
 
-use super::scripts::{advise_on_shell_status, parse_task_end};
+use super::scripts::advise_on_shell_status;
+use super::tasks::{TaskEnd, TaskOutput, is_mark};
 use super::{Event, Servers, write_to_log};
 use crate::base::id::{NodeId, abbreviate_nodes};
-use crate::base::rounded::{format_span, format_time};
+use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::deployment::RoleId;
 use crate::process::external_node::{NodeContext, Timer};
-use crate::process::failures::to_process_end;
-use crate::process::stderr::{StderrLog, Tail};
-use crate::process::system::{Role, Task};
+use crate::process::line::shorten_line;
+use crate::process::stderr::Tail;
+use crate::process::system::Task;
 use crate::process::violations::ViolationKind;
-use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::short::programs::describe_end;
+use crate::sim::fault::Fault;
 
 /// Maximum virtual time of a stage.
 pub(super) const MAX_WAIT: Span = Span::from_secs(60);
@@ -32,8 +34,8 @@ const LISTENING_TIME: Span = Span::from_secs(1);
 /// What a cluster of servers waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
+    /// The roles start, each at its own pace.
     Starting,
-    SettingUp,
     Syncing,
     Running,
     /// The final reads wait for servers that were restarted.
@@ -42,65 +44,78 @@ pub(super) enum Stage {
     Failed,
 }
 
+/// How far the boot of a role has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RoleStage {
+    /// The roles of its `after` are not done.
+    Waiting,
+    Starting,
+    SettingUp,
+    Done,
+}
+
 /// What is known about the server of a node, since its last start.
 #[derive(Default)]
 pub(super) struct Server {
-    is_ready: bool,
-    /// Whether the stage waits for this node.
-    is_awaited: bool,
+    pub(super) is_ready: bool,
+    /// Whether the stage or an upgrade waits for this node.
+    pub(super) is_awaited: bool,
+    /// Whether the node starts with its role's `upgrade`.
+    pub(super) is_upgraded: bool,
+    /// Whether an upgrade waits for the server to exit.
+    pub(super) is_stopping: bool,
+    /// Whether the server has exited, and stays down.
+    pub(super) has_left: bool,
+    /// How the server ended before its supervisor restarted it, until it is ready again.
+    pub(super) last_end: Option<ProcessEnd>,
     /// Without `--ready`, the time from which it counts as ready.
-    ready_at: Option<Time>,
+    pub(super) ready_at: Option<Time>,
     probe_count: u32,
     pub(super) running_task_count: u32,
     /// The output of the task that runs.
-    task_output: StderrLog,
+    task_output: TaskOutput,
     /// The exit status and the output of the last run of `--ready` that has failed.
     failed_probe: Option<(i32, Vec<String>)>,
     pub(super) listeners: Vec<SocketAddrV4>,
     /// Whether a client has ever sent the node a packet.
     pub(super) has_client_packets: bool,
     /// The end of its log, while it is not ready.
-    log: Tail,
-}
-
-impl Server {
-    /// Says why the server does not count as ready.
-    fn describe_unready(&self, role: &Role) -> String {
-        match (&role.ready, &self.failed_probe) {
-            (None, _) => {
-                "its server listens on no port. If that is as intended, say with --ready when it is ready"
-                    .to_owned()
-            }
-            (Some(_), None) => "--ready did not end. Give that command a timeout of its own".to_owned(),
-            (Some(_), Some((status, _))) => {
-                format!(
-                    "--ready exited with status {status}, and the server {}",
-                    describe_listeners(&self.listeners)
-                )
-            }
-        }
-    }
+    pub(super) log: Tail,
 }
 
 impl Servers {
     pub(super) fn note_start(&mut self, node: NodeId, now: Time) {
-        let Server { is_awaited, has_client_packets, .. } = self.nodes[node.index()];
+        let Server { is_awaited, has_client_packets, is_upgraded, last_end, .. } = self.nodes[node.index()];
         let is_awaited = is_awaited || self.stage == Stage::Starting;
-        self.nodes[node.index()] = Server { is_awaited, has_client_packets, ..Server::default() };
-        if is_awaited {
+        self.nodes[node.index()] =
+            Server { is_awaited, has_client_packets, is_upgraded, last_end, ..Server::default() };
+        // An upgrade waits for a node that a fault has restarted, too.
+        if is_awaited || (is_upgraded && !self.upgrades.is_empty()) {
+            self.nodes[node.index()].is_awaited = true;
             self.agenda.add(now + FIRST_PROBE_DELAY, Event::Probe(node, 0));
         }
     }
 
+    pub(super) fn note_ready(&mut self, node: NodeId, now: Time) {
+        let server = &mut self.nodes[node.index()];
+        (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
+        self.continue_upgrade(now);
+    }
+
     /// Returns the timer with which a node begins a task.
     pub(super) fn begin_task(&mut self, node: NodeId, task: Task) -> Timer {
-        self.nodes[node.index()].running_task_count += 1;
+        self.nodes[node.index()].running_task_count += u32::from(task != Task::Stop);
         Timer::Task(task)
     }
 
     pub(super) fn begin_probe(&mut self, node: NodeId, count: u32, now: Time) -> Option<Timer> {
         let (role, server) = (self.role_of(node), &mut self.nodes[node.index()]);
-        if role.ready.is_none() || server.is_ready || !server.is_awaited || server.probe_count != count {
+        if role.ready.is_none()
+            || server.is_ready
+            || !server.is_awaited
+            || server.is_stopping
+            || server.probe_count != count
+        {
             return None;
         }
         server.probe_count += 1;
@@ -108,12 +123,15 @@ impl Servers {
         Some(self.begin_task(node, Task::Ready))
     }
 
+    /// Returns whether a node's server has exited as its role allows, or is down forever.
+    pub(super) fn is_gone(&self, node: NodeId) -> bool {
+        let is_down = |fault: &Fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node));
+        self.nodes[node.index()].has_left || self.faults.iter().any(is_down)
+    }
+
     /// Returns the nodes whose servers were restarted, and are not ready yet.
     pub(super) fn list_unready(&self) -> Vec<NodeId> {
-        let is_gone = |node: NodeId| {
-            self.faults.iter().any(|fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node)))
-        };
-        let is_unready = |node: &NodeId| !self.nodes[node.index()].is_ready && !is_gone(*node);
+        let is_unready = |node: &NodeId| !self.nodes[node.index()].is_ready && !self.is_gone(*node);
         self.first_nodes.iter().copied().filter(is_unready).collect()
     }
 
@@ -132,23 +150,76 @@ impl Servers {
         self.agenda.add(self.recovery_deadline, Event::Deadline(Stage::Recovering));
     }
 
-    fn begin_stage(&mut self, stage: Stage, task: Task, nodes: Vec<NodeId>, now: Time) {
-        self.stage = stage;
-        self.agenda.add(now + MAX_WAIT, Event::Deadline(stage));
+    /// Lets these nodes run a task, and waits for them.
+    fn await_task(&mut self, task: Task, nodes: Vec<NodeId>, now: Time) {
         for node in nodes {
             self.nodes[node.index()].is_awaited = true;
             self.agenda.add(now, Event::Task(node, task));
         }
     }
 
-    /// Returns the nodes that run their role's `setup`: the first one of the role, or each if they have no server and so share nothing.
-    fn list_nodes_to_set_up(&self) -> Vec<NodeId> {
-        let is_set_up = |node: &&NodeId| {
-            let (id, role) = (self.roles[node.index()], self.role_of(**node));
-            let first = self.first_nodes.iter().find(|other| self.roles[other.index()] == id);
-            role.setup.is_some() && (role.run.is_none() || first == Some(node))
+    /// Returns the nodes that run before time 0, and have not exited.
+    fn list_booting(&self) -> Vec<NodeId> {
+        self.first_nodes.iter().copied().filter(|node| !self.nodes[node.index()].has_left).collect()
+    }
+
+    /// Begins the next step of a role's boot if the present one is over. Returns whether it was.
+    fn advance_role(&mut self, id: RoleId, now: Time) -> bool {
+        let (role, mut nodes) = (self.deployment.role(id), self.list_booting());
+        nodes.retain(|node| self.roles[node.index()] == id);
+        let is_done =
+            |name: &String| self.role_stages[self.deployment.find_role(Some(name)).0] == RoleStage::Done;
+        let is_idle = nodes
+            .iter()
+            .map(|node| &self.nodes[node.index()])
+            .all(|server| server.is_ready && !server.is_awaited);
+        let next = match self.role_stages[id.0] {
+            RoleStage::Waiting if role.after.iter().all(is_done) => {
+                // The simulator starts the nodes that wait for nothing.
+                for node in nodes.into_iter().filter(|_| !role.after.is_empty()) {
+                    self.agenda.add(now, Event::Start(node, 0));
+                }
+                RoleStage::Starting
+            }
+            RoleStage::Starting if is_idle => {
+                // Nodes without a server share nothing, so each needs its own setup.
+                let count = if role.setup.is_none() {
+                    0
+                } else if role.run.is_some() {
+                    1
+                } else {
+                    nodes.len()
+                };
+                nodes.truncate(count);
+                self.await_task(Task::Setup, nodes, now);
+                RoleStage::SettingUp
+            }
+            RoleStage::SettingUp if is_idle => RoleStage::Done,
+            RoleStage::Waiting | RoleStage::Starting | RoleStage::SettingUp | RoleStage::Done => {
+                return false;
+            }
         };
-        self.first_nodes.iter().filter(is_set_up).copied().collect()
+        self.role_stages[id.0] = next;
+        if next != RoleStage::Done {
+            self.agenda.add(now + MAX_WAIT, Event::RoleDeadline(id, next));
+        }
+        true
+    }
+
+    /// Says what the boot waits for, and what that node has last logged.
+    pub(super) fn describe_boot(&self) -> Option<String> {
+        let node = *self.awaited_nodes().first()?;
+        let phase = match (self.stage, self.role_stages[self.roles[node.index()].0]) {
+            (Stage::Syncing, _) => "is syncing its disk",
+            (_, RoleStage::SettingUp) => "is being set up",
+            (_, _) => "is not ready yet",
+        };
+        let last_line = self.nodes[node.index()]
+            .log
+            .to_texts()
+            .pop()
+            .map(|line| format!("; it last logged: {}", shorten_line(line.as_bytes())));
+        Some(format!("{node} {phase}{}", last_line.unwrap_or_default()))
     }
 
     fn awaited_nodes(&self) -> Vec<NodeId> {
@@ -160,38 +231,30 @@ impl Servers {
             .collect()
     }
 
-    /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
-    pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
-        let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
-        let status = shell
-            .tracer
-            .first_child_status()
-            .filter(|status| !status.success() || shell.tracer.pids().len() == 1)?;
-        Some(to_process_end(Some(status)))
-    }
-
     /// Follows a server after a step. `lines` are the output of its tasks.
     pub(super) fn observe_server(&mut self, lines: &[Vec<u8>], ctx: &NodeContext<'_>) {
-        let (me, now, stage, role) = (ctx.me(), ctx.host_time(), self.stage, self.role_of(ctx.me()));
+        let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
         server.listeners = process.tracer.listeners();
         if server.is_awaited {
             server.log = process.process.stderr_log.tail();
         }
         if role.run.is_none() && !server.is_ready {
-            (server.is_ready, server.is_awaited) = (true, false);
-        } else if role.ready.is_none() && server.ready_at.is_none() && !server.listeners.is_empty() {
+            self.note_ready(me, now);
+        } else if role.ready.is_none()
+            && server.ready_at.is_none()
+            && !server.listeners.is_empty()
+            && !server.is_stopping
+        {
             server.ready_at = Some(now + LISTENING_TIME);
             self.agenda.add(now + LISTENING_TIME, Event::Listened(me));
         }
         for line in lines {
-            if let Some((task, status)) = parse_task_end(line) {
-                self.end_task(me, task, status, now);
-                continue;
-            }
-            self.nodes[me.index()].task_output.add(&[line, &b"\n"[..]].concat());
-            if stage == Stage::SettingUp {
-                write_to_log(self.run.stderr_destination(ctx), &"setup", line);
+            let is_action = |code| matches!(Task::from_code(code), Task::Action(_));
+            if let Some(end) = self.nodes[me.index()].task_output.add(line, is_action) {
+                self.end_task(end, ctx);
+            } else if self.role_stages[self.roles[me.index()].0] == RoleStage::SettingUp && !is_mark(line) {
+                write_to_log(self.remark_destination(ctx), &"setup", line);
             }
         }
         // The node has just started, or a sync has ended.
@@ -200,27 +263,31 @@ impl Servers {
     }
 
     pub(super) fn note_listening(&mut self, node: NodeId, now: Time) {
-        let server = &mut self.nodes[node.index()];
         // Otherwise the server has been restarted since.
-        if server.ready_at == Some(now) {
-            (server.is_ready, server.is_awaited) = (true, false);
+        if self.nodes[node.index()].ready_at == Some(now) {
+            self.note_ready(node, now);
             self.advance_stage(now);
         }
     }
 
-    fn end_task(&mut self, node: NodeId, task: Task, status: i32, now: Time) {
+    fn end_task(&mut self, end: TaskEnd, ctx: &NodeContext<'_>) {
+        let (node, now, status, output) = (ctx.me(), ctx.host_time(), end.status, end.last_lines());
+        let (deployment, id) = (self.deployment, self.roles[node.index()]);
         let (role, server) = (self.role_of(node), &mut self.nodes[node.index()]);
         server.running_task_count = server.running_task_count.saturating_sub(1);
-        let output = std::mem::take(&mut server.task_output).last_lines();
-        match (task, status) {
-            (Task::Ready, _) if server.is_ready => {}
-            (Task::Ready, 0) => (server.is_ready, server.is_awaited) = (true, false),
+        match (Task::from_code(end.code), status) {
+            (Task::Check, _) => self.end_check(node, end, ctx),
+            (Task::Action(index), _) => self.end_action(index, &end, ctx),
+            (Task::Stop, _) => {}
+            (Task::Ready, _) if server.is_ready || server.is_stopping => {}
+            (Task::Ready, 0) => self.note_ready(node, now),
             (Task::Ready, _) => {
+                let key = deployment.name_key(id, "ready");
                 if let Some(advice) =
                     advise_on_shell_status(role.ready.as_deref().unwrap_or_default(), status)
                 {
-                    let text = format!("--ready exited with status {status} on {node}{advice}");
-                    let logs = vec![("--ready printed".to_owned(), output)];
+                    let text = format!("{key} exited with status {status} on {node}{advice}");
+                    let logs = vec![(format!("{key} printed"), output)];
                     return self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
                 }
                 server.failed_probe = Some((status, output));
@@ -237,12 +304,16 @@ impl Servers {
                     &output,
                 );
                 if advice.is_empty() && role.ready.is_none() && role.run.is_some() {
-                    advice = "; if the server was not ready for it yet, add --ready".to_owned();
+                    advice = format!(
+                        "; if the server was not ready for it yet, add {}",
+                        deployment.name_key(id, "ready")
+                    );
                 }
-                let text = format!("--setup exited with status {status} on {node}{advice}");
+                let key = deployment.name_key(id, "setup");
+                let text = format!("{key} exited with status {status} on {node}{advice}");
                 let logs = vec![
                     (format!("The log of {node} ends with"), server.log.to_texts()),
-                    ("--setup printed".to_owned(), output),
+                    (format!("{key} printed"), output),
                 ];
                 self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
             }
@@ -251,18 +322,19 @@ impl Servers {
 
     /// Begins the next stage if the present one waits for no node.
     pub(super) fn advance_stage(&mut self, now: Time) {
-        let is_starting = |node: &NodeId| !self.nodes[node.index()].is_ready;
         match self.stage {
             Stage::Running | Stage::Failed => {}
-            Stage::Starting if self.first_nodes.iter().any(is_starting) => {}
+            Stage::Starting => {
+                while self.deployment.role_ids().any(|role| self.advance_role(role, now)) {}
+                if self.role_stages.iter().all(|stage| *stage == RoleStage::Done) {
+                    self.stage = Stage::Syncing;
+                    self.agenda.add(now + MAX_WAIT, Event::Deadline(Stage::Syncing));
+                    self.await_task(Task::Sync, self.list_booting(), now);
+                    self.advance_stage(now);
+                }
+            }
             _ if self.nodes.iter().any(|server| server.is_awaited) => {}
-            Stage::Starting if self.first_nodes.is_empty() => self.stage = Stage::Running,
-            Stage::Starting if !self.list_nodes_to_set_up().is_empty() => {
-                self.begin_stage(Stage::SettingUp, Task::Setup, self.list_nodes_to_set_up(), now);
-            }
-            Stage::Starting | Stage::SettingUp => {
-                self.begin_stage(Stage::Syncing, Task::Sync, self.first_nodes.clone(), now)
-            }
+            Stage::Recovering if !self.upgrades.is_empty() => {}
             Stage::Syncing => {
                 self.stage = Stage::Running;
                 // The simulation of the start can be stopped only after an event.
@@ -278,74 +350,73 @@ impl Servers {
         }
     }
 
+    /// Describes the first of these nodes, which has not got ready within `limit`. Returns the text, and the logs that explain it.
+    fn describe_unready(&self, nodes: &[NodeId], limit: &str) -> (String, Vec<(String, Vec<String>)>) {
+        let (node, server) = (nodes[0], &self.nodes[nodes[0].index()]);
+        let key = self.deployment.name_key(self.roles[node.index()], "ready");
+        let also = if nodes.len() > 1 {
+            format!(" (nor did {})", abbreviate_nodes(&nodes[1..]))
+        } else {
+            String::new()
+        };
+        let cause = match (server.last_end, &self.role_of(node).ready, &server.failed_probe) {
+            (Some(end), ..) => format!("its server {}, and was restarted", describe_end(end)),
+            (None, None, _) => format!(
+                "its server listens on no port. If that is as intended, say with {key} when it is ready, or write `true` there"
+            ),
+            (None, Some(_), None) => format!("{key} did not end. Give that command a timeout of its own"),
+            (None, Some(_), Some((status, _))) => {
+                format!(
+                    "{key} exited with status {status}, and the server {}",
+                    describe_listeners(&server.listeners)
+                )
+            }
+        };
+        let output =
+            server.failed_probe.clone().map_or_else(|| server.task_output.last_lines(), |(_, output)| output);
+        let logs = vec![
+            (format!("The log of {node} ends with"), server.log.to_texts()),
+            (format!("{key} last printed"), output),
+        ];
+        (format!("{node} did not get ready within {limit}{also}: {cause}"), logs)
+    }
+
+    fn report_unfinished_task(&mut self, name: &str, node: NodeId, now: Time) {
+        let server = &self.nodes[node.index()];
+        let logs = vec![
+            (format!("The log of {node} ends with"), server.log.to_texts()),
+            (format!("{name} printed"), server.task_output.last_lines()),
+        ];
+        let text = format!("{name} did not end within {} on {node}", format_span(MAX_WAIT));
+        self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
+    }
+
+    pub(super) fn miss_role_deadline(&mut self, role: RoleId, stage: RoleStage, now: Time) {
+        let mut nodes = self.list_booting();
+        nodes.retain(|node| {
+            let server = &self.nodes[node.index()];
+            self.roles[node.index()] == role && (server.is_awaited || !server.is_ready)
+        });
+        let Some(&node) = nodes.first().filter(|_| self.role_stages[role.0] == stage) else { return };
+        if stage == RoleStage::SettingUp {
+            return self.report_unfinished_task(&self.deployment.name_key(role, "setup"), node, now);
+        }
+        let (text, logs) = self.describe_unready(&nodes, &format_span(MAX_WAIT));
+        self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
+    }
+
     pub(super) fn miss_deadline(&mut self, stage: Stage, now: Time) {
         let nodes = self.awaited_nodes();
         let Some(&node) = nodes.first().filter(|_| self.stage == stage) else { return };
-        let (server, limit) = (&self.nodes[node.index()], format_span(MAX_WAIT));
-        let mut logs = vec![(format!("The log of {node} ends with"), server.log.to_texts())];
-        let also = match &nodes[1..] {
-            [] => String::new(),
-            others => format!(" (nor did {})", abbreviate_nodes(others)),
-        };
-        match stage {
-            Stage::Starting => {
-                let output = server
-                    .failed_probe
-                    .clone()
-                    .map_or_else(|| server.task_output.last_lines(), |(_, output)| output);
-                logs.push(("--ready last printed".to_owned(), output));
-                let text = format!(
-                    "{node} did not get ready within {limit}{also}: {}",
-                    server.describe_unready(self.role_of(node))
-                );
-                self.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
-            }
-            Stage::SettingUp | Stage::Syncing => {
-                let name = if stage == Stage::SettingUp { "--setup" } else { "sync" };
-                logs.push((format!("{name} printed"), server.task_output.last_lines()));
-                let text = format!("{name} did not end within {limit} on {node}");
-                self.report_with_logs(node, now, ViolationKind::SetupFailed, text, logs);
-            }
-            // The final requests decide whether this is a failure.
-            Stage::Recovering => {
-                let text = format!(
-                    "after its restart, {node} did not get ready within --settle and another {limit}{also}: {}",
-                    server.describe_unready(self.role_of(node))
-                );
-                self.outcomes.warnings.push(text);
-                self.outcomes.logs_of_failure.append(&mut logs);
-                self.stage = Stage::Running;
-            }
-            Stage::Running | Stage::Failed => {}
+        if stage == Stage::Syncing {
+            return self.report_unfinished_task("sync", node, now);
         }
-    }
-
-    /// Reports a server that has ended, or has broken a limit.
-    pub(super) fn report_server_failure(&mut self, node: NodeId, now: Time, failure: ProcessFailure) {
-        let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
-        let shell = &mut self.machines.processes[&node];
-        let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
-        shell.process.stderr_log.flush();
-        let log = shell.process.stderr_log.last_lines();
-        let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
-        let command = self.role_of(node).run.as_deref().unwrap_or_default();
-        let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
-        if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
-            advice = "; --server must keep running. If there is no server, as with SQLite, leave it out"
-                .to_owned();
-        } else if advice.is_empty() && log.is_empty() {
-            advice = ", and its log is empty; let it log to stdout or stderr".to_owned();
-        }
-        let (kind, text) = if self.run.boot_time.is_none() {
-            (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))
-        } else {
-            let restart = if start_count > 1 && !server.is_ready { " after its restart" } else { "" };
-            (
-                ViolationKind::ServerEnded,
-                format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)),
-            )
-        };
-        self.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
+        // The final requests decide whether this is a failure.
+        let (text, logs) =
+            self.describe_unready(&nodes, &format!("--settle and another {}", format_span(MAX_WAIT)));
+        self.outcomes.warnings.push(format!("after its restart, {text}"));
+        self.outcomes.logs_of_failure.extend(logs.into_iter().take(1));
+        self.stage = Stage::Running;
     }
 }
 
@@ -361,7 +432,7 @@ pub(super) fn describe_listeners(listeners: &[SocketAddrV4]) -> String {
 }
 
 /// Returns advice for a program that has ended with this log, after a semicolon, or "".
-fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
+pub(super) fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
     let names_root =
         |line: &String| line.split(|c: char| !c.is_alphanumeric() && c != '/').any(|word| word == "root");
     let ProcessEnd::Exited(status) = end else { return String::new() };

@@ -93,6 +93,25 @@ impl Servers {
         }
     }
 
+    /// Fails the run, because a process of a client has crashed. `log` is the end of its stderr.
+    pub(super) fn report_crashed_client(
+        &mut self,
+        index: usize,
+        words: &str,
+        log: Vec<String>,
+        ctx: &NodeContext<'_>,
+    ) {
+        let (name, now) = (self.clients[index].name, ctx.host_time());
+        let text = format!("at {}, a process of the client {name} {words}", format_time(now));
+        self.report_with_logs(
+            ctx.me(),
+            now,
+            ViolationKind::FatalSignal,
+            text,
+            vec![(format!("The stderr of {name} ends with"), log)],
+        );
+    }
+
     /// Handles a client that has exited, or has broken a limit.
     pub(super) fn handle_client_failure(
         &mut self,
@@ -116,7 +135,7 @@ impl Servers {
         let (end, log) = (to_process_end(pipes.handle.exit_status()), pipes.stderr_log.last_lines());
         let name = self.clients[index].name;
         // A stack trace would fill a diagram, so observers get only its cause.
-        let destination = self.run.stderr_destination(ctx);
+        let destination = self.client_destination(ctx);
         let cause = exit_cause(&log).map(|cause| format!(": {}", shorten_line(cause.trim().as_bytes())));
         let words = describe_end(end) + &cause.unwrap_or_default();
         write_to_log(
@@ -132,8 +151,13 @@ impl Servers {
         for line in output.split(|byte| *byte == b'\n') {
             self.handle_client_line(index, line, ctx);
         }
+        if self.is_fatal(end, me) && failure == ProcessFailure::Ended {
+            return self.report_crashed_client(index, &describe_end(end), log, ctx);
+        }
         let advice = match end {
-            ProcessEnd::Exited(status) => advise_on_shell_status(&self.deployment.clients.run, status),
+            ProcessEnd::Exited(status) => {
+                advise_on_shell_status(self.deployment.clients.run.as_deref().unwrap_or_default(), status)
+            }
             ProcessEnd::Signaled(_) | ProcessEnd::ClosedPipes | ProcessEnd::Stopped => None,
         };
         if failure != ProcessFailure::Ended || advice.is_some() {

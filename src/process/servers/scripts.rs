@@ -8,71 +8,125 @@ use std::path::Path;
 use rumormill_core::internal::script_word;
 use rumormill_linux::node_address;
 
+use super::tasks::{END_MARK, STDERR_MARK};
 use crate::base::id::{Members, NodeId};
 use crate::base::text::shell_word;
+use crate::deployment::{Deployment, RoleId};
 use crate::process::scripts::advise_on_script;
-use crate::process::system::{ClientKind, ClientProgram, Role, SHELL, Task};
-
-/// Begins the line with which a node's shell reports the end of a task.
-const TASK_END_MARK: &str = "rumormill-task-ended";
+use crate::process::system::{ClientKind, SHELL, Task};
+use crate::scenario::Scenario;
 
 /// Words that a shell does not look up in PATH, so `exec` cannot run them.
 const SHELL_WORDS: &str =
     ". : ! cd command eval exec exit export kill read set source trap ulimit umask wait";
 
-/// Returns the script with which a node's shell begins. The server becomes its first child.
-pub(super) fn for_node(role: &Role, node: NodeId, members: &Members) -> String {
-    let start = role.run.as_deref().map(|server| format!("{} </dev/null >&2 &", in_new_shell(server)));
-    format!("{}\n{}\n", export_variables(node, members), start.unwrap_or_default())
+/// The script that sends SIGTERM to the server of a node.
+pub(super) const STOP_SERVER: &str = "kill $server 2>/dev/null\n";
+
+/// What the scripts of one run tell their commands.
+pub(super) struct Scripts {
+    deployment: &'static Deployment,
+    members: Members,
+    /// The variables of `[vary]`, as words for `export`.
+    settings: String,
 }
 
-/// Returns the script that runs a task in the background. It prints the task's output, and then a line for [`parse_task_end`].
-pub(super) fn for_task(role: &Role, task: Task) -> String {
-    let command = match task {
-        Task::Ready => role.ready.as_deref().unwrap_or(":"),
-        Task::Setup => role.setup.as_deref().unwrap_or(":"),
-        Task::Sync => "sync",
-    };
-    let (command, number) = (in_new_shell(command), task as usize);
-    format!("{{ {command} </dev/null 2>&1; printf '\\n{TASK_END_MARK} {number} %s\\n' $?; }} &\n")
+impl Scripts {
+    pub(super) fn new(deployment: &'static Deployment, scenario: &Scenario) -> Scripts {
+        let drawn =
+            scenario.system.as_ref().map(|system| system.draw_settings(scenario.seed)).unwrap_or_default();
+        let mut settings = String::new();
+        // Names and values are the file's. A scenario only chooses among them.
+        for (name, values) in &deployment.vary {
+            let value = values.iter().find(|value| Some(&value.0) == drawn.get(name)).unwrap_or(&values[0]);
+            settings += &format!(" {name}={}", script_word(&value.to_string()));
+        }
+        Scripts { deployment, members: scenario.members(), settings }
+    }
+
+    /// Returns the scripts for commands that must not depend on the seed.
+    pub(super) fn for_all_seeds(deployment: &'static Deployment) -> Scripts {
+        Scripts { deployment, members: deployment.members(), settings: String::new() }
+    }
+
+    /// Returns the script with which a node's shell begins. The server becomes its first child.
+    pub(super) fn for_node(&self, server: Option<&str>, node: NodeId) -> String {
+        let keep_id = if self.deployment.file.is_some() { " server=$!" } else { "" };
+        let start = server.map(|server| format!("{} </dev/null >&2 &{keep_id}", in_new_shell(server)));
+        format!("{}\n{}\n", self.export_variables(node), start.unwrap_or_default())
+    }
+
+    /// Returns the script that runs a task in the background. It prints the task's output, and then a line with its end.
+    pub(super) fn for_task(task: Task, command: &str) -> String {
+        let (command, code) = (in_new_shell(command), task.code());
+        match task {
+            // Several may run at once, so each prints its output in one piece.
+            Task::Action(_) => with_stderr_apart(&format!("{command} </dev/null 2>&1"), task),
+            Task::Ready | Task::Setup | Task::Sync | Task::Check | Task::Stop => {
+                format!("{{ {command} </dev/null 2>&1; printf '\\n{END_MARK} {code} %s\\n' $?; }} &\n")
+            }
+        }
+    }
+
+    /// Returns the script of a task whose stdout is its result.
+    pub(super) fn for_command(command: &str) -> String {
+        with_stderr_apart(&format!("{} </dev/null 2>&1 >&3 3>&-", in_new_shell(command)), Task::Check)
+    }
+
+    /// Returns the script of a check. The quotes around the delimiter keep the history text, and no line of JSON equals it.
+    pub(super) fn for_check(command: &str, history: &str) -> String {
+        let run = format!("{} <\"$RUMORMILL_HISTORY\" 2>&1 >&3 3>&-", in_new_shell(command));
+        format!(
+            "export RUMORMILL_HISTORY=/simdisk/tmp/history.jsonl\ncommand -p cat >\"$RUMORMILL_HISTORY\" <<'END'\n{history}END\n{}",
+            with_stderr_apart(&run, Task::Check)
+        )
+    }
+
+    /// Returns the script of the client with this number, which talks to `node`.
+    pub(super) fn for_client(&self, kind: ClientKind, number: u32, node: NodeId) -> String {
+        let clients = &self.deployment.clients;
+        let arguments: String =
+            clients.arguments.iter().map(|word| format!(" {}", script_word(word))).collect();
+        let command = format!("{}{arguments}", clients.run.as_deref().unwrap_or(":").trim_end());
+        let start = match kind {
+            ClientKind::Lines => with_exec(&command),
+            // The outer shell keeps stdin and stdout open, because their end would count as the end of the client.
+            ClientKind::Command => format!("{} </dev/null >&2; exit $?", in_new_shell(&command)),
+        };
+        format!("{} RUMORMILL_CLIENT=c{number}; {start}", self.export_variables(node))
+    }
+
+    /// Returns the command that tells programs their node, or the node that they talk to.
+    pub(super) fn export_variables(&self, node: NodeId) -> String {
+        let (deployment, role) = (self.deployment, self.deployment.role_of(node));
+        let list = |role: RoleId, to_word: fn(NodeId) -> String| {
+            deployment.nodes_of(role, &self.members).into_iter().map(to_word).collect::<Vec<_>>().join(" ")
+        };
+        // Python would keep responses and the last lines of a log in its buffer.
+        let mut command = format!(
+            "export PYTHONUNBUFFERED=1 RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
+             RUMORMILL_ADDRESSES='{}'",
+            node.0 - deployment.first_node(role).0,
+            node_address(node),
+            list(role, |node| node.to_string()),
+            list(role, |node| node_address(node).to_string())
+        );
+        if deployment.file.is_some() {
+            command += &format!(" RUMORMILL_ROLE={}", deployment.role_name(role));
+            for role in deployment.role_ids() {
+                let suffix = deployment.role_name(role).to_ascii_uppercase().replace('-', "_");
+                command += &format!(" RUMORMILL_NODES_{suffix}='{}'", list(role, |node| node.to_string()));
+            }
+        }
+        command + &self.settings
+    }
 }
 
-/// Parses the line that ends a task. Returns the task and its exit status.
-pub(super) fn parse_task_end(line: &[u8]) -> Option<(Task, i32)> {
-    let words = std::str::from_utf8(line).ok()?.strip_prefix(TASK_END_MARK)?;
-    let (task, status) = words.trim().split_once(' ')?;
-    Some((*[Task::Ready, Task::Setup, Task::Sync].get(task.parse::<usize>().ok()?)?, status.parse().ok()?))
-}
-
-/// Returns the script of the client with this number, which talks to `node`.
-pub(super) fn for_client(
-    client: &ClientProgram,
-    kind: ClientKind,
-    number: u32,
-    node: NodeId,
-    members: &Members,
-) -> String {
-    let arguments: String = client.arguments.iter().map(|word| format!(" {}", script_word(word))).collect();
-    let command = format!("{}{arguments}", client.run.trim_end());
-    let start = match kind {
-        ClientKind::Lines => with_exec(&command),
-        // The outer shell keeps stdin and stdout open, because their end would count as the end of the client.
-        ClientKind::Command => format!("{} </dev/null >&2; exit $?", in_new_shell(&command)),
-    };
-    format!("{} RUMORMILL_CLIENT=c{number}; {start}", export_variables(node, members))
-}
-
-fn export_variables(node: NodeId, members: &Members) -> String {
-    let names: Vec<String> = members.iter().map(|node| node.to_string()).collect();
-    let addresses: Vec<String> = members.iter().map(|node| node_address(node).to_string()).collect();
-    // Python would keep responses and the last lines of a log in its buffer.
+/// Returns the script of a task. What `run` prints comes at the end as its stderr, and what it writes to descriptor 3 is its stdout.
+fn with_stderr_apart(run: &str, task: Task) -> String {
+    let code = task.code();
     format!(
-        "export PYTHONUNBUFFERED=1 RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
-         RUMORMILL_ADDRESSES='{}'",
-        node.0,
-        node_address(node),
-        names.join(" "),
-        addresses.join(" ")
+        "{{ errors=$({run}); printf '\\n{STDERR_MARK}\\n%s\\n{END_MARK} {code} %s\\n' \"$errors\" $?; }} 3>&1 &\n"
     )
 }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::StartError;
 use super::run_state::RunState;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput, StepResult};
-use crate::base::id::NodeId;
+use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::node::InputOf;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
@@ -22,6 +22,22 @@ use crate::workload::{Entry, Problem, Verdict};
 
 /// Texts for the report, each with the kind by which it groups them.
 pub(crate) type Warnings = Vec<(String, WarningKind)>;
+
+/// How far the user's checks have got.
+pub(crate) enum CheckProgress {
+    /// The simulation must run until this time.
+    Waits(Time),
+    Passed,
+    Failed(CheckFailure),
+}
+
+/// What a check has found.
+pub(crate) struct CheckFailure {
+    pub(crate) problem: Problem,
+    /// The positions in the history of the operations that prove it.
+    pub(crate) cited: Vec<usize>,
+    pub(crate) nodes: Vec<NodeId>,
+}
 
 /// All nodes of a run: programs that speak JSON (`message_nodes`), or servers with their clients (`servers`).
 pub(crate) trait Nodes: Send {
@@ -48,6 +64,21 @@ pub(crate) trait Nodes: Send {
     /// Returns the problem that ends the run early, because the rest would show only its consequences.
     fn find_reason_to_stop(&mut self, _now: Time) -> Option<Problem> {
         None
+    }
+
+    /// Returns the members that a workload may ask and judge, if only some of them serve it.
+    fn list_served_members(&self) -> Option<Members> {
+        None
+    }
+
+    /// Returns the indices of the faults that the simulator leaves to the nodes, and that have had no effect.
+    fn list_untouched_faults(&self) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Begins or follows the user's checks of a run that has ended with this history.
+    fn advance_checks(&mut self, _history: &[Entry<Body, Body>], _now: Time) -> CheckProgress {
+        CheckProgress::Passed
     }
 
     /// Returns the warnings about client programs, with their kinds.

@@ -10,7 +10,7 @@ use rustix::io::Errno;
 use super::node_clock::{ClockReading, NodeClock};
 use super::processor::PinnedCpu;
 use super::stepped_process::{Process, StepInput};
-use super::{SpawnMode, StartError};
+use super::{PreparationError, SpawnMode, StartError};
 use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::process::erased_workload::ErasedWorkload;
@@ -41,10 +41,12 @@ pub(crate) struct RunState {
     /// The clients' timeout, for reporting late responses. `None` if the scenario delays nodes, because then a node is not to blame.
     pub(super) client_timeout: Option<Span>,
     pub(crate) incidents: ProgramIncidents,
+    /// The patterns that a log should sometimes show, and whether it has.
+    pub(crate) reached: Vec<(&'static str, bool)>,
     /// The system's error if there were too few processes, files or memory.
     pub(super) shortage: Option<io::Error>,
     /// The log that the options `--log*` ask for, until the end of the run.
-    pub(super) log_sink: Option<Arc<dyn LogSink>>,
+    pub(crate) log_sink: Option<Arc<dyn LogSink>>,
     /// Number of bytes in all lines and packets that programs have sent so far, counted as for the limit on bytes in flight.
     pub(super) sent_bytes: usize,
     /// The processor that the simulator and its programs share until the end of the run.
@@ -94,6 +96,7 @@ impl RunState {
             violations: ViolationLog::default(),
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
+            reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),
             log_sink,
             sent_bytes: 0,
@@ -170,6 +173,12 @@ impl RunState {
     pub(crate) fn report_spawn_failure(&mut self, error: io::Error, ctx: &NodeContext<'_>) {
         self.report_violation(ViolationKind::NotStarted, format!("cannot be started: {error}"), ctx);
         self.shortage.get_or_insert(error);
+    }
+
+    /// Records that a command which the run needs has failed, so that no node starts.
+    pub(crate) fn report_preparation_error(&mut self, PreparationError { text, quote }: PreparationError) {
+        self.violations.add_sentence(NodeId(0), Time::ZERO, ViolationKind::SetupFailed, text);
+        self.incidents.quotes.extend(quote.filter(|quote| !quote.lines.is_empty()));
     }
 
     /// Returns the first violation that fails the run.

@@ -5,25 +5,28 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    HeldEvents, LogSink, Ordeal, Recovery, WithoutLogs, add_warnings, check_simulation, excuse_refusals,
-    run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
+    EndedCluster, HeldEvents, LogSink, Ordeal, Recovery, WarningKind, WithoutLogs, add_warnings,
+    check_simulation, excuse_refusals, run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
 };
 use rumormill_linux::system::shortage;
 
+use super::checks::{aim_final_requests, run_checks};
 use super::message_nodes::MessageNodes;
 use super::nodes::{ProgramDiagnostics, SharedRunState};
+use super::resolve::{check_references, resolve};
 use super::run_state::RunState;
 use super::storm::MessageStormLimit;
-use super::{ProgramPool, SpawnMode, UnsupportedProgram};
+use super::{PreparationError, ProgramPool, SpawnMode, UnsupportedProgram};
 use crate::base::hash::stable_hash;
 use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::cancellation::{self, Cancellation};
+use crate::deployment::REQUESTS;
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, Grace, add_violations, with_stories};
 use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::system::{ClientKind, System};
-use crate::process::{ExternalNode, Observed, lock, open_file_limit};
+use crate::process::{Body, ExternalNode, Observed, lock, open_file_limit};
 use crate::run::{DrawnSchedule, FinishedRun, Judgement, Protocol, RepeatedRuns, Summary, catch_node_panic};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::expect::valid_bounds;
@@ -78,6 +81,9 @@ impl Protocol for ExternalProtocol {
         let scenario = self.protocol.in_full(scenario, document)?;
         check_bounds(&scenario, self.judge, document)?;
         check_clients(&scenario, &self.pool.system, document)?;
+        if let Some(deployment) = self.pool.system.file() {
+            check_references(&scenario, deployment).map_err(|error| document.locate_error(error))?;
+        }
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,
@@ -107,7 +113,11 @@ impl Protocol for ExternalProtocol {
     }
 
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
-        self.protocol.drawn(scenario)
+        self.protocol.drawn(self.resolve(scenario).as_ref().unwrap_or(scenario))
+    }
+
+    fn resolve(&self, scenario: &Scenario) -> Option<Scenario> {
+        self.resolve_with_error(scenario).map(|(scenario, _)| scenario)
     }
 
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
@@ -153,8 +163,15 @@ impl Protocol for ExternalProtocol {
 
 /// Rejects the workload `command` and pauses of clients without `--client`, and more client programs than can run.
 fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> Result<(), ScenarioError> {
-    const NEEDS_CLIENT: &str = "only the programs of --client can be paused; remove this fault";
-    let pause = scenario.faults.iter().position(|fault| matches!(fault.fault, FaultKind::PauseClients(_)));
+    const NEEDS_CLIENT: &str = "only the programs of --client can be paused or cut off; remove this fault";
+    if system.file().is_none() && (scenario.system.is_some() || scenario.workload.name == REQUESTS) {
+        let text =
+            "this needs the commands of a system file; use --system FILE in place of the other programs";
+        return Err(document.locate_error(ScenarioError::at("workload", text)));
+    }
+    let is_for_clients =
+        |fault: &Fault| matches!(fault.fault, FaultKind::PauseClients(_) | FaultKind::CutClients(_));
+    let pause = scenario.faults.iter().position(is_for_clients);
     let draws_pauses =
         scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::PauseClients));
     let error = match (system.has_client_programs(), ClientKind::for_workload(&scenario.workload.name)) {
@@ -213,6 +230,40 @@ fn check_bounds(
 }
 
 impl ExternalProtocol {
+    /// Returns the scenario with all that a system file draws, and why its run cannot begin. `None` if there is no such file.
+    fn resolve_with_error(&self, scenario: &Scenario) -> Option<(Scenario, Option<PreparationError>)> {
+        let (system, launcher) = (&self.pool.system, self.pool.launcher.get()?);
+        let print = |command: &str, scenario: &Scenario, count| {
+            launcher.print_requests(system, command, scenario, count)
+        };
+        Some(resolve(scenario, system.file()?, self.protocol, &print))
+    }
+
+    /// Checks that the cluster of a run has recovered, and then runs the checks of a system file.
+    fn check_ended_run(
+        &self,
+        scenario: &Scenario,
+        ordeal: &Ordeal,
+        state: &SharedRunState,
+        cluster: &mut dyn EndedCluster<Body, Body>,
+    ) -> Recovery {
+        let mut recovery = self.judge.check_recovery(scenario, ordeal, cluster);
+        let Some(deployment) = self.pool.system.file().filter(|_| !recovery.has_failed()) else {
+            return recovery;
+        };
+        let omission = match run_checks(state, self.judge, cluster) {
+            Some(problem) => {
+                recovery.stop_at(cluster.now(), Vec::from_iter(problem));
+                (deployment.checks.is_empty() && scenario.workload.name == REQUESTS)
+                    .then_some("the responses and the data; add [checks] to the system file")
+            }
+            None => Some("the checks of the system file, which take too many events"),
+        };
+        let warning = omission.map(|text| (format!("not checked: {text}"), WarningKind::of(&text)));
+        recovery.warning = recovery.warning.or(warning);
+        recovery
+    }
+
     /// Waits until enough file descriptors are free, and then runs the scenario. Returns the summary and the injection points.
     fn run_within_file_limit(
         &self,
@@ -265,9 +316,16 @@ impl ExternalProtocol {
         Extras { injection_window, log }: Extras<'_>,
         spawn_mode: SpawnMode,
     ) -> ((Summary, Vec<InjectionPoint>), Option<io::Error>) {
-        let setup = Setup { reseed, ..self.judge.setup(scenario) };
+        let (resolved, preparation_error) = self.resolve_with_error(scenario).unzip();
+        let mut setup = Setup { reseed, ..self.judge.setup(resolved.as_ref().unwrap_or(scenario)) };
         let (system, launcher) = (&self.pool.system, self.pool.launcher(&setup.members));
-        let run = RunState::new(system, self.judge, &setup, spawn_mode, log.cloned());
+        if let Some((deployment, resolved)) = system.file().zip(resolved.as_ref()) {
+            aim_final_requests(&mut setup, deployment, resolved);
+        }
+        let mut run = RunState::new(system, self.judge, &setup, spawn_mode, log.cloned());
+        if let Some(error) = preparation_error.flatten() {
+            run.report_preparation_error(error);
+        }
         let (setup, boot_problem) = match launcher {
             Ok(launcher) => launcher.begin_run(run, setup, scenario),
             Err(error) => {
@@ -308,7 +366,7 @@ impl ExternalProtocol {
         let (digest, disk_counters) = (sim.final_digest(), sim.disk_counters());
         let observed = observe(&sim, &state, faults, &recording);
         let ordeal = Ordeal {
-            members: members.clone(),
+            members: state.lock().list_served_members().unwrap_or_else(|| members.clone()),
             faults: sim.faults().to_vec(),
             wipes: observed.wipes.clone(),
             storm_end,
@@ -316,10 +374,13 @@ impl ExternalProtocol {
             has_client_programs: has_clients,
         };
         let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim));
+        let mut untouched_faults = rumormill_core::internal::untouched_faults(&sim);
+        untouched_faults.extend(state.lock().list_untouched_faults());
+        untouched_faults.sort_unstable();
         let mut evidence = EngineEvidence {
             operation_indices: sim.operation_indices(),
             problems: Vec::new(),
-            untouched_faults: rumormill_core::internal::untouched_faults(&sim),
+            untouched_faults,
             warning_kinds: state.lock().run().violations.warning_kinds(),
         };
         evidence
@@ -334,7 +395,7 @@ impl ExternalProtocol {
             recovery = state.check_recovery(|| {
                 let mut check_abort = |sim: &Sim<'_, _>| state.first_violation().or_else(|| check_abort(sim));
                 check_simulation(&mut sim, Some(&mut check_abort), &|cluster| {
-                    self.judge.check_recovery(scenario, &ordeal, cluster)
+                    self.check_ended_run(scenario, &ordeal, &state, cluster)
                 })
             });
         }
@@ -367,6 +428,7 @@ impl ExternalProtocol {
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         state.lock().machines().explain_exits(&mut summary, &mut later_warnings, &mut incidents);
         summary.set_programs(incidents);
+        summary.reached = std::mem::take(&mut state.lock().run().reached);
         set_disk_counters(&mut summary, disk_counters);
         let mut summary = Summary { storm_end, settled, warnings, digest, missed, aimed_hits, ..summary };
         add_warnings(&mut summary, later_warnings);
@@ -407,7 +469,7 @@ fn observe(
         history: sim.history().to_vec(),
         counters: sim.counters(),
         ended: sim.now(),
-        members: sim.fault_history().members.clone(),
+        members: state.lock().list_served_members().unwrap_or_else(|| sim.fault_history().members.clone()),
         cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
         faults,
         wipes,

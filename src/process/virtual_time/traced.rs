@@ -28,6 +28,7 @@ mod stalls;
 mod startup;
 
 pub(crate) use machines::TracedMachines;
+pub(crate) use pool::TracedPool;
 pub(super) use pool::start_probe;
 
 use fork_server::KeepAlive;

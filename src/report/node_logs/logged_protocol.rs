@@ -123,6 +123,10 @@ impl Protocol for LoggedProtocol {
         self.protocol.drawn(scenario)
     }
 
+    fn resolve(&self, scenario: &Scenario) -> Option<Scenario> {
+        self.protocol.resolve(scenario)
+    }
+
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {
         self.protocol.keys_of(operation)
     }

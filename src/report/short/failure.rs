@@ -13,7 +13,7 @@ use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
-use crate::report::{Miss, Report, network, sentence, warnings};
+use crate::report::{Miss, Report, network, sentence, system, warnings};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::workload::{Metric, Problem, Verdict};
@@ -190,6 +190,7 @@ impl Report<'_> {
         screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());
+        screen.add_rows(system::to_rows(self.scenario, self.summary));
         screen.add_rows(network::failure_rows(self.scenario, &[&sentence, diagram]));
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.stop_rows).cloned());
         screen.add_rows(findings.remarks.iter().chain(&findings.commands).cloned());

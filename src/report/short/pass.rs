@@ -6,7 +6,7 @@ use super::{describe_cost, describe_subject};
 use crate::base::text::{format_count, truncate_chars};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
-use crate::report::{Report, network, warnings};
+use crate::report::{Report, network, system, warnings};
 use crate::scenario::expect::valid_bounds;
 use crate::workload::Verdict;
 
@@ -111,8 +111,12 @@ impl Report<'_> {
         let sentence = self.describe_pass() + bounds;
         let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
-        let rows =
-            notes.chain(network::short_rows(self.scenario)).chain(self.figure_rows()).chain([hint]).collect();
+        let rows = notes
+            .chain(system::to_rows(self.scenario, self.summary))
+            .chain(network::short_rows(self.scenario))
+            .chain(self.figure_rows())
+            .chain([hint])
+            .collect();
         Pass { verdict: Verdict::Pass, heading, sentence, requested, warnings, rows }.render(terminal)
     }
 }

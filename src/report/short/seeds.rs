@@ -206,6 +206,7 @@ impl SeedsReport<'_> {
         );
         let mut rows =
             Vec::from_iter(self.scenario.shares_random_graph().then(|| Row::text("note", SHARED_GRAPH)));
+        rows.extend(crate::report::system::to_rows_of_seeds(self.scenario, &stats.reached));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
         rows.extend(

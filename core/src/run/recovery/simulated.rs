@@ -47,7 +47,7 @@ struct EndedSim<'s, 'g, 'a, N: Node, W> {
 
 impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
     /// Runs until `end`, and until all operations have ended. Returns `None` if the simulation stops before that.
-    fn run_until(&mut self, end: Time) -> Option<()> {
+    fn advance_to(&mut self, end: Time) -> Option<()> {
         let EndedSim { sim, abort, problem } = self;
         sim.postpone_end(end);
         let outcome = catch_node_panic(|| match abort {
@@ -87,13 +87,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
 
     fn await_nodes(&mut self) -> Option<Vec<NodeId>> {
         let end_of_faults = self.sim.prepare_continuation(MAX_EVENTS);
-        self.run_until(end_of_faults)?;
+        self.advance_to(end_of_faults)?;
         let Some(hosts) = self.sim.client_hosts() else { return Some(Vec::new()) };
         hosts.begin_check(self.now());
         while self.sim.client_hosts()?.requests_wait_until() > self.now() {
-            self.run_until(self.now() + READINESS_INTERVAL)?;
+            self.advance_to(self.now() + READINESS_INTERVAL)?;
         }
         Some(self.sim.client_hosts()?.unready_servers())
+    }
+
+    fn run_until(&mut self, end: Time) -> Option<()> {
+        self.advance_to(end.max(self.now()))
     }
 
     fn ask(
@@ -104,7 +108,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
         timeout: Span,
     ) -> Option<Vec<Entry<RequestOf<N>, ResponseOf<N>>>> {
         let operations = self.sim.add_final_requests(request, effect, targets, timeout);
-        self.run_until(self.now())?;
+        self.advance_to(self.now())?;
         operations.map(|operation| self.sim.operation(operation).cloned()).collect()
     }
 }

@@ -69,7 +69,15 @@ impl List {
                 scenario.members().iter().map(|node| clues.nodes.binary_search(&node).is_ok()).collect()
             }
         };
-        (0..is_cited.len()).filter(|position| is_cited[*position] == (entries == Entries::Cited)).collect()
+        let mut positions: Vec<usize> = (0..is_cited.len())
+            .filter(|position| is_cited[*position] == (entries == Entries::Cited))
+            .collect();
+        // The programs of a system rely on the counts that its file gives.
+        if let (List::Nodes, Some(system)) = (self, &scenario.system) {
+            let present: Vec<NodeId> = scenario.members().iter().collect();
+            positions.retain(|position| system.optional.contains(present[*position]));
+        }
+        positions
     }
 
     /// Returns the scenario without the entries at these ascending positions. Returns `None` if that removes its last node.
@@ -196,6 +204,8 @@ pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
         Skew(skew) => vec![&mut skew.nodes],
         Disk(disks) => vec![&mut disks.nodes],
         PauseClients(nodes) => vec![nodes],
+        CutClients(cut) => vec![&mut cut.nodes],
+        Action(action) => vec![&mut action.nodes],
         Stall(stall) => vec![&mut stall.nodes],
         Aimed(aimed) => vec![&mut aimed.nodes],
         Cut { from, to } | Hold { from, to } => vec![from, to],

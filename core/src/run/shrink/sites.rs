@@ -24,7 +24,7 @@ pub(super) enum Setting {
     Network,
     /// The duration of syncs.
     Disk,
-    /// The number of nodes, the edges, the regions and the clients.
+    /// The number of nodes, the edges, the regions and the clients. For a system, its drawn settings.
     ClusterShape,
     /// All idle gaps between the steps, shortened together.
     AllGaps,
@@ -103,7 +103,24 @@ impl Setting {
                     propose(&|copy| copy.disk.sync = latency);
                 }
             }
-            Setting::ClusterShape => return shrink_cluster_shape(scenario),
+            Setting::ClusterShape => match &scenario.system {
+                None => return shrink_cluster_shape(scenario),
+                Some(system) => {
+                    for (name, values) in &system.vary {
+                        if let Some(first) =
+                            values.first().filter(|first| system.settings.get(name) != Some(first))
+                        {
+                            propose(&|copy| {
+                                _ = copy
+                                    .system
+                                    .get_or_insert_default()
+                                    .settings
+                                    .insert(name.clone(), first.clone())
+                            });
+                        }
+                    }
+                }
+            },
             Setting::AllGaps => {
                 let squeezed = |max: Span| {
                     with_gaps(scenario, |index, length| {

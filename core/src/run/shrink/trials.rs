@@ -75,7 +75,9 @@ impl<'a> Trials<'a> {
         } else {
             is_independent_of_settling(summary).then_some(Span::ZERO)
         };
-        let short_settle = short_settle.filter(|settle| *settle < failing.settle);
+        // The checks of a system judge it when it has settled.
+        let has_checks = failing.system.as_ref().is_some_and(|system| !system.checks.is_empty());
+        let short_settle = short_settle.filter(|settle| *settle < failing.settle && !has_checks);
         let (is_connected, outcomes) = (is_connected(failing), IndexMap::default());
         Trials { protocol, symptom, fault_free, required_failures, is_connected, short_settle, outcomes }
     }

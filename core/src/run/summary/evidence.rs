@@ -81,11 +81,7 @@ impl Summary {
 }
 
 /// Returns the evidence for a citation. Its operations are numbered by their positions in the history.
-pub(in crate::run) fn resolve_citation<W: Workload>(
-    history: &[EntryOf<W>],
-    citation: Citation,
-    ended: Time,
-) -> Evidence {
+pub fn resolve_citation<W: Workload>(history: &[EntryOf<W>], citation: Citation, ended: Time) -> Evidence {
     let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
     CitationResolver::new(history, &entry_at, ended).resolve(citation)
 }

@@ -25,6 +25,8 @@ pub struct ProgramIncidents {
     pub quotes: Vec<LogQuote>,
     /// Whether client programs have sent the requests. Maelstrom cannot make such a run.
     pub has_client_programs: bool,
+    /// The names of the checks of a system file that have passed.
+    pub passed_checks: Vec<&'static str>,
 }
 
 /// The end of the output of a server, a client or a command.

@@ -27,6 +27,7 @@ impl NemesisKind {
             NemesisKind::CrashInStall => "crash-in-stall",
             NemesisKind::KillInStall => "kill-in-stall",
             NemesisKind::PauseClients => "pause-clients",
+            NemesisKind::Action => "action",
         }
     }
 }
@@ -51,6 +52,8 @@ impl FaultKind {
             FaultKind::Stall(_) => "stall",
             FaultKind::Aimed(_) => "aimed",
             FaultKind::PauseClients(_) => "pause_clients",
+            FaultKind::CutClients(_) => "cut_clients",
+            FaultKind::Action(_) => "action",
         }
     }
 
@@ -73,6 +76,8 @@ impl FaultKind {
             FaultKind::Stall(_) => "period of stalls",
             FaultKind::Aimed(aimed) => aimed.description(),
             FaultKind::PauseClients(_) => "pause of clients",
+            FaultKind::CutClients(_) => "cut of clients",
+            FaultKind::Action(_) => "maintenance action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {
                 self.name()
             }

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::partition::draw_partition;
+use super::system::Action;
 use super::{DiskFault, DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
@@ -125,6 +126,8 @@ pub enum NemesisKind {
     KillInStall,
     /// The client programs (`--client`) of some nodes are paused.
     PauseClients,
+    /// A node runs one of the actions of the system file.
+    Action,
 }
 
 impl Default for Nemesis {
@@ -316,6 +319,8 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Wipe => FaultKind::Wipe(pick_up_to(stream, 1)),
         NemesisKind::Pause => FaultKind::Pause(pick_up_to(stream, third)),
         NemesisKind::PauseClients => FaultKind::PauseClients(pick_up_to(stream, third)),
+        // Only the system file knows its actions, and their nodes.
+        NemesisKind::Action => FaultKind::Action(Action::new("", NodeSet::default())),
         NemesisKind::Flaky => {
             let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
             FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })

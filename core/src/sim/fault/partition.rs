@@ -225,6 +225,8 @@ impl Fault {
             | FaultKind::Stall(_)
             | FaultKind::Aimed(_)
             | FaultKind::PauseClients(_)
+            | FaultKind::CutClients(_)
+            | FaultKind::Action(_)
             | FaultKind::Suspend(_) => None,
         }
     }

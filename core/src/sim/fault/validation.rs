@@ -1,5 +1,6 @@
 //! Checks that a fault has an effect, and names only nodes of its cluster.
 
+use super::system::{Action, ClientCut};
 use super::{AimedFault, Busy, DiskFault, Fault, FaultKind, Group, Partition, Skew, StallFault};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::Rate;
@@ -78,6 +79,9 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         | FaultKind::Join(nodes)
         | FaultKind::PauseClients(nodes)
         | FaultKind::Suspend(nodes) => check_nodes("", nodes),
+        FaultKind::CutClients(ClientCut { nodes, .. }) | FaultKind::Action(Action { nodes, .. }) => {
+            check_nodes(".nodes", nodes)
+        }
         FaultKind::Busy(Busy { nodes, every }) => {
             check_nodes(".nodes", nodes)?;
             reject_if(every.is_zero(), ".every", "0s has no effect; write a longer duration")

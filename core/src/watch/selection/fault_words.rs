@@ -32,6 +32,8 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         FaultKind::Busy(busy) => format!("{} slow: an input every {}", subject(&busy.nodes), busy.every),
         FaultKind::Disk(_) => fault_without_index(fault),
         FaultKind::PauseClients(nodes) => format!("the clients of {} are paused", names(nodes)),
+        FaultKind::CutClients(cut) => cut.describe(),
+        FaultKind::Action(_) => fault_without_index(fault),
         FaultKind::Aimed(_)
         | FaultKind::Stall(_)
         | FaultKind::Crash(_)

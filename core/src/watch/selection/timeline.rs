@@ -10,7 +10,7 @@ use crate::base::time::{Span, Time};
 use crate::node::service::Service;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::Fault;
+use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::describe_stall;
 use crate::watch::recording::is_about_values;
@@ -230,6 +230,8 @@ impl Observer for Timeline {
             TraceEvent::FaultBegins(index, fault) => {
                 self.push(now, Event::FaultBegins(index, Box::new(fault.clone())));
             }
+            // An action only begins.
+            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Action(_), .. }) => {}
             TraceEvent::FaultEnds(index, _) => self.push(now, Event::FaultEnds(index)),
             TraceEvent::Start(node, 0) => self.push(now, Event::Life(node, Life::Starts)),
             TraceEvent::Start(node, _) => self.push(now, Event::Life(node, Life::Restarts)),

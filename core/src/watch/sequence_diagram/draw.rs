@@ -77,7 +77,7 @@ impl<'a> Layout<'a> {
     fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> Layout<'a> {
         let Selection { lanes, rows, .. } = selection;
         let time_width = (MARGIN + rows.iter().map(|row| row.time.len()).max().unwrap_or(0)).min(width / 2);
-        let name_width = lanes.last().map_or(0, |node| node.to_string().len());
+        let name_width = lanes.iter().map(|node| node.to_string().len()).max().unwrap_or(0);
         let room = width - time_width - MARGIN;
         let text_width =
             |pitch: usize| room.saturating_sub(pitch * lanes.len().saturating_sub(1) + 1 + MARGIN);

@@ -98,7 +98,7 @@ impl Disk {
             private_paths: options.private_paths.clone(),
             listing_key: Key::new(incarnation.seed, "listing").with(u64::from(incarnation.node.0)),
             real: RealFolder::create()?,
-            working_folder: std::env::current_dir()?,
+            working_folder: options.working_folder.clone(),
             now: start_time,
             start_time,
             by_real_number: IndexMap::default(),

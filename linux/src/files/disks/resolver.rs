@@ -426,6 +426,7 @@ mod tests {
             .and(symlink("../private/file", top.join("real/link")))
             .unwrap();
         let options = DiskOptions {
+            working_folder: std::env::current_dir().unwrap(),
             model: DiskModel::Ordered,
             size_bytes: 1 << 20,
             initial_content: None,

@@ -13,12 +13,12 @@ use super::machines::TracedMachines;
 use super::{Invocation, Launch, TracedProcess, probe};
 use crate::process::external_node::ExternalNode;
 use crate::process::lock;
-use crate::process::servers::{Servers, boot};
+use crate::process::servers::{Preparations, Preparer, Servers, boot};
 use crate::process::system::{Software, System};
 use crate::process::virtual_time::message_nodes::MessageNodes;
 use crate::process::virtual_time::nodes::SharedRunState;
 use crate::process::virtual_time::run_state::RunState;
-use crate::process::virtual_time::{BegunRun, Launcher, Probe, StartError};
+use crate::process::virtual_time::{BegunRun, Launcher, PreparationError, Probe, StartError};
 use crate::scenario::Scenario;
 use crate::sim::Setup;
 
@@ -31,6 +31,7 @@ pub(crate) struct TracedPool {
     /// The server that forks processes from templates. `None` if the program cannot be forked.
     pub(super) fork_server: Option<ForkServer>,
     pub(crate) client_templates: ClientTemplates,
+    pub(crate) preparations: Preparations,
     pub(super) kept_disks: KeptDisks,
     /// Whether the executable contains the instruction RDRAND or RDSEED.
     pub(super) has_rdrand: bool,
@@ -52,6 +53,7 @@ pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
             invocation,
             fork_server: None,
             client_templates: ClientTemplates::default(),
+            preparations: Preparations::default(),
             kept_disks: KeptDisks::default(),
             has_rdrand: pids.iter().any(|pid| probe::has_rdrand(*pid)),
             runs_python: pids.iter().any(|pid| read_proc(&format!("{pid}/maps")).contains("python")),
@@ -61,6 +63,12 @@ pub(crate) fn start_probe(system: &System) -> Result<Probe, StartError> {
             probe: Mutex::new(disks.is_none().then_some(process)),
         }),
     })
+}
+
+impl TracedPool {
+    fn to_preparer<'a>(&'a self, system: &'a System) -> Option<Preparer<'a>> {
+        Some(Preparer { pool: self, deployment: system.file()?, disk: system.disk.as_ref()? })
+    }
 }
 
 impl Launcher for TracedPool {
@@ -81,7 +89,12 @@ impl Launcher for TracedPool {
         *lock(&self.probe) = matches!(self.invocation.launch, Launch::SameAs(_)).then_some(probe);
     }
 
-    fn begin_run(&'static self, run: RunState, setup: Setup<ExternalNode>, scenario: &Scenario) -> BegunRun {
+    fn begin_run(
+        &'static self,
+        mut run: RunState,
+        setup: Setup<ExternalNode>,
+        scenario: &Scenario,
+    ) -> BegunRun {
         let (system, machines) = (run.system, TracedMachines::new(self, &run, &setup, scenario));
         let disks = machines.disks.clone().map(|disks| Arc::new(disks) as _);
         let with_hardware = |state| SharedRunState { has_sockets: system.has_sockets, disks, ..state };
@@ -91,6 +104,12 @@ impl Launcher for TracedPool {
                 (Setup { config, ..setup }, None)
             }
             Software::Servers(deployment) => {
+                if let Some((preparer, disks)) = self.to_preparer(system).zip(machines.disks.as_ref())
+                    && run.first_violation().is_none()
+                    && let Err(error) = preparer.prepare_disks(disks, scenario)
+                {
+                    run.report_preparation_error(error);
+                }
                 let servers = Arc::new(Mutex::new(Servers::new(deployment, run, machines, scenario, &setup)));
                 let state = SharedRunState {
                     client_hosts: Some(servers.clone()),
@@ -99,6 +118,17 @@ impl Launcher for TracedPool {
                 boot(&servers, Setup { config: with_hardware(state), ..setup })
             }
         }
+    }
+
+    fn print_requests(
+        &self,
+        system: &System,
+        command: &str,
+        scenario: &Scenario,
+        count: u64,
+    ) -> Result<Vec<Vec<u8>>, PreparationError> {
+        self.to_preparer(system)
+            .map_or(Ok(Vec::new()), |preparer| preparer.print_requests(command, scenario, count))
     }
 
     fn needs_unbuffered_python(&self, system: &System) -> bool {

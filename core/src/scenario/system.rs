@@ -1,0 +1,91 @@
+//! The key `system`: what a scenario says about the system file whose commands run it.
+//!
+//! It has names and data, but no command. Requests and random faults depend on the commands, so this module does not draw them.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::Scenario;
+use super::document::Raw;
+use crate::base::hash::stable_hash;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Key;
+
+/// The parts of a system file that a run has used, and what its seed chooses among them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SystemChoices {
+    /// The nodes of each role. Faults can name a role in place of its nodes.
+    pub roles: BTreeMap<String, NodeSet>,
+    /// The nodes beyond the smallest count of their role.
+    #[serde(skip_serializing_if = "NodeSet::is_empty")]
+    pub optional: NodeSet,
+    /// Whether the seed leaves out some of the optional nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub draws_counts: bool,
+    /// The names of the checks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<String>,
+    /// The values that each variable of `[vary]` may have, the simplest first.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub vary: BTreeMap<String, Vec<Value>>,
+    /// The values of these variables. The seed draws those that are missing.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, Value>,
+    /// The requests that are sent when the system has settled.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(with = "Vec<BTreeMap<String, Value>>")]
+    pub final_requests: Vec<Raw>,
+}
+
+impl SystemChoices {
+    /// Returns the value of each variable.
+    pub fn draw_settings(&self, seed: u64) -> BTreeMap<String, Value> {
+        let draw = |(name, values): (&String, &Vec<Value>)| {
+            let index =
+                Key::new(seed, "vary").with(stable_hash(name)).stream().below(values.len().max(1) as u64);
+            Some((name.clone(), values.get(index as usize)?.clone()))
+        };
+        self.vary.iter().filter_map(draw).chain(self.settings.clone()).collect()
+    }
+
+    /// Returns the nodes that the seed leaves out: the last few of each role.
+    pub(super) fn draw_absent(&self, seed: u64) -> NodeSet {
+        let mut absent = Vec::new();
+        for (name, nodes) in self.roles.iter().filter(|_| self.draws_counts) {
+            let optional: Vec<NodeId> = nodes.iter().filter(|node| self.optional.contains(*node)).collect();
+            let kept =
+                Key::new(seed, "count").with(stable_hash(name)).stream().below(optional.len() as u64 + 1);
+            absent.extend(&optional[kept as usize..]);
+        }
+        NodeSet::from_nodes(absent)
+    }
+
+    /// Returns whether a node is named that the scenario lacks.
+    pub(super) fn exceeds(&self, node_count: u32) -> bool {
+        let sets = self.roles.values().chain([&self.optional]);
+        sets.filter_map(NodeSet::max_node).any(|node| node.0 >= node_count)
+    }
+}
+
+/// Returns the scenario with the counts of its roles, its settings and its load written out.
+pub fn with_drawn_system(scenario: &Scenario) -> Scenario {
+    let members = scenario.members();
+    let to_fixed = |system: &SystemChoices| SystemChoices {
+        draws_counts: false,
+        settings: system.draw_settings(scenario.seed),
+        ..system.clone()
+    };
+    Scenario {
+        absent: NodeSet::from_nodes((0..scenario.nodes).map(NodeId).filter(|node| !members.contains(*node))),
+        system: scenario.system.as_ref().map(to_fixed),
+        workload: scenario.drawn_workload().into_owned(),
+        concurrency: scenario.drawn_concurrency(),
+        load_ranges: None,
+        ..scenario.clone()
+    }
+}

@@ -1,0 +1,66 @@
+//! The faults that only systems with client programs have. The simulator records their times, and the hosts of the clients carry them out.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::base::id::NodeSet;
+
+/// A command of the system file that runs on some nodes, such as a compaction.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Action {
+    /// Its name in `[actions]`, or "upgrade" for the rolling upgrade of the nodes.
+    pub name: String,
+    /// The nodes on which it runs.
+    pub nodes: NodeSet,
+}
+
+/// A cut between some nodes and all client programs. Its packets arrive when it ends, as TCP would repeat them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ClientCut {
+    /// The nodes.
+    pub nodes: NodeSet,
+    /// The packets that do not pass.
+    #[serde(default)]
+    pub direction: Direction,
+}
+
+/// The packets of a link between a client and a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Direction {
+    /// All packets.
+    #[default]
+    Both,
+    /// The packets from clients to nodes.
+    Requests,
+    /// The packets from nodes to clients.
+    Responses,
+}
+
+impl Action {
+    /// Returns the action with this name.
+    pub fn new(name: &str, nodes: NodeSet) -> Action {
+        Action { name: name.to_owned(), nodes }
+    }
+}
+
+impl ClientCut {
+    /// Returns the cut of these nodes.
+    pub fn new(nodes: NodeSet, direction: Direction) -> ClientCut {
+        ClientCut { nodes, direction }
+    }
+
+    /// Says what the cut does.
+    pub(crate) fn describe(&self) -> String {
+        match self.direction {
+            Direction::Both => format!("clients are cut off from {}", self.nodes),
+            Direction::Requests => format!("requests do not reach {}", self.nodes),
+            Direction::Responses => format!("responses of {} do not reach the clients", self.nodes),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! Writes a system file with a tiny server that passes, and the schema for editors.
+
+use std::path::Path;
+
+use super::examples::program_from_anywhere;
+use super::folder::{write_new_files, write_new_folder};
+use crate::cli::load::program_path;
+use crate::cli::{Failure, shell_word};
+use crate::deployment::{FILE_NAME, schema};
+
+macro_rules! files {
+    ($($name:literal),*) => {
+        [$(($name, include_str!(concat!("../../../template/system/", $name)))),*]
+    };
+}
+
+const FILES: [(&str, &str); 5] = files!["rumormill.toml", "server.py", "client.py", "load.py", "check.py"];
+
+/// Writes the files into a new folder, or else into the working directory. Returns the next steps for the user.
+pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
+    let (folder, schema) = (folder.filter(|name| !["", "."].contains(name)), schema());
+    let files = FILES.into_iter().chain([("rumormill.schema.json", schema.as_str())]);
+    let files = files.map(|(name, text)| (Path::new(folder.unwrap_or_default()).join(name), text));
+    let (change_folder, program) = match folder {
+        Some(name) => {
+            write_new_folder(Path::new(name), files)?;
+            (format!("  cd {}\n", shell_word(name)), program_from_anywhere())
+        }
+        None => {
+            write_new_files(files)?;
+            (String::new(), program_path())
+        }
+    };
+    Ok(format!(
+        "{FILE_NAME} is written, with a small server, a client, requests and a check in Python. Next steps:\n\n{change_folder}  \
+         {program} test\n  \
+         {program} test --nemesis swarm --seeds 0..20 --shrink\n"
+    ))
+}

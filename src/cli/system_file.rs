@@ -1,0 +1,238 @@
+//! The system file of a command: when `rumormill.toml` is used without an option, how it is read, and how a scenario is fitted to it.
+//!
+//! A scenario only names what the file has. If it names anything else, it is rejected before any command runs.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use rumormill_core::internal::{SystemChoices, with_node_names, with_value};
+use serde_json::{Value, json};
+
+use super::load::read_bytes;
+use super::{Exit, Failure, print_note, regress};
+use crate::base::text::decode::to_utf8;
+use crate::base::text::file_names::to_path;
+use crate::deployment::{Deployment, FILE_NAME, Scalar};
+use crate::registry::Protocols;
+use crate::scenario::document::{Document, ScenarioError};
+
+/// The value of `--system` that stands for no option. Commands in reports leave it out.
+pub(super) const HERE: &str = ".";
+
+/// Adds `--system` to a command line that names no nodes, if the working directory has a system file and the command needs one.
+pub(super) fn add_default(
+    mut words: Vec<OsString>,
+    command: impl FnOnce() -> clap::Command,
+) -> Vec<OsString> {
+    if !Path::new(FILE_NAME).exists() {
+        return words;
+    }
+    let mut command = command().ignore_errors(true);
+    let Ok(matches) = command.try_get_matches_from_mut(&words) else { return words };
+    let Some((name, matches)) = matches.subcommand() else { return words };
+    let has = |id: &&str| matches.try_contains_id(id).unwrap_or(false);
+    let takes_programs = command
+        .find_subcommand(name)
+        .is_some_and(|command| command.get_arguments().any(|arg| arg.get_id() == "bin"));
+    if !takes_programs || ["system", "bin", "server", "client", "protocol"].iter().any(has) {
+        return words;
+    }
+    let is_needed = if name == "test" {
+        if has(&"workload") {
+            print_note(&format!(
+                "{FILE_NAME} is not used, because -w alone tests a built-in protocol; for that file, add --system {FILE_NAME}"
+            ));
+        }
+        !has(&"workload")
+    } else {
+        let inputs = ["scenario", "input"].map(|id| matches.try_get_many::<String>(id).ok().flatten());
+        let inputs: Vec<String> = inputs.into_iter().flatten().flatten().cloned().collect();
+        let files = if name == "regress" { regress::list_files(&inputs) } else { inputs };
+        files.iter().any(|file| needs_system_file(file))
+    };
+    if let Some(position) = words.iter().skip(1).position(|word| word == name).filter(|_| is_needed) {
+        words.insert(position + 2, format!("--system={HERE}").into());
+    }
+    words
+}
+
+/// Returns whether a file has a scenario that was saved from a system file, or that says nothing about its nodes.
+pub(super) fn needs_system_file(name: &str) -> bool {
+    // A pipe can be read only once.
+    let path = Some(to_path(name)).filter(|path| path.is_file());
+    let text = path.and_then(|path| String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok());
+    let Some(document) = text.and_then(|text| Document::parse(name, &text).ok()) else { return false };
+    let has = |key: &str| has_key(&document, key);
+    has("system") || (has("name") && !has("protocol") && !has("tested_program"))
+}
+
+pub(super) fn has_key(document: &Document, path: &str) -> bool {
+    document.root().find(path).is_some_and(|item| item.json() != "null")
+}
+
+/// Reads and checks a system file, or the one in a folder.
+pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Failure> {
+    let path: PathBuf = match path {
+        _ if path == Path::new(HERE) => FILE_NAME.into(),
+        _ if path.is_dir() => path.join(FILE_NAME),
+        _ => path.to_owned(),
+    };
+    let name = path.display().to_string();
+    if !path.exists() {
+        let text = format!(
+            "{name}: there is no such system file; `{} new --system` writes one",
+            super::load::program_path()
+        );
+        return Err(Failure { exit: Exit::Usage, text });
+    }
+    let mut deployment =
+        Deployment::parse(&path, read_bytes(&name, &path)?).map_err(Failure::bad_scenario)?;
+    let workloads: Vec<&str> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
+    if !workloads.contains(&deployment.workload()) {
+        let error = ScenarioError::unknown_name("workload", deployment.workload(), &workloads);
+        return Err(to_failure(&deployment, error.under_key("clients.workload")));
+    }
+    let folder = deployment.to_absolute(".");
+    let folder_name = folder.file_name().map(|name| super::save::sanitize_file_name(&name.to_string_lossy()));
+    deployment.name.get_or_insert(folder_name.unwrap_or_else(|| "system".to_owned()));
+    Ok(deployment)
+}
+
+/// Returns an error in a system file, with its line.
+pub(super) fn to_failure(deployment: &Deployment, error: ScenarioError) -> Failure {
+    match &deployment.file {
+        Some(file) => Failure::bad_scenario(file.locate(error)),
+        None => Failure::usage(format!("{}: {}", error.path, error.text)),
+    }
+}
+
+/// Lets `--env` replace a variable of the file. One of `[vary]` then has only the value that the option gives it.
+pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
+    for option in options {
+        let (name, value) = option.split_once('=').unzip();
+        let name = name.unwrap_or(option);
+        deployment.env.shift_remove(name);
+        if let Some(values) = deployment.vary.get_mut(name) {
+            #[expect(clippy::disallowed_methods, reason = "the command line may look at its environment")]
+            let value = value.map_or_else(|| std::env::var(name).unwrap_or_default(), str::to_owned);
+            *values = vec![
+                values
+                    .iter()
+                    .find(|listed| listed.to_string() == value)
+                    .cloned()
+                    .unwrap_or(Scalar(json!(value))),
+            ];
+        }
+    }
+}
+
+/// Gives a scenario the nodes, checks and variables of the file. `options` are the values of `--env`.
+pub(super) fn fit_scenario(
+    document: &mut Document,
+    deployment: &Deployment,
+    options: &[String],
+) -> Result<(), Failure> {
+    fit(document, deployment, options).map_err(|error| Failure::bad_scenario(document.locate_error(error)))
+}
+
+fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> Result<(), ScenarioError> {
+    let saved: SystemChoices = document.get::<Option<_>>("system").transpose()?.flatten().unwrap_or_default();
+    let saved_names: Vec<String> =
+        document.get::<Option<_>>("names").transpose()?.flatten().unwrap_or_default();
+    let (mut choices, names) = (deployment.to_choices(), deployment.node_names());
+    require_known(
+        "role",
+        "system.roles",
+        saved.roles.keys(),
+        &Vec::from_iter(choices.roles.keys().cloned()),
+    )?;
+    require_known("node", "names", saved_names.iter(), &names)?;
+    require_known("check", "system.checks", saved.checks.iter(), &choices.checks)?;
+    require_known(
+        "variable",
+        "system.settings",
+        saved.settings.keys(),
+        &Vec::from_iter(choices.vary.keys().cloned()),
+    )?;
+    for (name, value) in saved.settings {
+        let is_replaced = options.iter().any(|option| option.split('=').next() == Some(&name));
+        if !is_replaced && !choices.vary[&name].contains(&value) {
+            let text = format!(
+                "the system file does not list {value} in `vary.{name}`; add it there, or choose with --env {name}=VALUE"
+            );
+            return Err(ScenarioError::at(format!("system.settings.{name}"), text));
+        }
+        choices.settings.extend((!is_replaced).then_some((name, value)));
+    }
+    if saved_names.is_empty()
+        && document.get::<usize>("nodes").and_then(Result::ok).is_some_and(|count| count != names.len())
+    {
+        return Err(ScenarioError::at(
+            "nodes",
+            format!("the system file has {}; remove this key", names.len()),
+        ));
+    }
+    // The file has gained nodes, or has another order, so only names still mean the same.
+    if !saved_names.is_empty() && saved_names != names {
+        if document.root().find("deviations.0").is_some() {
+            return Err(ScenarioError::at(
+                "deviations",
+                "these belong to other nodes than the system file has now; explore again",
+            ));
+        }
+        *document = with_node_names(document);
+    }
+    (choices.draws_counts, choices.final_requests) = (saved.draws_counts, saved.final_requests);
+    // A saved scenario leaves out the keys that have the defaults of scenarios.
+    if saved.roles.is_empty() {
+        add_defaults(document, deployment);
+    }
+    let choices = serde_json::to_string(&choices).expect("choices can be written as JSON");
+    for (key, json) in
+        [("nodes", names.len().to_string()), ("names", json!(names).to_string()), ("system", choices)]
+    {
+        *document = with_value(document, key, json);
+    }
+    Ok(())
+}
+
+/// Returns an error if the scenario uses a name that the file lacks.
+fn require_known<'a>(
+    kind: &str,
+    path: &str,
+    mut used: impl Iterator<Item = &'a String>,
+    known: &[String],
+) -> Result<(), ScenarioError> {
+    let Some(name) = used.find(|name| !known.contains(name)) else { return Ok(()) };
+    let mut error = ScenarioError::at(
+        path,
+        format!("the system file has no {kind} `{name}`; add it, or name the right file with --system"),
+    );
+    error.allowed = known.to_vec();
+    Err(error)
+}
+
+/// Sets the keys that a scenario leaves open, and the file does not.
+fn add_defaults(document: &mut Document, deployment: &Deployment) {
+    let workloads = document.root().child("workload").map(|workload| workload.keys()).unwrap_or_default();
+    let workload = format!("workload.{}", workloads.first().unwrap_or(&deployment.workload()));
+    let models = Some(&deployment.clients.consistency_models)
+        .filter(|models| !models.is_empty() && workloads.is_empty());
+    let defaults: [(&str, Value); 10] = [
+        ("workload", json!({})),
+        (&workload, json!({})),
+        (&format!("{workload}.time_limit"), json!(deployment.time_limit())),
+        (&format!("{workload}.rate"), json!(deployment.clients.rate)),
+        (&format!("{workload}.consistency_models"), json!(models)),
+        ("concurrency", json!(deployment.client_count())),
+        ("timeout", json!(deployment.clients.timeout)),
+        ("settle", json!(deployment.settle)),
+        ("network", json!({})),
+        ("network.latency", json!({ "constant": deployment.latency() })),
+    ];
+    for (path, value) in defaults {
+        if !value.is_null() && !has_key(document, path) {
+            *document = with_value(document, path, value.to_string());
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! Servers and their clients: which commands run where, and what checks them. A system file, `rumormill.toml`, has this form, and
+//! `--server` and `--client` are a short way to write one with a single role.
+//!
+//! This module starts nothing. The comments of the fields are the descriptions in the file's JSON Schema.
+
+#![cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    expect(dead_code, reason = "only traced programs can be servers")
+)]
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use rumormill_core::internal::{DiskModel, SystemChoices};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::base::hash::IndexMap;
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::time::Span;
+use crate::sim::fault::NemesisKind;
+
+mod faults;
+mod file;
+mod validation;
+mod values;
+
+pub(crate) use file::{FILE_NAME, schema};
+pub(crate) use values::Scalar;
+
+use file::SystemFile;
+use values::{Count, Pattern};
+
+/// The name of the workload whose requests a system file has.
+pub(crate) const REQUESTS: &str = "requests";
+
+/// The name of the action that upgrades nodes.
+pub(crate) const UPGRADE: &str = "upgrade";
+
+/// The name of the clients in a link of `[faults]`.
+const CLIENTS: &str = "clients";
+
+/// A system: the programs on its nodes, its clients, and its checks.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Deployment {
+    /// Version of the file format: 1.
+    format: Option<u32>,
+    /// The name in reports and in the names of saved failures. By default, that of the file's folder.
+    pub(crate) name: Option<String>,
+    /// How long clients send requests and faults happen. The default is "20s".
+    time_limit: Option<Span>,
+    /// Time without faults and requests before final requests and checks. The default is "10s".
+    pub(crate) settle: Option<Span>,
+    /// Time that a packet takes. The default is "1ms".
+    latency: Option<Span>,
+    /// A power loss may take the writes that were acknowledged at most this long before it.
+    pub(crate) grace: Option<Span>,
+    /// What a power loss may leave on a disk. The default is "ordered".
+    pub(crate) disk: Option<DiskModel>,
+    /// The size of each disk. The default is "1GiB".
+    pub(crate) disk_size: Option<String>,
+    /// The files and folders of the machine that programs really change. At all other paths they change a copy of their own.
+    pub(crate) real_paths: Vec<String>,
+    /// Variables for all commands.
+    #[schemars(with = "BTreeMap<String, Scalar>")]
+    pub(crate) env: IndexMap<String, Scalar>,
+    /// The kinds of nodes, by name. Without any, there is one node without a server.
+    #[schemars(with = "BTreeMap<String, Role>")]
+    pub(crate) roles: IndexMap<String, Role>,
+    /// The programs that send requests.
+    pub(crate) clients: Clients,
+    /// Commands that judge the system when it has recovered, by name.
+    #[schemars(schema_with = "values::commands_or::<Check>")]
+    pub(crate) checks: IndexMap<String, Check>,
+    /// Maintenance that is drawn, saved and shrunk like a fault, by name.
+    #[schemars(schema_with = "values::commands_or::<Action>")]
+    pub(crate) actions: IndexMap<String, Action>,
+    /// Variables of which each seed draws one value. Shrinking prefers the first.
+    #[schemars(with = "BTreeMap<String, Vec<Scalar>>")]
+    pub(crate) vary: IndexMap<String, Vec<Scalar>>,
+    /// Regular expressions for the lines that servers log.
+    pub(crate) logs: Logs,
+    /// Limits on random faults.
+    pub(crate) faults: FaultLimits,
+    /// `None` if options describe the system.
+    #[serde(skip)]
+    pub(crate) file: Option<SystemFile>,
+}
+
+/// The shell commands of some nodes.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Role {
+    /// The server. Without one, a node only has a disk, and the clients that talk to it run on it.
+    pub(crate) run: Option<String>,
+    /// Is repeated on each node until it succeeds. Without it, a server is ready 1 s after it listens on a port.
+    pub(crate) ready: Option<String>,
+    /// Runs when the role's nodes are ready: on the first one or, without a server, on each.
+    pub(crate) setup: Option<String>,
+    /// Fills $RUMORMILL_DATA of each node, once for all seeds.
+    pub(crate) prepare: Option<String>,
+    /// The server after a rolling upgrade, which begins in every run after a quarter of `time_limit`.
+    pub(crate) upgrade: Option<String>,
+    /// Number of nodes, or a range such as [1, 3] from which each seed draws. Their names are the role's with a number from 0.
+    pub(crate) count: Option<Count>,
+    /// The roles that are ready and set up before this one first starts.
+    pub(crate) after: Vec<String>,
+    /// Whether a supervisor starts the server again 1 s after it has exited.
+    pub(crate) restart: bool,
+    /// Whether the server may exit, and stay down.
+    pub(crate) may_exit: bool,
+    /// Whether random faults leave these nodes and their links alone.
+    spared: bool,
+}
+
+/// The client programs, and their requests.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Clients {
+    /// The shell command of each client. It reads one request on each line, and prints one response.
+    pub(crate) run: Option<String>,
+    /// The role whose nodes get the requests. It can be left out if there is only one.
+    talk_to: Option<String>,
+    /// A command that gets a seed and a number, and prints that many requests as lines of JSON.
+    pub(crate) requests: Option<String>,
+    /// A built-in workload in place of `requests`, such as "lin-kv".
+    workload: Option<String>,
+    /// The models that the transactions of a built-in workload must satisfy.
+    pub(crate) consistency_models: Vec<String>,
+    /// Number of clients. By default, one for each node of `talk_to`.
+    pub(crate) count: Option<u32>,
+    /// Requests per second from all clients together. The default is 5.
+    pub(crate) rate: Option<f64>,
+    /// How long a client may take for a request. The default is "5s".
+    pub(crate) timeout: Option<Span>,
+    /// The words after `--` on the command line.
+    #[serde(skip)]
+    pub(crate) arguments: Vec<String>,
+}
+
+/// A command that reads the history, and may ask the servers.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Check {
+    /// The shell command. Any exit status but 0 fails the run.
+    pub(crate) run: String,
+    /// The role on each of whose nodes it runs. By default it runs once, like a client.
+    pub(crate) on: Option<String>,
+    /// Whether it must print the same on all these nodes.
+    #[serde(default)]
+    pub(crate) equal: bool,
+}
+
+/// A command that runs on one node while clients send requests.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Action {
+    /// The shell command.
+    pub(crate) run: String,
+    /// The role of the node. It can be left out if there is only one.
+    on: Option<String>,
+}
+
+/// Patterns in the logs of servers.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Logs {
+    /// Patterns that fail a run.
+    pub(crate) never: Vec<Pattern>,
+    /// Patterns that some run should show after time 0, by name.
+    #[schemars(with = "BTreeMap<String, Pattern>")]
+    pub(crate) sometimes: IndexMap<String, Pattern>,
+}
+
+/// What `--nemesis` may draw.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct FaultLimits {
+    /// The roles whose nodes have faults. By default, all that are not spared.
+    roles: Option<Vec<String>>,
+    /// The links that have faults, such as [["app", "db"], ["clients", "app"]]. By default, all links of these roles.
+    links: Option<Vec<[String; 2]>>,
+    /// The kinds from which `--nemesis swarm` picks.
+    pub(crate) kinds: Vec<NemesisKind>,
+    /// Mean time between two faults of a kind, and mean duration of a fault. The default is "10s".
+    pub(crate) interval: Option<Span>,
+}
+
+/// The position of a role in its deployment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct RoleId(pub(crate) usize);
+
+impl Role {
+    fn count(&self) -> Count {
+        self.count.unwrap_or(Count::ONE)
+    }
+}
+
+impl Deployment {
+    /// Returns the system that options describe. Its one role has all nodes of a scenario.
+    pub(crate) fn with_one_role(server: [Option<String>; 3], client: String) -> Deployment {
+        let [run, ready, setup] = server;
+        Deployment {
+            roles: IndexMap::from_iter([("n".to_owned(), Role { run, ready, setup, ..Role::default() })]),
+            clients: Clients { run: Some(client), ..Clients::default() },
+            ..Deployment::default()
+        }
+    }
+
+    pub(crate) fn time_limit(&self) -> Span {
+        self.time_limit.unwrap_or(Span::from_secs(20))
+    }
+
+    /// Returns the time that a packet takes. Servers may answer each other forever, so between them time must pass.
+    pub(crate) fn latency(&self) -> Span {
+        self.latency.unwrap_or(Span::from_millis(1))
+    }
+
+    pub(crate) fn workload(&self) -> &str {
+        self.clients.workload.as_deref().unwrap_or(REQUESTS)
+    }
+
+    pub(crate) fn client_count(&self) -> u32 {
+        let default =
+            if self.workload() == "command" { 1 } else { self.role(self.served_role()).count().max };
+        self.clients.count.unwrap_or(default)
+    }
+
+    pub(crate) fn role_ids(&self) -> impl Iterator<Item = RoleId> + use<> {
+        (0..self.roles.len()).map(RoleId)
+    }
+
+    pub(crate) fn role(&self, id: RoleId) -> &Role {
+        &self.roles[id.0]
+    }
+
+    pub(crate) fn role_name(&self, id: RoleId) -> &str {
+        self.roles.get_index(id.0).map_or("", |(name, _)| name)
+    }
+
+    /// Returns the role with a name that the file has used. No name stands for the only role.
+    pub(crate) fn find_role(&self, name: Option<&str>) -> RoleId {
+        RoleId(name.and_then(|name| self.roles.get_index_of(name)).unwrap_or(0))
+    }
+
+    /// Returns the role that gets the requests.
+    pub(crate) fn served_role(&self) -> RoleId {
+        self.find_role(self.clients.talk_to.as_deref())
+    }
+
+    pub(crate) fn role_of_action(&self, action: &Action) -> RoleId {
+        self.find_role(action.on.as_deref())
+    }
+
+    pub(crate) fn has_clients_on_nodes(&self) -> bool {
+        self.role(self.served_role()).run.is_none()
+    }
+
+    /// Returns the lowest id of a role. Each role has as many ids as its greatest count, in the order of the file.
+    pub(crate) fn first_node(&self, role: RoleId) -> NodeId {
+        NodeId(self.roles.values().take(role.0).map(|role| role.count().max).sum())
+    }
+
+    pub(crate) fn role_of(&self, node: NodeId) -> RoleId {
+        self.role_ids().take_while(|role| self.first_node(*role) <= node).last().unwrap_or(RoleId(0))
+    }
+
+    /// Returns the members that have a role.
+    pub(crate) fn nodes_of(&self, role: RoleId, members: &Members) -> Vec<NodeId> {
+        members.iter().filter(|node| self.role_of(*node) == role).collect()
+    }
+
+    /// Returns the name of each node that a file describes, by id.
+    pub(crate) fn node_names(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for (name, role) in &self.roles {
+            match role.count {
+                Some(count) => names.extend((0..count.max).map(|index| format!("{name}{index}"))),
+                None => names.push(name.clone()),
+            }
+        }
+        names
+    }
+
+    /// Returns all nodes that a file may have.
+    pub(crate) fn members(&self) -> Members {
+        Members::all(self.first_node(RoleId(self.roles.len())).0)
+    }
+
+    /// Returns what a scenario of this file knows about it, before anything is drawn.
+    pub(crate) fn to_choices(&self) -> SystemChoices {
+        let (mut choices, mut optional) = (SystemChoices::default(), Vec::new());
+        for (id, (name, role)) in self.role_ids().zip(&self.roles) {
+            let nodes = self.nodes_of(id, &self.members());
+            optional.extend(&nodes[role.count().min as usize..]);
+            choices.roles.insert(name.clone(), NodeSet::from_nodes(nodes));
+        }
+        choices.optional = NodeSet::from_nodes(optional);
+        choices.checks = self.checks.keys().cloned().collect();
+        let to_json = |values: &Vec<Scalar>| values.iter().map(|value| value.0.clone()).collect();
+        choices.vary = self.vary.iter().map(|(name, values)| (name.clone(), to_json(values))).collect();
+        choices
+    }
+
+    /// Returns how the user has written a key of a role: "--ready", or "roles.db.ready".
+    pub(crate) fn name_key(&self, role: RoleId, key: &str) -> String {
+        match (&self.file, key) {
+            (Some(_), _) => format!("roles.{}.{key}", self.role_name(role)),
+            (None, "run") => "--server".to_owned(),
+            (None, _) => format!("--{key}"),
+        }
+    }
+
+    /// Returns each shell command with its key.
+    pub(crate) fn list_commands(&self) -> Vec<(String, &str)> {
+        let mut commands = Vec::new();
+        for (id, role) in self.role_ids().zip(self.roles.values()) {
+            let Role { run, ready, setup, prepare, upgrade, .. } = role;
+            let keys =
+                [("run", run), ("ready", ready), ("setup", setup), ("prepare", prepare), (UPGRADE, upgrade)];
+            commands.extend(keys.map(|(key, command)| (self.name_key(id, key), command.as_ref())));
+        }
+        let client_key = if self.file.is_some() { "clients.run" } else { "--client" };
+        commands.push((client_key.to_owned(), self.clients.run.as_ref()));
+        commands.push(("clients.requests".to_owned(), self.clients.requests.as_ref()));
+        commands.extend(self.checks.iter().map(|(name, check)| (format!("checks.{name}"), Some(&check.run))));
+        commands
+            .extend(self.actions.iter().map(|(name, action)| (format!("actions.{name}"), Some(&action.run))));
+        commands.into_iter().filter_map(|(key, command)| Some((key, command?.as_str()))).collect()
+    }
+
+    /// Returns the folder in which the commands run. It is empty for the working directory.
+    pub(crate) fn folder(&self) -> &Path {
+        self.file.as_ref().and_then(|file| file.path.parent()).unwrap_or(Path::new(""))
+    }
+
+    /// Returns the absolute form of a path that the file names.
+    pub(crate) fn to_absolute(&self, path: &str) -> PathBuf {
+        let path = match (Path::new(path).strip_prefix("~"), std::env::home_dir()) {
+            (Ok(rest), Some(home)) => home.join(rest),
+            _ => self.folder().join(path),
+        };
+        let path = std::path::absolute(&path).unwrap_or(path);
+        let resolve = |start: &Path| Some(start.canonicalize().ok()?.join(path.strip_prefix(start).ok()?));
+        path.ancestors().find_map(resolve).unwrap_or_default().components().collect()
+    }
+}

@@ -1,0 +1,260 @@
+//! Runs the checks of a system file one after the other, when the system has recovered, and turns their output into a problem.
+
+use rumormill_core::internal::decode_log_line;
+
+use super::agenda::EventId;
+use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
+use super::readiness::MAX_WAIT;
+use super::scripts::{Scripts, advise_on_shell_status};
+use super::tasks::TaskEnd;
+use super::{Event, Servers};
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::rounded::format_span;
+use crate::base::text::{printable, truncate_chars};
+use crate::base::time::{Span, Time};
+use crate::deployment::Check;
+use crate::process::external_node::{Body, NodeContext};
+use crate::process::history_lines::to_history_lines;
+use crate::process::line::shorten_line;
+use crate::process::stderr::exit_cause;
+use crate::process::system::Task;
+use crate::process::virtual_time::node_clock::ClockReading;
+use crate::process::virtual_time::nodes::{CheckFailure, CheckProgress};
+use crate::process::virtual_time::stepped_process::StepInput;
+use crate::workload::{Entry, Problem};
+
+/// Virtual time between two looks at whether a check has ended.
+const POLL_INTERVAL: Span = Span::from_millis(50);
+
+/// Virtual time before replicas that differ are first compared again. It grows with the time that they have differed.
+const FIRST_COMPARISON_DELAY: Span = Span::from_millis(500);
+
+/// Maximum length of a check's sentence, in characters.
+const MAX_SENTENCE_CHARS: usize = 500;
+
+/// The word with which a line of a check's output cites operations.
+const CITE: &str = "cite";
+
+/// How far the checks of a run have got.
+#[derive(Default)]
+pub(super) struct Checks {
+    /// The history, as the checks read it.
+    history: Option<String>,
+    /// The time before which no check begins.
+    pub(super) waits_until: Time,
+    /// When the present check first began, and when its latest attempt did.
+    begun: Option<(Time, Time)>,
+    /// The hosts of the present attempt, each with its result once it has one.
+    results: IndexMap<NodeId, Option<TaskEnd>>,
+    /// The shell on the host of checks, and its next wake-up.
+    shell: Option<HostShell>,
+    wake_up: Option<EventId>,
+}
+
+impl Servers {
+    /// Returns the first check that has not passed yet, with its name.
+    fn present_check(&self) -> Option<(&'static String, &'static Check)> {
+        self.deployment.checks.get_index(self.run.incidents.passed_checks.len())
+    }
+
+    pub(super) fn continue_checks(&mut self, history: &[Entry<Body, Body>], now: Time) -> CheckProgress {
+        let Some((name, check)) = self.present_check() else { return CheckProgress::Passed };
+        if now < self.checks.waits_until {
+            return CheckProgress::Waits(self.checks.waits_until);
+        }
+        let Some((first_begun, begun)) = self.checks.begun.filter(|_| !self.checks.results.is_empty()) else {
+            self.checks.history.get_or_insert_with(|| to_history_lines(history));
+            self.begin_check(check, now);
+            return CheckProgress::Waits(now + POLL_INTERVAL);
+        };
+        let fail = |text: String, hosts: &[NodeId], cited: Vec<usize>| {
+            let nodes = hosts.iter().copied().filter(|host| *host != SPARE_HOST).collect();
+            let problem = Problem::new(format!("check {}", printable(name)), text);
+            CheckProgress::Failed(CheckFailure { problem, cited, nodes })
+        };
+        let place = |host: NodeId| if check.on.is_some() { format!("on {host}, ") } else { String::new() };
+        if let Some((&host, _)) = self.checks.results.iter().find(|(_, result)| result.is_none()) {
+            if now < begun + MAX_WAIT {
+                return CheckProgress::Waits(now + POLL_INTERVAL);
+            }
+            return fail(
+                format!("{}the check did not end within {}", place(host), format_span(MAX_WAIT)),
+                &[host],
+                Vec::new(),
+            );
+        }
+        let results: Vec<(NodeId, TaskEnd)> =
+            self.checks.results.drain(..).filter_map(|(host, end)| Some((host, end?))).collect();
+        if let Some((host, end)) = results.iter().find(|(_, end)| end.status != 0) {
+            let Findings { sentence, cited, is_complete } = parse_findings(check, end, history.len());
+            if !is_complete {
+                self.run.incidents.add_quote("The check printed".to_owned(), end.last_lines());
+            }
+            return fail(place(*host) + &sentence, &[*host], cited);
+        }
+        if let Some((text, hosts)) = find_difference(&results).filter(|_| check.equal) {
+            // A replica may only be behind.
+            let deadline = first_begun + self.settle.max(FIRST_COMPARISON_DELAY);
+            if begun >= deadline {
+                return fail(text, &hosts, Vec::new());
+            }
+            self.checks.waits_until = deadline.min(now + now.since(first_begun).max(FIRST_COMPARISON_DELAY));
+        } else {
+            self.run.incidents.passed_checks.push(name);
+            self.checks.begun = None;
+        }
+        CheckProgress::Waits(now)
+    }
+
+    fn begin_check(&mut self, check: &Check, now: Time) {
+        let list_running = |role| {
+            let mut nodes = self.deployment.nodes_of(role, &self.run.members);
+            nodes.retain(|node| !self.is_gone(*node));
+            nodes
+        };
+        let hosts = match &check.on {
+            Some(name) => list_running(self.deployment.find_role(Some(name))),
+            None if self.has_clients_on_nodes() => {
+                list_running(self.deployment.served_role()).into_iter().take(1).collect()
+            }
+            None => vec![SPARE_HOST],
+        };
+        self.checks.begun = Some((self.checks.begun.map_or(now, |(first, _)| first), now));
+        for &host in &hosts {
+            self.checks.results.insert(host, None);
+            self.agenda.add(
+                now,
+                if host == SPARE_HOST { Event::BeginCheck } else { Event::Task(host, Task::Check) },
+            );
+        }
+        if hosts.is_empty() {
+            self.fail_check(SPARE_HOST, "has no node to run on, because all have exited or are down");
+        }
+    }
+
+    /// Returns the script with which a host runs the present check.
+    pub(super) fn check_script(&self) -> String {
+        let command = self.present_check().map_or(":", |(_, check)| &check.run);
+        Scripts::for_check(command, self.checks.history.as_deref().unwrap_or_default())
+    }
+
+    pub(super) fn end_check(&mut self, host: NodeId, end: TaskEnd, ctx: &NodeContext<'_>) {
+        let Some((name, _)) = self.present_check() else { return };
+        // The report has the check's sentence, so a diagram need not.
+        let log = crate::process::stderr::Destination { queue: None, ..self.remark_destination(ctx) };
+        super::write_to_log(
+            log,
+            &format_args!("check {}", printable(name)),
+            end.last_lines().join("\n").as_bytes(),
+        );
+        self.checks.results.insert(host, Some(end));
+    }
+
+    /// Ends a check that could not run. `words` follow "the check".
+    fn fail_check(&mut self, host: NodeId, words: &str) {
+        let end =
+            TaskEnd { status: 1, stdout: vec![format!("the check {words}").into()], ..TaskEnd::default() };
+        self.checks.results.insert(host, Some(end));
+    }
+
+    fn read_clocks_of_check(&self, now: Time) -> ClockReading {
+        ClockReading::correct(now + self.run.boot_time.unwrap_or_default())
+    }
+
+    /// Begins the present check on the host of checks.
+    pub(super) fn begin_check_on_host(&mut self, ctx: &NodeContext<'_>) {
+        let (machines, clocks) = (&self.machines, self.read_clocks_of_check(ctx.host_time()));
+        if let (None, Some(disks)) = (&self.checks.shell, &machines.disks) {
+            match HostShell::start(
+                machines.pool,
+                machines.incarnation(SPARE_HOST, 0),
+                disks,
+                machines.host.clone(),
+                clocks,
+            ) {
+                Ok(shell) => self.checks.shell = Some(shell),
+                Err(error @ crate::process::StartError::NotStarted(_)) => {
+                    return self.report_start_error(error, ctx);
+                }
+                Err(error) => return self.fail_check(SPARE_HOST, &describe_start_error(error)),
+            }
+        }
+        let node = self
+            .list_served()
+            .first()
+            .copied()
+            .unwrap_or(self.deployment.first_node(self.deployment.served_role()));
+        let script = format!("{}\n{}", self.scripts.export_variables(node), self.check_script());
+        self.step_check_host(StepInput::Script(&script), ctx);
+    }
+
+    pub(super) fn step_check_host(&mut self, input: StepInput<'_>, ctx: &NodeContext<'_>) {
+        let (now, clocks) = (ctx.host_time(), self.read_clocks_of_check(ctx.host_time()));
+        let Some(shell) = &mut self.checks.shell else { return };
+        let step = match shell.step(clocks, input) {
+            Ok(step) => step,
+            Err(words) => {
+                self.checks.shell = None;
+                return self.fail_check(SPARE_HOST, &words);
+            }
+        };
+        for (receiver, packet) in step.packets {
+            self.schedule_packet(SPARE_HOST, receiver, packet, now);
+        }
+        let wake_up = step.wake_up.map(|delay| self.agenda.add(now + delay, Event::WakeCheck));
+        if let Some(earlier) = std::mem::replace(&mut self.checks.wake_up, wake_up) {
+            self.agenda.withdraw(earlier);
+        }
+        if let Some(end) = step.ended_task {
+            self.end_check(SPARE_HOST, end, ctx);
+        }
+    }
+}
+
+/// What a check that fails has said.
+struct Findings {
+    sentence: String,
+    /// The positions of the cited operations in the history.
+    cited: Vec<usize>,
+    /// Whether the rest of its output adds nothing to a report.
+    is_complete: bool,
+}
+
+fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findings {
+    let (mut cited, mut others) = (Vec::new(), Vec::new());
+    for line in end.stdout.iter().map(|line| decode_log_line(line)) {
+        let parse_ids = |ids: &str| -> Option<Vec<usize>> {
+            let ids = ids.split([' ', '\t', '\r', ',', '[', ']']).filter(|id| !id.is_empty());
+            ids.map(|id| id.parse().ok().filter(|id| *id < operation_count)).collect()
+        };
+        match line.strip_prefix(CITE).and_then(parse_ids) {
+            Some(ids) => cited.extend(ids),
+            None => others.push(line),
+        }
+    }
+    let advice = advise_on_shell_status(&check.run, end.status);
+    let own_words = others.first().cloned().or_else(|| exit_cause(&end.stderr)).filter(|_| advice.is_none());
+    let sentence = match own_words {
+        Some(words) => printable(&truncate_chars(words.trim(), MAX_SENTENCE_CHARS)),
+        None => format!("the check exited with status {}{}", end.status, advice.unwrap_or_default()),
+    };
+    Findings { sentence, is_complete: !cited.is_empty() || others.len() + end.stderr.len() <= 1, cited }
+}
+
+/// Describes the first line in which a host's output differs from the first host's. Also returns both hosts.
+fn find_difference(results: &[(NodeId, TaskEnd)]) -> Option<(String, [NodeId; 2])> {
+    let ((first, expected), others) = results.split_first()?;
+    let (other, end) = others.iter().find(|(_, end)| end.stdout != expected.stdout)?;
+    let index = (0..).find(|index| end.stdout.get(*index) != expected.stdout.get(*index))?;
+    let quote = |end: &TaskEnd| {
+        end.stdout.get(index).map_or("missing".to_owned(), |line| format!("`{}`", shorten_line(line)))
+    };
+    let text = format!(
+        "the replicas differ: line {} is {} on {first}, but {} on {other}",
+        index + 1,
+        quote(expected),
+        quote(end)
+    );
+    Some((text, [*first, *other]))
+}

@@ -1,0 +1,157 @@
+//! The ends of servers and their children: those that fail a run, those that a role allows, and those of a rolling upgrade.
+
+use std::os::unix::process::ExitStatusExt as _;
+
+use rumormill_core::internal::ProcessEnd;
+use rumormill_linux::ChildExit;
+use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+
+use super::readiness::advise_on_end;
+use super::{Event, Servers, scripts};
+use crate::base::id::NodeId;
+use crate::base::rounded::format_time;
+use crate::base::text::printable;
+use crate::base::time::{Span, Time};
+use crate::deployment::UPGRADE;
+use crate::process::external_node::NodeContext;
+use crate::process::failures::to_process_end;
+use crate::process::system::Task;
+use crate::process::violations::ViolationKind;
+use crate::process::virtual_time::nodes::{Machines as _, Nodes as _};
+use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput};
+use crate::report::short::programs::describe_end;
+
+/// The signals with which a program crashes. Programs also send the others to each other on purpose.
+const FATAL_SIGNALS: [i32; 7] = [SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS];
+
+/// Virtual time after which a supervisor starts a server again.
+const RESTART_DELAY: Span = Span::from_secs(1);
+
+/// Virtual time that a server has to exit after SIGTERM, before an upgrade kills it.
+const STOP_TIME: Span = Span::from_secs(10);
+
+impl Servers {
+    /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
+    pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
+        let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
+        let status = shell
+            .tracer
+            .first_child_status()
+            .filter(|status| !status.success() || shell.tracer.pids().len() == 1)?;
+        Some(to_process_end(Some(status)))
+    }
+
+    /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync.
+    pub(super) fn is_fatal(&self, end: ProcessEnd, node: NodeId) -> bool {
+        let is_crash = matches!(end, ProcessEnd::Signaled(signal) if FATAL_SIGNALS.contains(&signal));
+        is_crash && self.deployment.file.is_some() && !self.machines.has_failed_disk(node)
+    }
+
+    /// Describes the first of these children that has crashed, in words that follow the name of its node or client.
+    pub(super) fn find_crashed_child(&self, exits: &[ChildExit], node: NodeId) -> Option<String> {
+        exits.iter().find_map(|exit| {
+            let end =
+                Some(ProcessEnd::Signaled(exit.status.signal()?)).filter(|end| self.is_fatal(*end, node))?;
+            Some(format!("({}) {}", printable(&exit.name), describe_end(end)))
+        })
+    }
+
+    /// Fails the run if a process of a node has crashed.
+    pub(super) fn report_crashed_child(&mut self, exits: &[ChildExit], node: NodeId, now: Time) {
+        let Some(words) = self.find_crashed_child(exits, node) else { return };
+        let text = format!("at {}, a process of {node} {words}", format_time(self.run.to_scenario_time(now)));
+        let logs = vec![(
+            format!("The log of {node} ends with"),
+            self.machines.processes[&node].process.stderr_log.last_lines(),
+        )];
+        self.report_with_logs(node, now, ViolationKind::FatalSignal, text, logs);
+    }
+
+    /// Handles the end of a server if its role or an upgrade provides for it. Returns whether one does.
+    pub(super) fn accept_end(&mut self, ctx: &NodeContext<'_>) -> bool {
+        let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
+        let Some(end) = self.find_end_of_server(me).filter(|end| !self.is_fatal(*end, me)) else {
+            return false;
+        };
+        let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
+        if server.is_stopping {
+            self.agenda.add(now, Event::Start(me, start_count));
+        } else if role.restart {
+            (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
+            self.agenda.add(now + RESTART_DELAY, Event::Start(me, start_count));
+        } else if role.may_exit && (self.run.boot_time.is_some() || end == ProcessEnd::Exited(0)) {
+            server.has_left = true;
+            self.note_ready(me, now);
+        } else {
+            return false;
+        }
+        let log = &mut self.machines.processes[&me].process.stderr_log;
+        log.flush();
+        self.nodes[me.index()].log = log.tail();
+        self.write_remark(&"rumormill", &format!("the server {}", describe_end(end)), ctx);
+        self.advance_stage(now);
+        true
+    }
+
+    /// Starts the server of the context's node in place of the present one, unless the node has started more often than this.
+    pub(super) fn start_again(&mut self, start_count: u32, ctx: &mut NodeContext<'_>) {
+        if self.run.startups[ctx.me().index()].start_count == start_count {
+            self.machines.kill(ctx.me());
+            self.start(ctx);
+        }
+    }
+
+    /// Begins the upgrade of the next node, if one waits for it and the one before is ready.
+    pub(super) fn continue_upgrade(&mut self, now: Time) {
+        if self.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
+            return;
+        }
+        self.upgrades.retain(|node| !self.nodes[node.index()].has_left);
+        let Some(node) = self.upgrades.pop_front() else { return };
+        // A node that is down gets no signal, and starts with the new command when its fault ends.
+        let server = &mut self.nodes[node.index()];
+        (server.is_upgraded, server.is_stopping, server.is_awaited) = (true, true, true);
+        (server.is_ready, server.ready_at) = (false, None);
+        self.agenda.add(now, Event::Task(node, Task::Stop));
+        self.agenda.add(now + STOP_TIME, Event::Start(node, self.run.startups[node.index()].start_count));
+    }
+
+    /// Asks the server of the context's node to exit, unless a fault has replaced it meanwhile.
+    pub(super) fn stop_server(&mut self, ctx: &mut NodeContext<'_>) {
+        if self.nodes[ctx.me().index()].is_stopping {
+            self.write_remark(&UPGRADE, "the server gets SIGTERM", ctx);
+            self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
+        }
+    }
+
+    /// Reports a server that has ended, or has broken a limit.
+    pub(super) fn report_server_failure(&mut self, node: NodeId, now: Time, failure: ProcessFailure) {
+        let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
+        let shell = &mut self.machines.processes[&node];
+        let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
+        shell.process.stderr_log.flush();
+        let log = shell.process.stderr_log.last_lines();
+        let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
+        let command = self.server_command(node).unwrap_or_default();
+        let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
+        if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
+            advice = match self.deployment.file {
+                Some(_) => "; if that is right, give its role `may_exit = true` or `restart = true`",
+                None => "; --server must keep running. If there is no server, as with SQLite, leave it out",
+            }
+            .to_owned();
+        } else if advice.is_empty() && log.is_empty() {
+            advice = ", and its log is empty; let it log to stdout or stderr".to_owned();
+        }
+        let (kind, text) = if self.run.boot_time.is_none() {
+            (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))
+        } else {
+            let restart = if start_count > 1 && !server.is_ready { " after its restart" } else { "" };
+            (
+                ViolationKind::ServerEnded,
+                format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)),
+            )
+        };
+        self.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
+    }
+}

@@ -1,0 +1,100 @@
+//! The faults that the simulator leaves to this module: actions, and cuts between clients and nodes.
+
+use rumormill_core::internal::{Action, Direction};
+
+use super::scripts::advise_on_shell_status;
+use super::tasks::TaskEnd;
+use super::{Event, Servers};
+use crate::base::id::NodeId;
+use crate::base::text::printable;
+use crate::base::time::Time;
+use crate::deployment::UPGRADE;
+use crate::process::external_node::NodeContext;
+use crate::process::system::Task;
+use crate::process::violations::ViolationKind;
+use crate::sim::fault::FaultKind;
+
+impl Servers {
+    /// Puts the actions of the scenario on the agenda, and notes that no fault of this module has had an effect yet.
+    pub(super) fn schedule_faults(&mut self) {
+        for (index, fault) in self.faults.iter().enumerate() {
+            match fault.fault {
+                FaultKind::Action(_) => _ = self.agenda.add(fault.at, Event::Action(index)),
+                FaultKind::CutClients(_) => self.client_cuts.push(index),
+                _ => continue,
+            }
+            self.untouched_faults.insert(index);
+        }
+    }
+
+    /// Returns the action that is the fault with this index, and its command. An upgrade has none.
+    pub(super) fn find_action(&self, index: usize) -> Option<(&Action, Option<&'static str>)> {
+        let FaultKind::Action(action) = &self.faults.get(index)?.fault else { return None };
+        Some((action, self.deployment.actions.get(&action.name).map(|action| action.run.as_str())))
+    }
+
+    pub(super) fn begin_action(&mut self, index: usize, now: Time) {
+        let Some((action, _)) = self.find_action(index) else { return };
+        let nodes: Vec<NodeId> =
+            action.nodes.iter().filter(|node| self.run.members.contains(*node)).collect();
+        if action.name == UPGRADE {
+            self.untouched_faults.remove(&index);
+            self.upgrades.extend(nodes);
+            return self.continue_upgrade(now);
+        }
+        for node in nodes {
+            self.agenda.add(now, Event::Task(node, Task::Action(index)));
+        }
+    }
+
+    /// Logs the result of an action. It may fail, because another fault may be under way, but it must exist.
+    pub(super) fn end_action(&mut self, index: usize, end: &TaskEnd, ctx: &NodeContext<'_>) {
+        let Some((action, Some(command))) = self.find_action(index) else { return };
+        let (name, status) = (printable(&action.name), end.status);
+        for line in &end.stderr {
+            self.write_remark(&name, line, ctx);
+        }
+        if status == 0 {
+            self.untouched_faults.remove(&index);
+        } else if let Some(advice) = advise_on_shell_status(command, status) {
+            let (text, log) =
+                (format!("actions.{name} exited with status {status}{advice}"), end.stderr.clone());
+            self.report_with_logs(
+                ctx.me(),
+                ctx.host_time(),
+                ViolationKind::SetupFailed,
+                text,
+                vec![("It printed".to_owned(), log)],
+            );
+        } else {
+            self.write_remark(&name, &format!("exited with status {status}"), ctx);
+        }
+    }
+
+    /// Returns when a packet between a client and a node can be sent: now, or when the cuts that it meets have ended.
+    ///
+    /// Such packets are not dropped, because no kernel stays to repeat those of a client that has been killed.
+    pub(super) fn end_of_client_cuts(&mut self, sender: NodeId, receiver: NodeId, now: Time) -> Time {
+        let (node, direction) = match (self.find_client(sender), self.find_client(receiver)) {
+            (Some(_), None) => (receiver, Direction::Requests),
+            (None, Some(_)) => (sender, Direction::Responses),
+            (None, None) | (Some(_), Some(_)) => return now,
+        };
+        let find_cut = |servers: &Servers, at: Time| {
+            servers.client_cuts.iter().find_map(|index| {
+                let fault = &servers.faults[*index];
+                let FaultKind::CutClients(cut) = &fault.fault else { return None };
+                let (start, end) = fault.period(servers.storm_end);
+                let is_cut =
+                    cut.nodes.contains(node) && [Direction::Both, direction].contains(&cut.direction);
+                (is_cut && (start..end).contains(&at)).then_some((*index, end))
+            })
+        };
+        let mut at = now;
+        while let Some((index, end)) = find_cut(self, at) {
+            self.untouched_faults.remove(&index);
+            at = end;
+        }
+        at
+    }
+}

@@ -1,0 +1,65 @@
+//! The last steps of the run of a system file: its final requests, and its checks.
+
+use rumormill_core::internal::{EndedCluster, ProblemKind};
+
+use super::nodes::{CheckFailure, CheckProgress, SharedRunState};
+use crate::base::id::{ClientId, abbreviate_nodes};
+use crate::base::time::Span;
+use crate::deployment::Deployment;
+use crate::process::{Body, ErasedWorkload, ExternalNode};
+use crate::scenario::Scenario;
+use crate::sim::Setup;
+use crate::workload::{Evidence, Operation, Phase, Problem, ReadOrWrite};
+
+/// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user.
+pub(super) fn aim_final_requests(
+    setup: &mut Setup<ExternalNode>,
+    deployment: &Deployment,
+    scenario: &Scenario,
+) {
+    let served = deployment.nodes_of(deployment.served_role(), &setup.members);
+    setup.operations.retain(|operation| operation.phase == Phase::Storm || served.contains(&operation.node));
+    let down = scenario.permanently_down();
+    let node = served.iter().copied().find(|node| !down.contains(*node)).unwrap_or(served[0]);
+    for (index, request) in (0..).zip(scenario.system.iter().flat_map(|system| &system.final_requests)) {
+        setup.end = setup.storm_end + scenario.settle;
+        setup.operations.push(Operation {
+            at: setup.end + Span::from_nanos(index),
+            client: ClientId(0),
+            node,
+            request: Body::new(request.0.clone()),
+            effect: ReadOrWrite::Changes,
+            phase: Phase::Final,
+        });
+    }
+}
+
+/// Runs the checks. Returns the problem that the first failing one has found, or `None` if the simulation has stopped.
+pub(super) fn run_checks(
+    state: &SharedRunState,
+    judge: &dyn ErasedWorkload,
+    cluster: &mut dyn EndedCluster<Body, Body>,
+) -> Option<Option<(Problem, Evidence)>> {
+    let unready = cluster.await_nodes()?;
+    // Without requests, no workload has looked at the servers.
+    if !unready.is_empty() && cluster.history().is_empty() {
+        let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&unready));
+        return Some(Some((Problem::new(ProblemKind::Silent, text), Evidence::at(cluster.now(), unready))));
+    }
+    loop {
+        let progress = state.lock().advance_checks(&cluster.history(), cluster.now());
+        match progress {
+            CheckProgress::Waits(time) => cluster.run_until(time)?,
+            CheckProgress::Passed => return Some(None),
+            CheckProgress::Failed(CheckFailure { problem, cited, nodes }) => {
+                let mut evidence = judge.cite(&cluster.history(), &cited, nodes, cluster.now());
+                let numbers = cluster.operation_indices();
+                evidence
+                    .operations
+                    .iter_mut()
+                    .for_each(|operation| operation.index = numbers[operation.index]);
+                return Some(Some((problem, evidence)));
+            }
+        }
+    }
+}

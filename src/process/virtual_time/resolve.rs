@@ -1,0 +1,184 @@
+//! Writes out what a scenario leaves to its system file: the requests, their nodes, and the targets of random faults.
+//!
+//! A run is that of the resolved scenario, so a saved failure needs neither `requests` nor `[faults]` again.
+
+use rumormill_core::internal::{SystemChoices, with_drawn_system};
+use serde_json::value::RawValue;
+
+use super::PreparationError;
+use crate::base::hash::IndexMap;
+use crate::base::rng::Key;
+use crate::base::time::{Span, Time};
+use crate::deployment::{Deployment, REQUESTS, UPGRADE};
+use crate::process::line::shorten_line;
+use crate::run::Protocol;
+use crate::scenario::document::{Document, Raw, ScenarioError};
+use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::fault::{Fault, FaultKind};
+
+/// Maximum number of requests that a command may print.
+const MAX_REQUESTS: usize = 50_000;
+
+/// Runs the command of `requests` for a scenario and a number, and returns its lines.
+type PrintRequests<'a> = &'a dyn Fn(&str, &Scenario, u64) -> Result<Vec<Vec<u8>>, PreparationError>;
+
+/// Returns the scenario without anything left to draw. If there are no requests because of the error, no run must begin.
+///
+/// `built_in` draws the requests of a built-in workload.
+pub(super) fn resolve(
+    scenario: &Scenario,
+    deployment: &Deployment,
+    built_in: &dyn Protocol,
+    print_requests: PrintRequests<'_>,
+) -> (Scenario, Option<PreparationError>) {
+    let mut scenario = with_drawn_system(scenario);
+    let (members, load) = (scenario.members(), Load::of(&scenario));
+    if let Some(nemesis) = scenario.nemesis.take() {
+        let faults = deployment.draw_faults(&nemesis, scenario.seed, load.time_limit, &members).into_iter();
+        scenario.faults.extend(faults.map(|fault| Fault { at: fault.at + scenario.warmup, ..fault }));
+    }
+    if scenario.operations.is_some() {
+        return (scenario, None);
+    }
+    let (mut operations, mut error) = (built_in.drawn(&scenario).operations, None);
+    if let Some(command) = deployment.clients.requests.as_ref().filter(|_| scenario.workload.name == REQUESTS)
+    {
+        match print_requests(command, &scenario, load.request_count())
+            .and_then(|lines| parse_requests(&lines, load.request_count()))
+        {
+            Ok((requests, final_requests)) => {
+                operations = schedule(requests, &scenario, load.time_limit);
+                scenario.system.get_or_insert_with(SystemChoices::default).final_requests = final_requests;
+            }
+            Err(cause) => error = Some(cause),
+        }
+    }
+    let (served, client_count) =
+        (deployment.nodes_of(deployment.served_role(), &members), scenario.client_count());
+    operations.retain(|_| !served.is_empty());
+    for operation in &mut operations {
+        operation.node = served[(operation.client % client_count) as usize % served.len()];
+    }
+    (Scenario { operations: Some(operations), ..scenario }, error)
+}
+
+/// The settings that all workloads share.
+struct Load {
+    rate: f64,
+    time_limit: Span,
+}
+
+impl Load {
+    fn of(scenario: &Scenario) -> Load {
+        let settings =
+            Document::parse("the workload", &scenario.workload.config.0).expect("the scenario was checked");
+        Load {
+            rate: settings.get("rate").and_then(Result::ok).unwrap_or_default(),
+            time_limit: settings.get("time_limit").and_then(Result::ok).unwrap_or_default(),
+        }
+    }
+
+    fn request_count(&self) -> u64 {
+        (self.rate * self.time_limit.as_secs_f64()).ceil() as u64
+    }
+}
+
+/// Returns the requests of the load, and the final ones. `count` is the number that was asked for.
+fn parse_requests(lines: &[Vec<u8>], count: u64) -> Result<(Vec<Raw>, Vec<Raw>), PreparationError> {
+    let to_error =
+        |words: String| PreparationError { text: format!("clients.requests {words}"), quote: None };
+    if lines.len() > MAX_REQUESTS {
+        return Err(to_error(format!(
+            "printed more than {MAX_REQUESTS} lines; lower `rate` or `time_limit`"
+        )));
+    }
+    if lines.is_empty() && count > 0 {
+        return Err(to_error("printed no request; print one JSON object on each line of stdout".to_owned()));
+    }
+    let (mut requests, mut final_requests) = (Vec::new(), Vec::new());
+    for line in lines {
+        let reject = |cause: &str| to_error(format!("printed {}: {cause}", shorten_line(line)));
+        let mut fields: IndexMap<String, &RawValue> = serde_json::from_slice(line)
+            .map_err(|_| reject("this is not a JSON object; write logs to stderr"))?;
+        let is_final =
+            fields.shift_remove("final").map_or(Ok(false), |mark| serde_json::from_str(mark.get()));
+        let is_final = is_final.map_err(|_| reject("`final` must be true or false"))?;
+        let tag = fields.shift_remove("type").map_or("\"request\"", RawValue::get);
+        if !tag.starts_with('"') {
+            return Err(reject("`type` must be a text"));
+        }
+        let others: String =
+            fields.iter().map(|(key, value)| format!(",{}:{value}", serde_json::json!(key))).collect();
+        // A saved scenario must give a client the same bytes, and must be readable.
+        let in_scenario = format!("{{\"operations\": [{{\"request\": {{\"type\":{tag}{others}}}}}]}}");
+        let request = Document::parse("", &in_scenario)
+            .and_then(|document| document.get("operations.0.request").expect("it has this key"));
+        if is_final { &mut final_requests } else { &mut requests }
+            .push(request.map_err(|error| reject(&error.text))?);
+    }
+    Ok((requests, final_requests))
+}
+
+/// Gives the requests random times in their order, and clients in turn.
+fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<ExplicitOperation> {
+    let (mut stream, start) = (Key::new(scenario.seed, "ops").stream(), Time::ZERO + scenario.warmup);
+    let mut times: Vec<Time> = requests
+        .iter()
+        .map(|_| start + Span::from_nanos(stream.below(time_limit.as_nanos().max(1))))
+        .collect();
+    times.sort_unstable();
+    let (clients, node) = ((0..scenario.client_count()).cycle(), crate::base::id::NodeId(0));
+    times
+        .into_iter()
+        .zip(clients)
+        .zip(requests)
+        .map(|((at, client), request)| ExplicitOperation { at, client, node, request })
+        .collect()
+}
+
+/// Returns an error if a scenario asks for something that the system file does not have.
+pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> Result<(), ScenarioError> {
+    let has_requests = scenario.workload.name != REQUESTS
+        || scenario.operations.as_ref().is_some_and(|operations| !operations.is_empty())
+        || scenario.system.as_ref().is_some_and(|system| !system.final_requests.is_empty());
+    if has_requests && deployment.clients.run.is_none() {
+        return Err(ScenarioError::at(
+            "workload",
+            "the system file has no clients to send requests; add [clients] with the key `run`",
+        ));
+    }
+    if deployment.nodes_of(deployment.served_role(), &scenario.members()).is_empty() {
+        return Err(ScenarioError::at("absent", "no node is left for the clients; keep one of their role"));
+    }
+    for (index, request) in scenario.system.iter().flat_map(|system| &system.final_requests).enumerate() {
+        let has_type = serde_json::from_str::<serde_json::Value>(&request.0)
+            .is_ok_and(|request| request["type"].is_string());
+        if !has_type || scenario.workload.name != REQUESTS {
+            let text = "a final request is an object with a `type`, and needs the workload `requests`";
+            return Err(ScenarioError::at(format!("system.final_requests.{index}"), text));
+        }
+    }
+    for (index, fault) in scenario.faults.iter().enumerate() {
+        let FaultKind::Action(action) = &fault.fault else { continue };
+        let path = format!("faults.{index}.fault.action");
+        let listed = deployment.actions.get(&action.name);
+        if listed.is_none() && action.name != UPGRADE {
+            let names: Vec<&str> = deployment.actions.keys().map(String::as_str).collect();
+            return Err(ScenarioError::unknown_name("action", &action.name, &names)
+                .under_key("name")
+                .under_key(&path));
+        }
+        let can_run = |role| {
+            listed.map_or(deployment.role(role).upgrade.is_some(), |listed| {
+                deployment.role_of_action(listed) == role
+            })
+        };
+        if let Some(node) = action.nodes.iter().find(|node| !can_run(deployment.role_of(*node))) {
+            return Err(ScenarioError::at(
+                path + ".nodes",
+                format!("the system file gives {node} no such action"),
+            ));
+        }
+    }
+    Ok(())
+}

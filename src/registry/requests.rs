@@ -1,0 +1,113 @@
+//! The workload `requests`: a command of the system file prints the requests, and its checks judge the responses.
+//!
+//! So this module draws no request, and knows what none of them means. It only demands that final requests succeed.
+
+use std::fmt;
+
+use rumormill_core::internal::{ProblemKind, RecoveryPlan};
+use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::placeholder::Stub;
+use crate::base::id::Members;
+use crate::base::rng::Key;
+use crate::base::text::format_count;
+use crate::deployment::REQUESTS;
+use crate::node::Interface;
+use crate::node::wire::JsonBody;
+use crate::workload::echo::Event;
+use crate::workload::load::Load;
+use crate::workload::{
+    Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, RunContext, RunFigures,
+    Synopsis, Verdict, Workload,
+};
+
+/// The workload.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Requests;
+
+/// A request or a response: any JSON object with a `type`, as its program has written it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub(crate) struct AnyBody(JsonBody);
+
+/// Bodies are decoded as enums whose variant is their `type`. This one has every variant.
+impl<'de> Deserialize<'de> for AnyBody {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<AnyBody, D::Error> {
+        struct AnyVariant;
+        impl<'de> Visitor<'de> for AnyVariant {
+            type Value = AnyBody;
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an object with a `type`")
+            }
+            fn visit_enum<A: EnumAccess<'de>>(self, body: A) -> Result<AnyBody, A::Error> {
+                body.variant::<IgnoredAny>()?.1.newtype_variant().map(AnyBody)
+            }
+        }
+        deserializer.deserialize_enum("AnyBody", &[], AnyVariant)
+    }
+}
+
+impl Interface for Requests {
+    type Request = AnyBody;
+    type Response = AnyBody;
+    type Event = Event;
+}
+
+impl Stub for Requests {
+    fn respond(_: AnyBody) -> AnyBody {
+        AnyBody(JsonBody::new(r#"{"type": "ok"}"#.to_owned()))
+    }
+}
+
+impl Workload for Requests {
+    const NAME: &'static str = REQUESTS;
+    const ABOUT: &'static str = "clients send the requests of a system file, and its checks judge them";
+    const METRICS: &'static [Figure] = &[
+        Figure::count("attempts", "the requests that were sent").headline(),
+        Figure::gain("acknowledged", "the requests that succeeded").headline(),
+    ];
+    type Config = Load;
+    type Witness = ();
+    type Figures = ();
+
+    fn draw(_: &Load, _: &Members, _: u32, _: Key) -> Vec<Operation<AnyBody>> {
+        Vec::new()
+    }
+
+    /// No request is known to be harmless, so only the readiness of the servers is checked.
+    fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<AnyBody, AnyBody>> {
+        Some(RecoveryPlan::default())
+    }
+
+    fn answers(_: &AnyBody, _: &AnyBody) -> bool {
+        true
+    }
+
+    fn synopsis(run: &RunFigures<'_>) -> Synopsis {
+        Synopsis::new(match run.metric("attempts") {
+            Metric::Count(count @ 1..) => {
+                format!("{} of {} succeeded", run.succeeded, format_count(count, "request"))
+            }
+            _ => "No server failed".to_owned(),
+        })
+    }
+
+    fn witness(_: &Members) {}
+
+    fn judge(history: &[EntryOf<Self>], (): &(), run_context: &RunContext<'_>) -> Judged<()> {
+        let is_ok = |entry: &&EntryOf<Self>| matches!(entry.outcome, Outcome::Ok(_));
+        let failed = history.iter().find(|entry| entry.phase == Phase::Final && !is_ok(entry));
+        let problem = failed.map(|entry| {
+            let text = format!("after the faults, a final request to {} did not succeed", entry.node);
+            run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
+        });
+        let (mut judged, ok_count) =
+            (Judged::new(Vec::from_iter(problem)), history.iter().filter(is_ok).count());
+        if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
+            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+        }
+        judged
+            .with("attempts", Metric::Count(history.len() as u64))
+            .with("acknowledged", Metric::Count(ok_count as u64))
+    }
+}
