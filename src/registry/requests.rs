@@ -15,12 +15,16 @@ use crate::base::text::format_count;
 use crate::deployment::REQUESTS;
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
+use crate::watch::descriptions::describe_payload;
 use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{
     Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, RunContext, RunFigures,
     Synopsis, Verdict, Workload,
 };
+
+/// Maximum length of a response in a diagram, in characters.
+const MAX_TEXT_CHARS: usize = 160;
 
 /// The workload.
 #[derive(Clone, Copy, Debug)]
@@ -81,6 +85,12 @@ impl Workload for Requests {
 
     fn answers(_: &AnyBody, _: &AnyBody) -> bool {
         true
+    }
+
+    fn describe_response(response: &AnyBody) -> Option<String> {
+        let text = describe_payload(response, MAX_TEXT_CHARS);
+        let (tag, fields) = text.split_once(' ').unwrap_or((&text, "ok"));
+        tag.ends_with("_ok").then(|| fields.to_owned())
     }
 
     fn synopsis(run: &RunFigures<'_>) -> Synopsis {

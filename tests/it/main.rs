@@ -103,6 +103,8 @@ mod stops;
 mod support;
 mod sweep;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod system_files;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tested_program;
 #[cfg(unix)]
 mod threads;

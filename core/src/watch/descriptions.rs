@@ -14,7 +14,7 @@ use crate::sim::Cause;
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
-pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
+pub fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
     if is_packet(&body) {

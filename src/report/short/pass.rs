@@ -111,12 +111,9 @@ impl Report<'_> {
         let sentence = self.describe_pass() + bounds;
         let warnings = warnings::to_lines(warnings::by_importance(self.summary));
         let notes = self.maelstrom_row().into_iter().chain(self.digest_row());
-        let rows = notes
-            .chain(system::to_rows(self.scenario, self.summary))
-            .chain(network::short_rows(self.scenario))
-            .chain(self.figure_rows())
-            .chain([hint])
-            .collect();
+        let rows =
+            notes.chain(network::short_rows(self.scenario)).chain(self.figure_rows()).chain([hint]).collect();
+        let requested = [requested, system::to_rows(self.scenario, self.summary)].concat();
         Pass { verdict: Verdict::Pass, heading, sentence, requested, warnings, rows }.render(terminal)
     }
 }

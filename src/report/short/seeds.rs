@@ -11,6 +11,7 @@ use super::{describe_cost, describe_subject, format_figure};
 use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
+use crate::report::system;
 use crate::report::terminal::{Row, Terminal, format_percent, join_facts};
 use crate::report::warnings::WarningGroup;
 use crate::report::{network, storm, warnings};
@@ -206,7 +207,6 @@ impl SeedsReport<'_> {
         );
         let mut rows =
             Vec::from_iter(self.scenario.shares_random_graph().then(|| Row::text("note", SHARED_GRAPH)));
-        rows.extend(crate::report::system::to_rows_of_seeds(self.scenario, &stats.reached));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
         rows.extend(
@@ -216,8 +216,8 @@ impl SeedsReport<'_> {
                 .filter_map(|(column, values)| self.figure_row(column, values)),
         );
         rows.push(Row::text("more", "add --verbose for all figures"));
-        Pass { verdict, heading, sentence, requested: self.stop_rows.to_vec(), warnings, rows }
-            .render(terminal)
+        let requested = [self.stop_rows, &system::to_rows_of_seeds(self.scenario, &stats.reached)].concat();
+        Pass { verdict, heading, sentence, requested, warnings, rows }.render(terminal)
     }
 
     /// Says how many seeds did not pass, such as "2 of 10 seeds (4, 9)".

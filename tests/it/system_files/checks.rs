@@ -1,0 +1,122 @@
+//! Requests, checks and patterns in logs.
+
+use serde_json::json;
+
+use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, run_faults, system};
+
+#[test]
+fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
+    let check = r#"test $BAD = no || ! grep '"n": *7}' >/tmp/line || { echo '<b>7</b> is paid twice'; sed 's/{"id":\([0-9]*\).*/cite \1/' /tmp/line; exit 1; }"#;
+    let vary = "[vary]\nBAD = ['no', 'yes']\nOTHER = [1, 2, 3, 4, 5, 6, 7, 8, 9]";
+    let Some(workspace) =
+        system(&format!("[roles.db]\n{IDLE}count = [1, 3]{CLIENTS}[checks]\npaid = '''{check}'''\n{vary}"))
+    else {
+        return;
+    };
+    let output = run(&workspace, "test --seeds 0..8 --fail-fast --shrink --html page.html");
+    assert_says(
+        &output,
+        1,
+        &["check paid", "put 7 → ok ✗", "FAIL <b>7</b> is paid twice.", "settings BAD=yes · OTHER=1"],
+    );
+    let saved = read_saved(&workspace, &output);
+    assert_eq!(saved["operations"].as_array().unwrap().len(), 1);
+    assert_eq!(
+        (&saved["operations"][0]["request"], &saved["system"]["final_requests"]),
+        (&json!({"type": "put", "n": 7}), &json!([{"type": "get"}]))
+    );
+    assert!(!workspace.read("page.html").contains("<b>7"));
+    // The file has its requests, and its digest.
+    workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace("seq -f", "false"));
+    assert_says(&workspace.shell(output.row("rerun")), 0, &["FAIL (as expected)"]);
+}
+
+#[test]
+fn a_check_asks_the_servers_and_reads_a_history_that_judge_reads() {
+    let checks = "[checks]\nask = 'python3 -S set.py check'\ncopy = 'cat >history.jsonl; cmp history.jsonl $RUMORMILL_HISTORY'";
+    let Some(workspace) = system(&format!("real_paths = ['history.jsonl']{SET}{checks}")) else { return };
+    workspace.write("history.jsonl", "");
+    assert_says(&run(&workspace, "test"), 0, &["checks passed ask · copy"]);
+    assert_says(&run(&workspace, "judge history.jsonl -w g-set"), 0, &["PASS"]);
+    let first: serde_json::Value =
+        serde_json::from_str(workspace.read("history.jsonl").lines().next().unwrap()).unwrap();
+    assert_eq!(
+        (&first["id"], &first["node"], &first["outcome"], &first["final"]),
+        (&json!(0), &json!("set0"), &json!("ok"), &json!(false))
+    );
+}
+
+#[test]
+fn a_check_that_crashes_hangs_or_is_missing_does_not_pass() {
+    for (command, words) in [
+        ("echo noise >&2; echo AssertionError: lost >&2; exit 1", "FAIL AssertionError: lost."),
+        ("sleep 1000", "The check did not end within 60 s"),
+        ("./missing", "a program was not found"),
+    ] {
+        let Some(workspace) =
+            system(&format!("[roles.db]\n{IDLE}[checks]\nfirst = 'true'\nsecond = '{command}'"))
+        else {
+            return;
+        };
+        assert_says(&run(&workspace, "test"), 1, &["check second", words]);
+    }
+}
+
+#[test]
+fn replicas_may_lag_but_not_differ() {
+    let role = "[roles.db]\ncount = 3\nready = 'true'\nrun = 'echo 1 >v; test $RUMORMILL_INDEX = 2 && sleep $LAG; echo 2 >v; sleep 1000'\n";
+    let Some(workspace) = system(&format!(
+        "{role}[checks]\nsame = {{ on = 'db', run = 'echo $RUMORMILL_NODE >&2; cat v', equal = true }}"
+    )) else {
+        return;
+    };
+    assert_says(&run(&workspace, "test --env LAG=3.6"), 0, &["checks passed same"]);
+    assert_says(&run(&workspace, "test --env LAG=100"), 1, &["line 1 is `2` on db0, but `1` on db2"]);
+}
+
+#[test]
+fn a_final_request_must_succeed() {
+    let client = r#"run = '''while read -r r; do case $r in *get*) echo '{"type": "error", "code": 13}';; *) echo '{"msg_id": "a"}';; esac; done'''"#;
+    let clients: Vec<&str> =
+        CLIENTS.lines().map(|line| if line.starts_with("run") { client } else { line }).collect();
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{}", clients.join("\n"))) else { return };
+    assert_says(&run(&workspace, "test"), 1, &["a final request to db did not succeed"]);
+}
+
+#[test]
+fn wrong_requests_are_an_error_before_any_server_starts() {
+    for (command, words) in [
+        ("echo hello #", "printed hello: this is not a JSON object"),
+        ("true", "printed no request"),
+        ("ls", "exited with status 2"),
+    ] {
+        let Some(workspace) = system(&format!(
+            "[roles.db]\nrun = 'echo started'\n[clients]\nrun = 'cat'\nrequests = '{command}'"
+        )) else {
+            return;
+        };
+        let output = run(&workspace, "test --log-stderr");
+        assert_says(&output, 1, &["error: clients.requests ", words]);
+        assert!(!output.stderr.contains("started") && !workspace.path("failures").exists(), "{output:?}");
+    }
+}
+
+#[test]
+fn patterns_apply_to_the_logs_of_servers_after_the_boot() {
+    let role = "[roles.db]\nready = 'true'\nrun = 'echo recovering; sleep 1.5; echo $LINE; sleep 1000'\n[actions]\nnoisy = 'echo PANIC'\n";
+    let Some(workspace) = system(&format!(
+        "{role}[logs]\nnever = ['^PANIC|FATAL']\nsometimes = {{ recovery = 'recover', failover = 'promoted' }}"
+    )) else {
+        return;
+    };
+    assert_says(&run(&workspace, "test"), 0, &["never seen recovery · failover"]);
+    assert_says(
+        &run(&workspace, "test --env 'LINE=a FATAL end'"),
+        1,
+        &["db logged a line that matches logs.never: a FATAL end"],
+    );
+    let action = r#"{"at": "1s", "fault": {"action": {"name": "noisy", "nodes": ["db"]}}}"#;
+    assert_says(&run_faults(&workspace, action), 0, &["db: noisy: PANIC"]);
+    let seeds = run(&workspace, "test --nemesis kill-all --seeds 0..2");
+    assert_says(&seeds, 0, &["seen recovery in 2 seeds", "\"failover\" held in no seed"]);
+}

@@ -1,0 +1,87 @@
+//! Which commands use the system file, and what a scenario can ask of it.
+
+use serde_json::json;
+
+use super::{CLIENTS, IDLE, assert_says, read_saved, run, system};
+use crate::program::Workspace;
+
+#[test]
+fn commands_that_name_their_nodes_ignore_the_file() {
+    let (with_file, without) = (Workspace::with("rumormill.toml", "not even TOML"), Workspace::new());
+    for command in [
+        "run quickstart",
+        "test -w echo --time-limit 1",
+        "test -w echo -p echo --time-limit 1",
+        "regress quickstart --neighbours 0",
+    ] {
+        let (output, expected) = (run(&with_file, command), run(&without, command));
+        assert_eq!((output.code, &output.stdout), (0, &expected.stdout), "{output:?}");
+    }
+    assert_says(&run(&with_file, "test -w echo --time-limit 1"), 0, &["rumormill.toml is not used"]);
+    assert_says(&run(&without, "test"), 64, &["--workload"]);
+}
+
+#[test]
+fn a_scenario_that_names_what_the_file_lacks_starts_nothing() {
+    let file = "real_paths = ['.']\n[roles.db]\nrun = 'touch started; sleep 1000'\nprepare = 'touch started'\nready = 'true'\n[vary]\nSIZE = [1]";
+    let Some(workspace) = system(file) else { return };
+    let action = |name: &str| json!({ "faults": [{ "at": "1s", "fault": { "action": { "name": name, "nodes": ["db"] } } }] });
+    for (keys, words) in [
+        (json!({ "system": { "roles": { "cache": ["n0"] } } }), "has no role `cache`"),
+        (json!({ "names": ["cache"] }), "has no node `cache`"),
+        (json!({ "system": { "checks": ["touch started"] } }), "has no check"),
+        (json!({ "system": { "settings": { "LD_PRELOAD": "./evil.so" } } }), "has no variable `LD_PRELOAD`"),
+        (json!({ "system": { "settings": { "SIZE": "$(touch started)" } } }), "does not list"),
+        (json!({ "system": { "run": "touch started" } }), "unknown key `run`"),
+        (action("touch started"), "unknown action"),
+        (action("upgrade"), "gives db no such action"),
+        (json!({ "workload": { "echo": {} } }), "has no clients"),
+    ] {
+        let mut scenario = keys;
+        scenario["name"] = json!("stranger");
+        workspace.write("stranger.json", scenario.to_string());
+        for command in ["run", "regress"] {
+            assert_says(&run(&workspace, &format!("{command} stranger.json")), 65, &[words]);
+        }
+    }
+    // A saved failure cannot name the file either.
+    std::fs::rename(workspace.path("rumormill.toml"), workspace.path("other.toml")).unwrap();
+    let saved = json!({ "name": "stranger", "nodes": 1, "workload": { "requests": {} }, "tested_program": { "system": "other.toml" } });
+    workspace.write("stranger.json", saved.to_string());
+    for command in ["run", "regress"] {
+        assert_says(
+            &run(&workspace, &format!("{command} stranger.json")),
+            64,
+            &["needs the commands of a system file"],
+        );
+    }
+    assert!(!workspace.path("started").exists());
+    assert_says(&run(&workspace, "run stranger.json --system other.toml"), 0, &[]);
+    assert!(workspace.path("started").exists());
+}
+
+#[test]
+fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
+    let db = "[roles.db]\nrun = 'echo >>starts; sync; sleep 1000'\nready = 'true'\n";
+    let rest = format!(
+        "{CLIENTS}talk_to = 'db'\n[checks]\nonce = {{ on = 'db', run = 'test $(wc -l <starts) = 1' }}"
+    );
+    let Some(workspace) = system(&format!("{db}{rest}")) else { return };
+    let failure = run(&workspace, "test --nemesis kill-all --rate 2 --json");
+    let (report, file) = (failure.json(), failure.json()["saved"][0].as_str().unwrap().to_owned());
+    assert_eq!(run(&workspace, &format!("run {file} --json")).json()["digest"], report["digest"]);
+    let shrunk = run(&workspace, &format!("shrink {file} --out small.json"));
+    assert_eq!(read_saved(&workspace, &shrunk)["faults"][0]["fault"], json!({ "kill": ["db"] }));
+    for (command, code, words) in [
+        ("replay small.json", 0, "db"),
+        ("view small.json --out page.html", 0, "page.html"),
+        ("check small.json", 0, "\"db\""),
+        ("why small.json --samples 2", 0, "check once"),
+        ("explore small.json --set faults=[] --set expect=null --kinds crash", 1, "check once"),
+        ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "check once"),
+    ] {
+        assert_says(&run(&workspace, command), code, &[words]);
+    }
+    workspace.write("rumormill.toml", format!("[roles.first]\n{IDLE}{db}{rest}"));
+    assert_says(&run(&workspace, "regress small.json"), 1, &["check once", "db is killed"]);
+}
