@@ -115,3 +115,8 @@ pub fn is_crash_state(input: crate::sim::deviations::InputSource) -> bool {
 pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim::DiskCounters) {
     summary.set_disk_counters(counters);
 }
+
+/// Describes a payload by its type and its fields, in at most this many characters.
+pub fn describe_payload(payload: &dyn crate::node::wire::Payload, max_chars: usize) -> String {
+    crate::watch::descriptions::describe_payload(payload, max_chars)
+}

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use rumormill_core::internal::{ProblemKind, RecoveryPlan};
+use rumormill_core::internal::{ProblemKind, RecoveryPlan, describe_payload};
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -15,7 +15,6 @@ use crate::base::text::format_count;
 use crate::deployment::REQUESTS;
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
-use crate::watch::descriptions::describe_payload;
 use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{

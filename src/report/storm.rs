@@ -85,16 +85,16 @@ pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
     }
 }
 
-/// Formats a number of faults of one kind: "a crash", "2 crashes", "2 times a slow disk".
+/// Formats a number of faults of one kind: "a crash", "2 crashes", "2 periods with slow links".
 pub(super) fn count_faults(kind: &FaultKind, count: usize) -> String {
-    use FaultKind::{Crash, Hold, Kill, Link, Partition, Pause, Suspend};
-    let article = if matches!(kind, Link(_) | Hold { .. }) { "" } else { "a " };
-    match kind {
-        _ if count == 1 => format!("{article}{}", kind.description()),
-        Partition(_) | Crash(_) | Kill(_) | Pause(_) | Suspend(_) => {
-            format!("{count} {}", name_in_plural(kind))
+    use FaultKind::{Disk, Hold, Link, Stall};
+    match (kind, count) {
+        (Link(_) | Hold { .. }, 1) => kind.description().to_owned(),
+        (_, 1) => format!("a {}", kind.description()),
+        (Link(_) | Hold { .. } | Disk(_) | Stall(_), _) => {
+            format!("{count} periods with {}", name_in_plural(kind))
         }
-        _ => format!("{count} times {article}{}", kind.description()),
+        (_, _) => format!("{count} {}", name_in_plural(kind)),
     }
 }
 

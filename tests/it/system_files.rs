@@ -79,7 +79,7 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
     assert_says(
         &failure,
         1,
-        &["check nothing-lost", "store crashes", "list → ", "was acknowledged, but is lost."],
+        &["check: nothing-lost", "store crashes", "list → ", "was acknowledged, but is lost."],
     );
     assert!(failure.row("in CI").ends_with(&format!(" regress {}", failure.row("saved"))), "{failure:?}");
     assert_says(&run(&workspace, "regress failures"), 1, &["but is lost"]);
@@ -100,7 +100,7 @@ fn commands_run_in_the_folder_of_the_file_and_change_only_its_real_paths() {
     workspace.write(
         "sub/rumormill.toml",
         format!(
-            "{SHORT}real_paths = ['shared']\n[roles.db]\nrun = 'cat input; {role} && sleep 1000'\nready = 'true'\nprepare = '{prepare}'\n\
+            "{SHORT}real_paths = ['shared']\n[roles.db]\nrun = 'cat input; {role} && sleep 1000'\nready = 'true'\nprepare = '{prepare} && touch $RUMORMILL_DATA/a'\n\
              [clients]\nrun = '{client} && while read -r _; do echo {{}}; done'\nrequests = '{requests} && echo {{}} #'\n[checks]\nc = '{check}'"
         ),
     );

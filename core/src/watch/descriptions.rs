@@ -14,7 +14,7 @@ use crate::sim::Cause;
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
-pub fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
+pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let (tag, mut fields) = tag_and_fields(&body);
     if is_packet(&body) {
@@ -110,7 +110,13 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
             let to_label = |word: &str| {
                 word.parse::<NodeSet>().map_or_else(|_| word.to_owned(), |nodes| nodes.to_string())
             };
-            let text: String = compact_json(&json).split('"').map(to_label).collect();
+            let text = compact_json(&json).replace('"', "");
+            let is_delimiter = |c: char| !c.is_ascii_alphanumeric() && c != '.';
+            let label_first = |piece: &str| {
+                let (word, delimiter) = piece.split_at(piece.find(is_delimiter).unwrap_or(piece.len()));
+                to_label(word) + delimiter
+            };
+            let text: String = text.split_inclusive(is_delimiter).map(label_first).collect();
             text.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&text).to_owned()
         }
         FaultKind::Crash(nodes)

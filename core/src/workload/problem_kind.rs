@@ -49,6 +49,8 @@ crate::identifiers! {
         TooBusy = "too busy",
         // The process of a node has ended by itself.
         ProcessEnded = "ended",
+        // A check of a system file has failed. The detail is its name.
+        Check = "check",
         // The judge names no problem.
         Unspecified = "fail",
         NothingWasAsked = "nothing was asked",
@@ -68,7 +70,7 @@ impl ProblemKind {
     }
 
     /// Returns the identifier with a detail that tells such problems apart, such as the name of an invariant.
-    pub(crate) fn with_detail(self, detail: &str) -> String {
+    pub fn with_detail(self, detail: &str) -> String {
         format!("{}: {detail}", self.id())
     }
 }

@@ -65,6 +65,7 @@ fn title(kind: ProblemKind) -> &'static str {
         ProblemKind::Interrupted => "interrupted",
         ProblemKind::TooBusy => "machine too busy",
         ProblemKind::ProcessEnded => "node exited",
+        ProblemKind::Check => "check",
         ProblemKind::Unspecified => "failed",
         ProblemKind::NothingWasAsked => "nothing was asked",
         ProblemKind::NothingWasAnswered => "nothing was answered",

@@ -101,6 +101,12 @@ impl Disks {
         lock(&self.0).prepared.extend(prepared);
     }
 
+    /// Returns whether the data folder of a node has any entry.
+    pub fn has_data(&self, node: NodeId) -> bool {
+        let entries = self.find(node).and_then(|disk| lock(&disk).root().join(paths::DATA).read_dir().ok());
+        entries.is_some_and(|mut entries| entries.next().is_some())
+    }
+
     fn find(&self, node: NodeId) -> Option<SharedDisk> {
         lock(&self.0).by_node.get(&node).cloned()
     }

@@ -1,6 +1,6 @@
 //! Runs the checks of a system file one after the other, when the system has recovered, and turns their output into a problem.
 
-use rumormill_core::internal::decode_log_line;
+use rumormill_core::internal::{ProblemKind, decode_log_line};
 
 use super::agenda::EventId;
 use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
@@ -70,7 +70,7 @@ impl Servers {
         };
         let fail = |text: String, hosts: &[NodeId], cited: Vec<usize>| {
             let nodes = hosts.iter().copied().filter(|host| *host != SPARE_HOST).collect();
-            let problem = Problem::new(format!("check {}", printable(name)), text);
+            let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), text);
             CheckProgress::Failed(CheckFailure { problem, cited, nodes })
         };
         let place = |host: NodeId| if check.on.is_some() { format!("on {host}, ") } else { String::new() };

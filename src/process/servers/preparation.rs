@@ -78,8 +78,11 @@ impl Preparer<'_> {
             let prepare = || {
                 let variables = Scripts::for_all_seeds(deployment).export_variables(node);
                 let incarnation = Incarnation { start_date, ..Incarnation::first(node) };
-                self.run(&deployment.name_key(role, "prepare"), &variables, command, incarnation)
-                    .map(|(_, disks)| disks)
+                let key = deployment.name_key(role, "prepare");
+                let (_, disks) = self.run(&key, &variables, command, incarnation)?;
+                let text =
+                    format!("{key} has left $RUMORMILL_DATA empty; only that folder is kept, so write there");
+                if disks.has_data(node) { Ok(disks) } else { Err(PreparationError { text, quote: None }) }
             };
             // Other runs wait meanwhile, since they need the same disk.
             let prepared =

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{Timeline, synopsis};
+use rumormill_core::internal::{ProblemKind, Timeline, synopsis};
 
 use super::pass::warning_rows;
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
@@ -72,6 +72,8 @@ pub(super) fn describe_problem(summary: &Summary, subject: &str) -> Option<Strin
     };
     Some(match summary.verdict {
         Verdict::Unknown => format!("This {subject} proves nothing: {text}{more}."),
+        // The sentence of a check is the user's.
+        _ if ProblemKind::of(first) == Some(ProblemKind::Check) => format!("{text}."),
         Verdict::Pass | Verdict::Fail => format!("{}{more}.", sentence::as_sentence_start(&text)),
     })
 }

@@ -263,7 +263,8 @@ impl SeedsReport<'_> {
         let Scenario { faults, nemesis, .. } = self.scenario;
         match self.tally.describe_faults().as_str() {
             "" if faults.is_empty() && nemesis.is_none() => {
-                Some(Row::text("faults", "none; --nemesis partition adds some"))
+                let kind = if self.scenario.system.is_some() { "swarm" } else { "partition" };
+                Some(Row::text("faults", &format!("none; --nemesis {kind} adds some")))
             }
             "" => None,
             text => Some(Row::text("faults", text)),

@@ -6,7 +6,7 @@ use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, run_faults, system
 
 #[test]
 fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
-    let check = r#"test $BAD = no || ! grep '"n": *7}' >/tmp/line || { echo '<b>7</b> is paid twice'; sed 's/{"id":\([0-9]*\).*/cite \1/' /tmp/line; exit 1; }"#;
+    let check = r#"test $BAD = no || ! grep '"n": *7 *}' >/tmp/line || { echo '<b>7</b> is paid twice'; sed 's/{"id":\([0-9]*\).*/cite \1/' /tmp/line; exit 1; }"#;
     let vary = "[vary]\nBAD = ['no', 'yes']\nOTHER = [1, 2, 3, 4, 5, 6, 7, 8, 9]";
     let Some(workspace) =
         system(&format!("[roles.db]\n{IDLE}count = [1, 3]{CLIENTS}[checks]\npaid = '''{check}'''\n{vary}"))
@@ -17,7 +17,7 @@ fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
     assert_says(
         &output,
         1,
-        &["check paid", "put 7 → ok ✗", "FAIL <b>7</b> is paid twice.", "settings BAD=yes · OTHER=1"],
+        &["check: paid", "put 7 → ok ✗", "FAIL <b>7</b> is paid twice.", "settings BAD=yes · OTHER=1"],
     );
     let saved = read_saved(&workspace, &output);
     assert_eq!(saved["operations"].as_array().unwrap().len(), 1);
@@ -50,7 +50,7 @@ fn a_check_asks_the_servers_and_reads_a_history_that_judge_reads() {
 fn a_check_that_crashes_hangs_or_is_missing_does_not_pass() {
     for (command, words) in [
         ("echo noise >&2; echo AssertionError: lost >&2; exit 1", "FAIL AssertionError: lost."),
-        ("sleep 1000", "The check did not end within 60 s"),
+        ("sleep 1000", "the check did not end within 60 s"),
         ("./missing", "a program was not found"),
     ] {
         let Some(workspace) =
@@ -58,7 +58,7 @@ fn a_check_that_crashes_hangs_or_is_missing_does_not_pass() {
         else {
             return;
         };
-        assert_says(&run(&workspace, "test"), 1, &["check second", words]);
+        assert_says(&run(&workspace, "test"), 1, &["check: second", words]);
     }
 }
 

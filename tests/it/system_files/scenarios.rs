@@ -23,7 +23,7 @@ fn commands_that_name_their_nodes_ignore_the_file() {
 
 #[test]
 fn a_scenario_that_names_what_the_file_lacks_starts_nothing() {
-    let file = "real_paths = ['.']\n[roles.db]\nrun = 'touch started; sleep 1000'\nprepare = 'touch started'\nready = 'true'\n[vary]\nSIZE = [1]";
+    let file = "real_paths = ['.']\n[roles.db]\nrun = 'touch started; sleep 1000'\nprepare = 'touch started $RUMORMILL_DATA/a'\nready = 'true'\n[vary]\nSIZE = [1]";
     let Some(workspace) = system(file) else { return };
     let action = |name: &str| json!({ "faults": [{ "at": "1s", "fault": { "action": { "name": name, "nodes": ["db"] } } }] });
     for (keys, words) in [
@@ -76,12 +76,12 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
         ("replay small.json", 0, "db"),
         ("view small.json --out page.html", 0, "page.html"),
         ("check small.json", 0, "\"db\""),
-        ("why small.json --samples 2", 0, "check once"),
-        ("explore small.json --set faults=[] --set expect=null --kinds crash", 1, "check once"),
-        ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "check once"),
+        ("why small.json --samples 2", 0, "on db, the check exited"),
+        ("explore small.json --set faults=[] --set expect=null --kinds crash", 1, "check: once"),
+        ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "check: once"),
     ] {
         assert_says(&run(&workspace, command), code, &[words]);
     }
     workspace.write("rumormill.toml", format!("[roles.first]\n{IDLE}{db}{rest}"));
-    assert_says(&run(&workspace, "regress small.json"), 1, &["check once", "db is killed"]);
+    assert_says(&run(&workspace, "regress small.json"), 1, &["check: once", "db is killed"]);
 }
