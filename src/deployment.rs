@@ -100,7 +100,7 @@ pub(crate) struct Role {
     pub(crate) setup: Option<String>,
     /// Fills $RUMORMILL_DATA of each node, once for all seeds.
     pub(crate) prepare: Option<String>,
-    /// The server after a rolling upgrade, which begins in every run after a quarter of `time_limit`.
+    /// The server after a rolling upgrade, which begins in every `test` after a quarter of `time_limit`.
     pub(crate) upgrade: Option<String>,
     /// Number of nodes, or a range such as [1, 3] from which each seed draws. Their names are the role's with a number from 0.
     pub(crate) count: Option<Count>,

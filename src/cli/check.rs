@@ -1,15 +1,17 @@
 //! `check`: validates a system file, or a scenario, which it prints with all defaults. Also prints the JSON Schemas of both.
 
 use std::io::Write;
+use std::path::Path;
 
-use super::load::{Overrides, load};
+use super::load::{Overrides, load, load_document, read_scenario};
 use super::save::to_document;
 use super::tested_program::{note_unused, with_program};
 use super::{CliResult, Failure, print, system_file};
 use crate::base::text::file_names::to_path;
 use crate::base::text::printable;
-use crate::deployment;
+use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
+use crate::scenario::document::Document;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -54,7 +56,18 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         let nodes = file.node_names().join(", ");
         return print(out, &format!("{} is valid. Its nodes are {nodes}.\n", printable(name))).map(|()| 0);
     }
-    let loaded = load(protocols, name, &args.overrides)?;
+    let loaded = match load(protocols, name, &args.overrides) {
+        Err(_) if Path::new(FILE_NAME).exists() && system_file::needs_system_file(name) => {
+            let mut document = Document::parse(name, &read_scenario(name)?).map_err(Failure::bad_scenario)?;
+            system_file::fit_scenario(
+                &mut document,
+                &system_file::load(Path::new(FILE_NAME), protocols)?,
+                &[],
+            )?;
+            load_document(protocols, name, document, &args.overrides)?
+        }
+        loaded => loaded?,
+    };
     let document = with_program(to_document(&loaded.scenario)?, loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;
     Ok(0)

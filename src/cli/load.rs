@@ -503,7 +503,7 @@ pub(super) fn find_builtin_text(name: &str) -> Option<&'static str> {
 }
 
 /// Returns the text of a scenario file or a built-in scenario. For an unknown name, the error suggests a similar one.
-fn read_scenario(name: &str) -> Result<String, Failure> {
+pub(super) fn read_scenario(name: &str) -> Result<String, Failure> {
     let path = &*to_path(name);
     if let Some(text) = find_builtin_text(name) {
         return Ok(text.to_owned());

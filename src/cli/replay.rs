@@ -13,6 +13,7 @@ use super::tracing::NOT_JUDGED;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
 use crate::base::text::file_names::to_path;
+use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
@@ -73,6 +74,13 @@ pub(super) fn replay(
         Some(trace) => compare_with_trace(&loaded, trace, &interrupt, out)?,
         None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, false),
     };
+    let names = (0..)
+        .map(NodeId)
+        .zip(&loaded.scenario.names)
+        .map(|(node, name)| format!("{node:?} is {}", printable(name)));
+    if !loaded.scenario.names.is_empty() {
+        print(out, &format!("\nIn these events, {}.\n", names.collect::<Vec<_>>().join(", ")))?;
+    }
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     print(out, &format!("\n{}", report.short_text(colours)))?;

@@ -38,6 +38,9 @@ pub(super) fn add_default(
         return words;
     }
     let is_needed = if name == "test" {
+        if has(&"node_count") && !has(&"workload") {
+            print_note(&format!("{FILE_NAME} is used, so set `count` in its roles"));
+        }
         if has(&"workload") {
             print_note(&format!(
                 "{FILE_NAME} is not used, because -w alone tests a built-in protocol; for that file, add --system {FILE_NAME}"
@@ -48,7 +51,9 @@ pub(super) fn add_default(
         let inputs = ["scenario", "input"].map(|id| matches.try_get_many::<String>(id).ok().flatten());
         let inputs: Vec<String> = inputs.into_iter().flatten().flatten().cloned().collect();
         let files = if name == "regress" { regress::list_files(&inputs) } else { inputs };
-        files.iter().any(|file| needs_system_file(file))
+        let mut changes = matches.try_get_many::<String>("set").ok().flatten().into_iter().flatten();
+        !changes.any(|change| change.starts_with("protocol"))
+            && files.iter().any(|file| needs_system_file(file))
     };
     if let Some(position) = words.iter().skip(1).position(|word| word == name).filter(|_| is_needed) {
         words.insert(position + 2, format!("--system={HERE}").into());

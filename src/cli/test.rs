@@ -216,7 +216,10 @@ fn load_and_test(
         let checked = loaded.scenario.reject_stalls(&loaded.document, "use --bin PROGRAM --virtual");
         checked.map_err(Failure::bad_scenario)?;
     }
-    fault_tolerance::note_unsupported_faults(loaded.registry_entry, &args.nemesis_kinds());
+    // A system file says itself which faults its roles must survive.
+    if loaded.scenario.system.is_none() {
+        fault_tolerance::note_unsupported_faults(loaded.registry_entry, &args.nemesis_kinds());
+    }
     if args.program.is_given() && !args.program.has_disks() && args.nemesis_kinds().contains(&CRASH_ALL) {
         print_note(
             "without --disk a crash erases all that a program has, so no copy survives crash-all; add --disk, or use kill-all",

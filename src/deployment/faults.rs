@@ -8,6 +8,7 @@ use super::{CLIENTS, Deployment, RoleId, UPGRADE};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
+use crate::sim::deviations::InjectionTarget;
 use crate::sim::fault::{DrawnPartition, Fault, FaultKind, Group, Nemesis, Partition};
 use crate::sim::network::{LinkOverride, Profile};
 
@@ -83,6 +84,18 @@ impl Deployment {
             Some(Fault { fault: kind, ..fault })
         };
         drawn.into_iter().filter_map(aim).collect()
+    }
+
+    /// Returns whether `explore` may inject a fault at a message or an input.
+    pub(crate) fn allows_fault_at(&self, target: InjectionTarget) -> bool {
+        match target {
+            InjectionTarget::Input { node, .. } => self.has_faults(self.role_of(node)),
+            InjectionTarget::Message { from, to } => {
+                let roles = [from, to].map(|node| self.role_of(node));
+                roles.iter().any(|role| self.has_faults(*role))
+                    && roles.iter().all(|role| !self.role(*role).spared)
+            }
+        }
     }
 
     fn has_faults(&self, role: RoleId) -> bool {

@@ -214,11 +214,13 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         nodes: Vec<NodeId>,
         now: Time,
     ) -> Evidence {
-        let mut cited =
-            positions.iter().take(MAX_CITED_OPERATIONS).map(|position| history[*position].invoked);
-        let Some(first) = cited.next() else { return Evidence::at(now, nodes) };
+        let mut cited: Vec<_> =
+            positions.iter().take(MAX_CITED_OPERATIONS).map(|position| history[*position].invoked).collect();
+        cited.sort_unstable();
+        // The last one has shown the problem, and a diagram ends with it.
+        let Some(last) = cited.pop() else { return Evidence::at(now, nodes) };
         let history: Vec<_> = history.iter().cloned().map(parse_entry::<W>).collect();
-        resolve_citation::<W>(&history, Citation::of(first).with_all(cited).with_nodes(nodes), now)
+        resolve_citation::<W>(&history, Citation::of(last).with_all(cited).with_nodes(nodes), now)
     }
 }
 

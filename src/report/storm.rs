@@ -167,6 +167,7 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
     let format = |time: Time| format_span(time.since(Time::ZERO));
     match fault.period(storm_end) {
         (begin, Time::MAX) => format!("{effect} from {} on", format(begin)),
+        (begin, _) if matches!(fault.fault, FaultKind::Action(_)) => format!("{effect} at {}", format(begin)),
         (begin, end) => format!("{effect} from {} to {}", format(begin), format(end)),
     }
 }

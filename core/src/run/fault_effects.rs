@@ -77,7 +77,7 @@ impl NoEffectCause {
             NoEffectCause::NoStalls => "no thread stalled",
             NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
             NoEffectCause::NoClientPrograms => "the clients are not programs",
-            NoEffectCause::ActionFailed => "its command did not succeed",
+            NoEffectCause::ActionFailed => "its command failed, or did not end",
         }
     }
 }

@@ -91,7 +91,7 @@ impl Ordeal {
     }
 
     /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or half of the disks are gone.
-    fn excuses_outage(&self, scenario: &Scenario) -> bool {
+    pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
         let is_permanent =
             |fault: &Fault| fault.lasts == Some(Span::FOREVER) && !matches!(fault.fault, FaultKind::Join(_));
         let network = &scenario.network;

@@ -81,7 +81,9 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
         (Addressing::Signed, LAUNCHER | INIT) => return Action::Return((-EPERM).into()),
         _ => {}
     }
-    let mut real_call = with_real_ids(node, id, &call);
+    // Here -1 is no group, but all other processes. Each of them gets a call of its own below.
+    let is_for_all = addressing == Addressing::Signed && target == -1;
+    let mut real_call = if is_for_all { call } else { with_real_ids(node, id, &call) };
     let recipients = find_recipients(node, pid, &real_call, addressing);
     match signal {
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
@@ -99,7 +101,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
         }
         real_call = redirected_call;
     }
-    let action = if addressing == Addressing::Signed && target == -1 {
+    let action = if is_for_all {
         let mut result = (-ESRCH).into();
         for recipient in &recipients {
             let sent = tracee.inject(&real_call.with_argument(0, *recipient as u64));

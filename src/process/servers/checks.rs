@@ -59,10 +59,10 @@ impl Servers {
     }
 
     pub(super) fn continue_checks(&mut self, history: &[Entry<Body, Body>], now: Time) -> CheckProgress {
-        let Some((name, check)) = self.present_check() else { return CheckProgress::Passed };
         if now < self.checks.waits_until {
             return CheckProgress::Waits(self.checks.waits_until);
         }
+        let Some((name, check)) = self.present_check() else { return CheckProgress::Passed };
         let Some((first_begun, begun)) = self.checks.begun.filter(|_| !self.checks.results.is_empty()) else {
             self.checks.history.get_or_insert_with(|| to_history_lines(history));
             self.begin_check(check, now);

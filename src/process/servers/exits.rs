@@ -4,7 +4,7 @@ use std::os::unix::process::ExitStatusExt as _;
 
 use rumormill_core::internal::ProcessEnd;
 use rumormill_linux::ChildExit;
-use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTERM, SIGTRAP};
 
 use super::readiness::advise_on_end;
 use super::{Event, Servers, scripts};
@@ -20,6 +20,7 @@ use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::{Machines as _, Nodes as _};
 use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput};
 use crate::report::short::programs::describe_end;
+use crate::sim::fault::Fault;
 
 /// The signals with which a program crashes. Programs also send the others to each other on purpose.
 const FATAL_SIGNALS: [i32; 7] = [SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS];
@@ -34,11 +35,36 @@ impl Servers {
     /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
     pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
         let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
-        let status = shell
-            .tracer
-            .first_child_status()
-            .filter(|status| !status.success() || shell.tracer.pids().len() == 1)?;
+        let status = shell.tracer.first_child_status().filter(|status| {
+            shell.tracer.pids().len() == 1 || !(status.success() || self.has_lost_wrapper(node))
+        })?;
         Some(to_process_end(Some(status)))
+    }
+
+    /// Returns whether the SIGTERM of an upgrade has killed the first process. That may be a script, whose child is the server.
+    pub(super) fn has_lost_wrapper(&self, node: NodeId) -> bool {
+        let status = self.machines.processes.get(&node).and_then(|shell| shell.tracer.first_child_status());
+        self.nodes[node.index()].is_stopping && status.is_some_and(|status| status.signal() == Some(SIGTERM))
+    }
+
+    /// Returns whether `may_exit` covers an end. It covers no error of a command that never worked, and none of a role's last server.
+    fn may_leave(&self, node: NodeId, end: ProcessEnd) -> bool {
+        let server = &self.nodes[node.index()];
+        let has_never_worked = self.run.boot_time.is_none()
+            || matches!(end, ProcessEnd::Exited(126 | 127))
+            || (server.is_upgraded && !server.is_ready);
+        let peers = self.deployment.nodes_of(self.roles[node.index()], &self.run.members);
+        let is_last = peers.iter().all(|peer| *peer == node || self.nodes[peer.index()].has_left);
+        self.role_of(node).may_exit && (end == ProcessEnd::Exited(0) || !(has_never_worked || is_last))
+    }
+
+    /// Returns whether a fault may be the cause of an error now.
+    fn is_under_faults(&self, now: Time) -> bool {
+        let is_felt = |fault: &Fault| {
+            let (start, end) = fault.period(self.storm_end);
+            start <= now && (end == Time::MAX || now < self.storm_end + self.settle)
+        };
+        self.run.boot_time.is_none() || self.faults.iter().any(is_felt)
     }
 
     /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync.
@@ -73,17 +99,27 @@ impl Servers {
         let Some(end) = self.find_end_of_server(me).filter(|end| !self.is_fatal(*end, me)) else {
             return false;
         };
+        let may_leave = self.may_leave(me, end);
         let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
         if server.is_stopping {
             self.agenda.add(now, Event::Start(me, start_count));
         } else if role.restart {
+            let was_ready = server.has_done_a_round || (server.is_ready && now >= self.storm_end);
+            server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
             (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
             self.agenda.add(now + RESTART_DELAY, Event::Start(me, start_count));
-        } else if role.may_exit && (self.run.boot_time.is_some() || end == ProcessEnd::Exited(0)) {
+        } else if may_leave {
             server.has_left = true;
             self.note_ready(me, now);
         } else {
             return false;
+        }
+        let server = &self.nodes[me.index()];
+        if end != ProcessEnd::Exited(0)
+            && !server.is_stopping
+            && (server.has_left || !self.is_under_faults(now))
+        {
+            self.outcomes.add_server_error(me, &describe_end(end), self.run.to_scenario_time(now));
         }
         let log = &mut self.machines.processes[&me].process.stderr_log;
         log.flush();
@@ -106,7 +142,7 @@ impl Servers {
         if self.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
             return;
         }
-        self.upgrades.retain(|node| !self.nodes[node.index()].has_left);
+        self.upgrades = self.upgrades.iter().copied().filter(|node| !self.is_gone(*node)).collect();
         let Some(node) = self.upgrades.pop_front() else { return };
         // A node that is down gets no signal, and starts with the new command when its fault ends.
         let server = &mut self.nodes[node.index()];
@@ -118,7 +154,9 @@ impl Servers {
 
     /// Asks the server of the context's node to exit, unless a fault has replaced it meanwhile.
     pub(super) fn stop_server(&mut self, ctx: &mut NodeContext<'_>) {
-        if self.nodes[ctx.me().index()].is_stopping {
+        if self.has_lost_wrapper(ctx.me()) {
+            self.step(StepInput::Script(scripts::STOP_OTHERS), ctx);
+        } else if self.nodes[ctx.me().index()].is_stopping {
             self.write_remark(&UPGRADE, "the server gets SIGTERM", ctx);
             self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
         }
@@ -134,7 +172,9 @@ impl Servers {
         let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
         let command = self.server_command(node).unwrap_or_default();
         let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
-        if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
+        if advice.is_empty() && self.role_of(node).may_exit && self.run.boot_time.is_some() {
+            advice = "; `may_exit` covers no error in an upgrade, or of a role's last server".to_owned();
+        } else if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
             advice = match self.deployment.file {
                 Some(_) => "; if that is right, give its role `may_exit = true` or `restart = true`",
                 None => "; --server must keep running. If there is no server, as with SQLite, leave it out",

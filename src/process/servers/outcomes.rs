@@ -37,6 +37,8 @@ enum Concern {
     FailedFinalRequest,
     NoSuccess { request_type: String },
     ClientExits,
+    ServerErrors,
+    UnfinishedUpgrade,
 }
 
 /// How the requests of a run have ended.
@@ -54,6 +56,8 @@ pub(super) struct Outcomes {
     last_setbacks: IndexMap<NodeId, (Time, String)>,
     exit_count: u64,
     first_exit: String,
+    /// The number of servers that a role has let end with an error, for good or without a fault, and the first of them.
+    server_errors: Option<(u64, String)>,
     pub(super) warnings: Vec<String>,
     /// Logs with their headings, to be quoted if the run fails.
     pub(super) logs_of_failure: Vec<(String, Vec<String>)>,
@@ -68,6 +72,12 @@ impl Outcomes {
         self.last_setbacks
             .insert(setback.node, (setback.at, format!("{} {}", setback.client, setback.words)));
         self.setbacks.entry(request_type).or_insert((0, setback)).0 += 1;
+    }
+
+    pub(super) fn add_server_error(&mut self, node: NodeId, words: &str, now: Time) {
+        self.server_errors
+            .get_or_insert_with(|| (0, format!("at {}, {node} {words}", format_time(now))))
+            .0 += 1;
     }
 
     pub(super) fn add_exit(&mut self, client: ClientId, words: &str, now: Time) {
@@ -161,6 +171,13 @@ impl Servers {
             let text =
                 format!("clients exited during {}, first {first_exit}", format_count(*exit_count, "request"));
             warnings.push((text, Concern::ClientExits));
+        }
+        if let Some((count, first)) = &self.outcomes.server_errors {
+            let text = format!("{} ended with an error, first {first}", format_count(*count, "server"));
+            warnings.push((text, Concern::ServerErrors));
+        }
+        if let Some(node) = self.upgrades.front() {
+            warnings.push((format!("the upgrade never reached {node}"), Concern::UnfinishedUpgrade));
         }
         if let Some((heading, lines)) = log {
             self.run.incidents.add_quote(heading, lines);

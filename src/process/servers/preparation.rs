@@ -30,14 +30,15 @@ const MAX_TIME: Span = Span::from_secs(600);
 const MAX_KEPT_LISTS: usize = 64;
 
 type Lines = Result<Vec<Vec<u8>>, PreparationError>;
+type PreparedDisks = IndexMap<(NodeId, Vec<NodeId>, Date), Result<Disks, PreparationError>>;
 
 /// The results so far.
 #[derive(Debug, Default)]
 pub(crate) struct Preparations {
     /// What `requests` has printed for a seed, a number and a date.
     requests: Mutex<IndexMap<(u64, u64, Date), Lines>>,
-    /// The disk that `prepare` has filled for a node and a date.
-    disks: Mutex<IndexMap<(NodeId, Date), Result<Disks, PreparationError>>>,
+    /// The disk that `prepare` has filled for a node, the members of its cluster, and a date.
+    disks: Mutex<PreparedDisks>,
 }
 
 /// What a command needs to run alone.
@@ -76,7 +77,7 @@ impl Preparer<'_> {
             let role = deployment.role_of(node);
             let Some(command) = &deployment.role(role).prepare else { continue };
             let prepare = || {
-                let variables = Scripts::for_all_seeds(deployment).export_variables(node);
+                let variables = Scripts::for_all_seeds(deployment, scenario.members()).export_variables(node);
                 let incarnation = Incarnation { start_date, ..Incarnation::first(node) };
                 let key = deployment.name_key(role, "prepare");
                 let (_, disks) = self.run(&key, &variables, command, incarnation)?;
@@ -85,8 +86,10 @@ impl Preparer<'_> {
                 if disks.has_data(node) { Ok(disks) } else { Err(PreparationError { text, quote: None }) }
             };
             // Other runs wait meanwhile, since they need the same disk.
-            let prepared =
-                lock(&self.pool.preparations.disks).entry((node, start_date)).or_insert_with(prepare).clone();
+            let prepared = lock(&self.pool.preparations.disks)
+                .entry((node, scenario.members().iter().collect(), start_date))
+                .or_insert_with(prepare)
+                .clone();
             disks.begin_with_data_of(node, &prepared?);
         }
         Ok(())

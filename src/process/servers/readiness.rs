@@ -31,6 +31,9 @@ const MAX_PROBE_DELAY: Span = Span::from_secs(5);
 /// Virtual time for which a server must have listened to count as ready without `--ready`. Many listen before they create or load their data.
 const LISTENING_TIME: Span = Span::from_secs(1);
 
+/// Virtual time for which a server must run after an error and a restart to count as ready.
+const PROBATION_TIME: Span = Span::from_secs(2);
+
 /// What a cluster of servers waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -64,6 +67,12 @@ pub(super) struct Server {
     pub(super) is_upgraded: bool,
     /// Whether an upgrade waits for the server to exit.
     pub(super) is_stopping: bool,
+    /// Whether the upgrade has sent SIGTERM to what the first process has left behind.
+    has_stopped_others: bool,
+    /// The time before which `ready` does not count, because the server has ended with an error before.
+    distrusted_until: Time,
+    /// Whether the server was ready after the faults, and then exited with status 0 to be restarted, as periodic jobs do.
+    pub(super) has_done_a_round: bool,
     /// Whether the server has exited, and stays down.
     pub(super) has_left: bool,
     /// How the server ended before its supervisor restarted it, until it is ready again.
@@ -85,10 +94,20 @@ pub(super) struct Server {
 
 impl Servers {
     pub(super) fn note_start(&mut self, node: NodeId, now: Time) {
-        let Server { is_awaited, has_client_packets, is_upgraded, last_end, .. } = self.nodes[node.index()];
+        let Server { is_awaited, has_client_packets, is_upgraded, last_end, has_done_a_round, .. } =
+            self.nodes[node.index()];
         let is_awaited = is_awaited || self.stage == Stage::Starting;
-        self.nodes[node.index()] =
-            Server { is_awaited, has_client_packets, is_upgraded, last_end, ..Server::default() };
+        let has_failed = last_end.is_some_and(|end| end != ProcessEnd::Exited(0));
+        let distrusted_until = if has_failed { now + PROBATION_TIME } else { Time::ZERO };
+        self.nodes[node.index()] = Server {
+            is_awaited,
+            has_client_packets,
+            is_upgraded,
+            last_end,
+            has_done_a_round,
+            distrusted_until,
+            ..Server::default()
+        };
         // An upgrade waits for a node that a fault has restarted, too.
         if is_awaited || (is_upgraded && !self.upgrades.is_empty()) {
             self.nodes[node.index()].is_awaited = true;
@@ -131,7 +150,10 @@ impl Servers {
 
     /// Returns the nodes whose servers were restarted, and are not ready yet.
     pub(super) fn list_unready(&self) -> Vec<NodeId> {
-        let is_unready = |node: &NodeId| !self.nodes[node.index()].is_ready && !self.is_gone(*node);
+        let is_unready = |node: &NodeId| {
+            let server = &self.nodes[node.index()];
+            !server.is_ready && !server.has_done_a_round && !self.is_gone(*node)
+        };
         self.first_nodes.iter().copied().filter(is_unready).collect()
     }
 
@@ -234,6 +256,11 @@ impl Servers {
     /// Follows a server after a step. `lines` are the output of its tasks.
     pub(super) fn observe_server(&mut self, lines: &[Vec<u8>], ctx: &NodeContext<'_>) {
         let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
+        if self.has_lost_wrapper(me)
+            && !std::mem::replace(&mut self.nodes[me.index()].has_stopped_others, true)
+        {
+            self.agenda.add(now, Event::Task(me, Task::Stop));
+        }
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
         server.listeners = process.tracer.listeners();
         if server.is_awaited {
@@ -280,6 +307,9 @@ impl Servers {
             (Task::Action(index), _) => self.end_action(index, &end, ctx),
             (Task::Stop, _) => {}
             (Task::Ready, _) if server.is_ready || server.is_stopping => {}
+            (Task::Ready, 0) if now < server.distrusted_until => {
+                self.agenda.add(server.distrusted_until, Event::Probe(node, server.probe_count));
+            }
             (Task::Ready, 0) => self.note_ready(node, now),
             (Task::Ready, _) => {
                 let key = deployment.name_key(id, "ready");

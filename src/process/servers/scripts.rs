@@ -23,6 +23,9 @@ const SHELL_WORDS: &str =
 /// The script that sends SIGTERM to the server of a node.
 pub(super) const STOP_SERVER: &str = "kill $server 2>/dev/null\n";
 
+/// The script that sends SIGTERM to all processes of a node but its shell.
+pub(super) const STOP_OTHERS: &str = "kill -s TERM -- -1 2>/dev/null\n";
+
 /// What the scripts of one run tell their commands.
 pub(super) struct Scripts {
     deployment: &'static Deployment,
@@ -45,8 +48,8 @@ impl Scripts {
     }
 
     /// Returns the scripts for commands that must not depend on the seed.
-    pub(super) fn for_all_seeds(deployment: &'static Deployment) -> Scripts {
-        Scripts { deployment, members: deployment.members(), settings: String::new() }
+    pub(super) fn for_all_seeds(deployment: &'static Deployment, members: Members) -> Scripts {
+        Scripts { deployment, members, settings: String::new() }
     }
 
     /// Returns the script with which a node's shell begins. The server becomes its first child.
@@ -125,9 +128,10 @@ impl Scripts {
 /// Returns the script of a task. What `run` prints comes at the end as its stderr, and what it writes to descriptor 3 is its stdout.
 fn with_stderr_apart(run: &str, task: Task) -> String {
     let code = task.code();
-    format!(
-        "{{ errors=$({run}); printf '\\n{STDERR_MARK}\\n%s\\n{END_MARK} {code} %s\\n' \"$errors\" $?; }} 3>&1 &\n"
-    )
+    // A child in the background may keep stderr open, so sed does not wait for its end.
+    let collect =
+        format!("{{ {run}; printf '\\n{END_MARK} {code} %s\\n' $?; }} | command -p sed '/^{END_MARK} /q'");
+    format!("{{ errors=$({collect}); printf '\\n{STDERR_MARK}\\n%s\\n' \"$errors\"; }} 3>&1 &\n")
 }
 
 /// Quotes a command, so that its syntax cannot affect the script around it.

@@ -1,15 +1,15 @@
 //! The last steps of the run of a system file: its final requests, and its checks.
 
-use rumormill_core::internal::{EndedCluster, ProblemKind};
+use rumormill_core::internal::{EndedCluster, Ordeal, ProblemKind};
 
 use super::nodes::{CheckFailure, CheckProgress, SharedRunState};
-use crate::base::id::{ClientId, abbreviate_nodes};
+use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::Span;
 use crate::deployment::Deployment;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
 use crate::scenario::Scenario;
 use crate::sim::Setup;
-use crate::workload::{Evidence, Operation, Phase, Problem, ReadOrWrite};
+use crate::workload::{Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite};
 
 /// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user.
 pub(super) fn aim_final_requests(
@@ -34,15 +34,37 @@ pub(super) fn aim_final_requests(
     }
 }
 
+/// Returns whether a right node may never get ready again, given what has happened to its role or to one that it starts after.
+pub(super) fn may_stay_unready(
+    node: NodeId,
+    deployment: &Deployment,
+    scenario: &Scenario,
+    ordeal: &Ordeal,
+) -> bool {
+    let own = deployment.role_of(node);
+    let earlier = deployment.role(own).after.iter().map(|name| deployment.find_role(Some(name)));
+    earlier.chain([own]).any(|role| {
+        let members = scenario.members();
+        let others = NodeSet::from_nodes(members.iter().filter(|node| deployment.role_of(*node) != role));
+        Ordeal { members: members.without(&others), ..ordeal.clone() }.excuses_outage(scenario)
+    })
+}
+
 /// Runs the checks. Returns the problem that the first failing one has found, or `None` if the simulation has stopped.
 pub(super) fn run_checks(
     state: &SharedRunState,
     judge: &dyn ErasedWorkload,
     cluster: &mut dyn EndedCluster<Body, Body>,
+    is_excused: &dyn Fn(NodeId) -> bool,
 ) -> Option<Option<(Problem, Evidence)>> {
-    let unready = cluster.await_nodes()?;
-    // Without requests, no workload has looked at the servers.
-    if !unready.is_empty() && cluster.history().is_empty() {
+    let mut unready = cluster.await_nodes()?;
+    // A workload looks only at the role that serves it, and only if it has requests.
+    let served: Vec<NodeId> = (cluster.history().iter())
+        .filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
+        .map(|entry| entry.node)
+        .collect();
+    unready.retain(|node| !served.contains(node) && !is_excused(*node));
+    if !unready.is_empty() {
         let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&unready));
         return Some(Some((Problem::new(ProblemKind::Silent, text), Evidence::at(cluster.now(), unready))));
     }

@@ -10,7 +10,7 @@ use rumormill_core::internal::{
 };
 use rumormill_linux::system::shortage;
 
-use super::checks::{aim_final_requests, run_checks};
+use super::checks::{aim_final_requests, may_stay_unready, run_checks};
 use super::message_nodes::MessageNodes;
 use super::nodes::{ProgramDiagnostics, SharedRunState};
 use super::resolve::{check_references, resolve};
@@ -251,7 +251,8 @@ impl ExternalProtocol {
         let Some(deployment) = self.pool.system.file().filter(|_| !recovery.has_failed()) else {
             return recovery;
         };
-        let omission = match run_checks(state, self.judge, cluster) {
+        let is_excused = |node| may_stay_unready(node, deployment, scenario, ordeal);
+        let omission = match run_checks(state, self.judge, cluster, &is_excused) {
             Some(problem) => {
                 recovery.stop_at(cluster.now(), Vec::from_iter(problem));
                 (deployment.checks.is_empty() && scenario.workload.name == REQUESTS)
@@ -361,7 +362,9 @@ impl ExternalProtocol {
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
         let mut sim = with_next_observer(sim, held.as_observer());
         let recording = recorder.0.finish();
-        let (injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
+        let (mut injection_points, missed) = (sim.injection_points().to_vec(), sim.missed_deviations());
+        injection_points
+            .retain(|point| system.file().is_none_or(|file| file.allows_fault_at(point.decided.what)));
         let aimed_hits = rumormill_core::internal::aimed_hits(&sim);
         let (digest, disk_counters) = (sim.final_digest(), sim.disk_counters());
         let observed = observe(&sim, &state, faults, &recording);
@@ -419,6 +422,10 @@ impl ExternalProtocol {
         recovery.judge(&mut summary);
         add_violations(&mut summary, problems.clone());
         incidents.has_client_programs = has_clients;
+        let check_count = system.file().map_or(0, |deployment| deployment.checks.len());
+        if is_complete && summary.verdict == Verdict::Pass && incidents.passed_checks.len() < check_count {
+            summary.verdict = Verdict::Unknown;
+        }
         if is_aborted {
             summary.problems = problems;
         }

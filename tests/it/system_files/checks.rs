@@ -120,3 +120,20 @@ fn patterns_apply_to_the_logs_of_servers_after_the_boot() {
     let seeds = run(&workspace, "test --nemesis kill-all --seeds 0..2");
     assert_says(&seeds, 0, &["seen recovery in 2 seeds", "\"failover\" held in no seed"]);
 }
+
+#[test]
+fn a_pattern_finds_a_line_that_is_written_in_pieces() {
+    let role = "[roles.db]\nrun = 'sleep 1; printf PA; sleep 0.1; printf N; sleep 0.1; echo IC; sleep 1000'\nready = 'true'";
+    let Some(workspace) = system(&format!("{role}\n[logs]\nnever = ['^PANIC']")) else { return };
+    assert_says(&run(&workspace, "test"), 1, &["matches logs.never: PANIC"]);
+}
+
+#[test]
+fn a_check_need_not_wait_for_what_it_starts_in_the_background() {
+    let Some(workspace) =
+        system(&format!("[roles.db]\n{IDLE}[checks.quick]\nrun = '(sleep 100 &); echo fine'"))
+    else {
+        return;
+    };
+    assert_says(&run(&workspace, "test"), 0, &["checks passed quick"]);
+}

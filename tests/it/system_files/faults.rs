@@ -96,6 +96,6 @@ fn an_action_may_fail_but_then_proves_nothing() {
             &format!(r#"{{"at": "1s", "fault": {{"action": {{"name": "{name}", "nodes": ["db"]}}}}}}"#),
         )
     };
-    assert_says(&action("fails"), 0, &["no fault took effect", "its command did not succeed"]);
+    assert_says(&action("fails"), 0, &["no fault took effect", "its command failed, or did not end"]);
     assert_says(&action("missing"), 1, &["actions.missing exited with status 127"]);
 }

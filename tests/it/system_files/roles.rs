@@ -36,17 +36,65 @@ fn a_built_in_workload_asks_only_its_role_and_repeats() {
 
 #[test]
 fn a_server_may_exit_only_if_its_role_says_so() {
-    let with = |keys: &str| {
-        system(&format!("[roles.job]\nrun = 'echo up; sleep 1; exit 3'\nready = 'true'\n{keys}"))
+    let test = |keys: &str| {
+        let role =
+            "[roles.job]\nrun = 'echo up; sleep $((3 + $RUMORMILL_INDEX * 100)); exit 3'\nready = 'true'";
+        Some(run(&system(&format!("{role}\n{keys}"))?, "test --log-stderr --time-limit 4 --settle 1"))
     };
-    let Some(strict) = with("") else { return };
-    assert_says(&run(&strict, "test"), 1, &["the server of job exited with status 3"]);
-    let count_starts = |keys: &str| {
-        let output = run(&with(keys).unwrap(), "test --log-stderr --time-limit 4 --settle 0");
-        assert_says(&output, 0, &["job: rumormill: the server exited with status 3"]);
-        output.stderr.matches("job: up").count()
+    let Some(strict) = test("count = 2") else { return };
+    assert_says(&strict, 1, &["the server of job0 exited with status 3"]);
+    for (keys, starts) in [("count = 2\nmay_exit = true", 1), ("count = 2\nrestart = true", 2)] {
+        let output = test(keys).unwrap();
+        assert_says(&output, 0, &["1 server ended with an error, first at", "job0 exited with status 3"]);
+        assert_eq!(output.stderr.matches("job0: up").count(), starts, "{output:?}");
+    }
+    assert_says(&test("may_exit = true").unwrap(), 1, &["or of a role's last server"]);
+}
+
+#[test]
+fn a_crash_loop_fails_but_a_periodic_job_passes() {
+    let role = "[roles.job]\ncount = 2\nrun = 'sleep 0.$((3 + $RUMORMILL_INDEX)); exit $STATUS'\nready = 'true'\nrestart = true";
+    let Some(workspace) = system(role) else { return };
+    assert_says(&run(&workspace, "test --env STATUS=1"), 1, &["job0, job1 did not get ready again"]);
+    assert_says(&run(&workspace, "test --env STATUS=0"), 0, &[]);
+}
+
+#[test]
+fn a_server_that_exits_while_the_system_settles_fails() {
+    let Some(workspace) = system("[roles.db]\nrun = 'sleep 2.7; exit 3'\nready = 'true'") else { return };
+    assert_says(&run(&workspace, "test"), 1, &["the server of db exited with status 3"]);
+}
+
+#[test]
+fn the_wipe_of_one_role_is_no_excuse_for_another() {
+    let db = "[roles.db]\nrun = 'sleep 1000'\nready = 'test $(date +%M%S) -lt 1'";
+    let Some(workspace) = system(&format!("{SET}{db}")) else { return };
+    let faults = r#"{"at": "1s", "for": "1ms", "fault": {"kill": ["db"]}}, {"at": "1s", "for": "1ms", "fault": {"wipe": ["set0"]}}"#;
+    workspace.write(
+        "f.json",
+        format!(
+            r#"{{"name": "f", "workload": {{"g-set": {{"time_limit": "1.1s"}}}}, "faults": [{faults}]}}"#
+        ),
+    );
+    assert_says(&run(&workspace, "run f.json"), 1, &["db did not get ready again"]);
+}
+
+#[test]
+fn an_upgrade_stops_a_server_behind_a_script_and_skips_a_node_that_is_gone() {
+    let Some(workspace) = system(
+        "[roles.db]\ncount = 3\nready = 'true'\nmay_exit = true\nupgrade = '$NEW'\n\
+         run = 'sh server.sh; true'",
+    ) else {
+        return;
     };
-    assert_eq!((count_starts("may_exit = true"), count_starts("restart = true")), (1, 3));
+    workspace.write("server.sh", "trap 'sleep 1; echo clean exit; exit' TERM; sleep 1000 & wait");
+    let faults = r#"{"at": "0s", "for": "ever", "fault": {"crash": ["db0"]}},
+        {"at": "1s", "fault": {"action": {"name": "upgrade", "nodes": ["db"]}}}"#;
+    workspace.write("f.json", format!(r#"{{"name": "f", "faults": [{faults}]}}"#));
+    let output = run(&workspace, "run f.json --log-stderr --env 'NEW=sleep 1000'");
+    assert_says(&output, 0, &["db1: clean exit", "db2: clean exit"]);
+    assert_says(&run(&workspace, "test --env NEW=missing"), 1, &["the server of db0 exited with status 127"]);
+    assert_says(&run(&workspace, "check f.json"), 0, &["db2"]);
 }
 
 #[test]

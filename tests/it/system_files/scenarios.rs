@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{CLIENTS, IDLE, assert_says, read_saved, run, system};
+use super::{CLIENTS, IDLE, SET, assert_says, read_saved, run, system};
 use crate::program::Workspace;
 
 #[test]
@@ -77,11 +77,23 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
         ("view small.json --out page.html", 0, "page.html"),
         ("check small.json", 0, "\"db\""),
         ("why small.json --samples 2", 0, "on db, the check exited"),
-        ("explore small.json --set faults=[] --set expect=null --kinds crash", 1, "check: once"),
         ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "check: once"),
     ] {
         assert_says(&run(&workspace, command), code, &[words]);
     }
     workspace.write("rumormill.toml", format!("[roles.first]\n{IDLE}{db}{rest}"));
     assert_says(&run(&workspace, "regress small.json"), 1, &["check: once", "db is killed"]);
+}
+
+#[test]
+fn explore_leaves_out_a_role_that_is_spared() {
+    let explore = |keys: &str| {
+        let workspace = system(&SET.replace("count = 2", keys))?;
+        let load = r#""workload": {"g-set": {"time_limit": "0.3s", "rate": 10}}"#;
+        workspace.write("s.json", format!(r#"{{"name": "s", {load}}}"#));
+        Some(run(&workspace, "explore s.json --kinds crash --env FLAGS=forgetful"))
+    };
+    let Some(exposed) = explore("") else { return };
+    assert_says(&exposed, 1, &["value lost"]);
+    assert_says(&explore("spared = true").unwrap(), 2, &["no deviation is possible"]);
 }
