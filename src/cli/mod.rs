@@ -228,7 +228,7 @@ enum Command {
     Shrink(shrink::Args),
     /// Check a system file, or a scenario, which it prints with all defaults.
     Check(check::Args),
-    /// Create a system file, a scenario, a Rust crate with a node, or the examples.
+    /// Create a system file, a scenario, a Rust crate, or the examples.
     New(new::Args),
     /// List workloads, protocols and scenarios.
     List(list::Args),

@@ -46,7 +46,7 @@ const CRASH_ALL: &str = "crash-all";
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill test --nemesis swarm --seeds 0..20 --shrink    with ./rumormill.toml
+  rumormill test --nemesis swarm --seeds 0..20 --shrink    # with ./rumormill.toml
   rumormill test -w broadcast --bin ./node.py --virtual --seeds 0..20 --shrink
   rumormill test -w broadcast -p gossip --nemesis partition --seeds 0..100
   rumormill test -w broadcast --bin ./node.py --virtual --for 10m --fail-fast

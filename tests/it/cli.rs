@@ -36,13 +36,13 @@ fn workspace_expecting(expect: &str) -> Workspace {
 }
 
 #[test]
-fn without_arguments_it_prints_four_hints() {
+fn without_arguments_it_prints_five_hints() {
     let output = Workspace::new().run::<&str>([]);
     assert_eq!((output.code, output.stdout.as_str()), (64, ""));
     let program = program().to_str().unwrap();
     assert_eq!(
         output.stderr.matches(&format!("\n  {program} ")).count(),
-        4,
+        5,
         "what can be pasted: {output:?}"
     );
     for hint in ["rumormill run quickstart", "rumormill list", "rumormill new "] {

@@ -172,7 +172,7 @@ fn had_effect(summary: &Summary) -> bool {
 
 #[test]
 fn every_protocol_converges_after_any_storm() {
-    for row in all().iter().filter(|row| row.name != "command") {
+    for row in all().iter().filter(|row| !crate::program::PLACEHOLDERS.contains(&row.name)) {
         assert_converges(row.name, crate::support::fault_tolerant_settings(row.name), row.workload, row.name);
     }
 }

@@ -133,7 +133,7 @@ impl Case<'_> {
 
 #[test]
 fn every_protocol_survives_the_faults_that_its_workload_requires() {
-    for named in all().iter().filter(|named| named.name != "command") {
+    for named in all().iter().filter(|named| !crate::program::PLACEHOLDERS.contains(&named.name)) {
         for class in named.survives.iter().copied() {
             for (nodes, millis) in [(5, 0), (5, 100), (25, 0), (25, 100)] {
                 let case = Case { named, class, nodes, latency: Span::from_millis(millis) };

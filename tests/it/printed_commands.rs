@@ -4,7 +4,7 @@ use std::process::Command;
 
 use rumormill::text::shell_word;
 
-use crate::program::{TRACING, Workspace, program, skip_without};
+use crate::program::{TRACING, Workspace, find_usage_error, program, skip_without};
 
 /// Arguments that a shell, a terminal or a CI log would change.
 const ODD_WORDS: [&str; 9] = [
@@ -104,9 +104,7 @@ fn every_command_in_help_pages_and_next_steps_parses() {
     for command in commands {
         let command = command.split(['|', '>']).next().filter(|_| !command.contains('\'')).unwrap_or(command);
         let words = workspace.shell(&format!("printf '%s\\n' {command}")).stdout;
-        if let Err(error) = rumormill::cli::command().try_get_matches_from(words.lines()) {
-            assert!(!error.use_stderr(), "{command}: {error}");
-        }
+        assert_eq!(find_usage_error(words.lines().map(str::to_owned).collect()), None, "{command}");
     }
 }
 

@@ -298,3 +298,16 @@ impl CommandOutput {
         rest.unwrap_or_else(|| panic!("there is a row `{label}`: {self:?}")).trim()
     }
 }
+
+/// The protocols that only stand for programs of the user.
+pub const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
+
+/// Returns why the program refuses a command line, also in a folder with a system file.
+pub fn find_usage_error(mut words: Vec<String>) -> Option<String> {
+    let parse = |words: &[String]| {
+        rumormill::cli::command().try_get_matches_from(words).err().filter(|error| error.use_stderr())
+    };
+    let error = parse(&words)?;
+    words.insert(2.min(words.len()), "--system=.".to_owned());
+    parse(&words).map(|_| error.to_string())
+}

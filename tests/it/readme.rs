@@ -203,9 +203,7 @@ fn no_quoted_command_is_cut_or_refused() {
         for command in quoted_commands(&page) {
             let place = format!("{}: {command}", path.display());
             let words = words_of(&command).unwrap_or_else(|| panic!("a quote is open: {place}"));
-            if let Err(error) = rumormill::cli::command().try_get_matches_from(words) {
-                assert!(!error.use_stderr(), "{place}\n{error}");
-            }
+            assert_eq!(crate::program::find_usage_error(words), None, "{place}");
             count += 1;
         }
     }

@@ -33,7 +33,8 @@ function duration(span) {
   return `${+(isTie ? 2 * Math.round(number * scale / 2) / scale : number).toFixed(digits)} ${name}`;
 }
 
-const messageText = (message) => `${run.kinds[run.messages.kind[message]]} ${nodeName(run.messages.src[message])} → ${nodeName(run.messages.dst[message])}`;
+const messageText = (message) =>
+  `${run.kinds[run.messages.kind[message]]} ${nodeName(run.messages.src[message])} → ${nodeName(run.messages.dst[message])}`;
 const requestText = (operation) => `c${run.operations.client[operation]} → ${nodeName(run.operations.node[operation])}`;
 const responderOf = (operation) => run.operations[run.operations.responder[operation] === NONE ? "node" : "responder"][operation];
 const functionText = (operation) => run.functions[run.operations.function[operation]];

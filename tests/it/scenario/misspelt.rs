@@ -54,7 +54,15 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 ];
 
 /// Changes to `everything.json` for other protocols. A null removes the key.
-const OTHERS: [&str; 18] = [
+const OTHERS: [&str; 19] = [
+    r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
+         "tested_program": { "system": "." }, "nemesis": { "kinds": ["action"] },
+         "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "checks": ["sums"], "vary": { "SYNC": [0, 1] },
+                     "settings": { "SYNC": 1 }, "final_requests": [] },
+         "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },
+                    { "at": "1s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "both" } } },
+                    { "at": "2s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "requests" } } },
+                    { "at": "3s", "fault": { "cut_clients": { "nodes": ["n0"], "direction": "responses" } } }] }"#,
     r#"{ "protocol": { "command": {} }, "workload": { "command": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
          "tested_program": { "server": "./db", "ready": "./ping", "setup": "./create", "client": "./check", "disk": { "model": "ordered" } } }"#,
     r#"{ "protocol": { "gossipsub": { "d": 6, "d_low": 5, "d_high": 12, "d_lazy": 6, "gossip_factor": 0.25, "heartbeat": "1s", "windows": 5,

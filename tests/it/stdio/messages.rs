@@ -175,9 +175,10 @@ fn all() -> [Typed; 19] {
         typed::<protocol::gossipsub::GossipSub>("gossipsub"),
     ];
     assert!(
-        all.iter()
-            .map(|it| it.name)
-            .eq(protocol::all().iter().map(|named| named.name).filter(|name| *name != "command")),
+        all.iter().map(|it| it.name).eq(protocol::all()
+            .iter()
+            .map(|named| named.name)
+            .filter(|name| !crate::program::PLACEHOLDERS.contains(name))),
         "one is missing"
     );
     all

@@ -271,11 +271,11 @@ fn an_invalid_command_line_gets_advice() {
     expect![[r#"
         $ serve nope
         error: serve: unknown protocol `nope`; to use a node from your own crate, start the program of that crate: `cargo run` in its folder
-          allowed: gossip, flood, relay, echo, unique-ids, g-set, g-counter, pn-counter, kv-g-counter, kv-pn-counter, caspaxos, txn-list-append, txn-rw-register, log, swim, heartbeat, plumtree, push-pull, gossipsub, command
+          allowed: gossip, flood, relay, echo, unique-ids, g-set, g-counter, pn-counter, kv-g-counter, kv-pn-counter, caspaxos, txn-list-append, txn-rw-register, log, swim, heartbeat, plumtree, push-pull, gossipsub, command, requests
 
         $ serve gosip
         error: serve: unknown protocol `gosip`; did you mean `gossip`?
-          allowed: gossip, flood, relay, echo, unique-ids, g-set, g-counter, pn-counter, kv-g-counter, kv-pn-counter, caspaxos, txn-list-append, txn-rw-register, log, swim, heartbeat, plumtree, push-pull, gossipsub, command
+          allowed: gossip, flood, relay, echo, unique-ids, g-set, g-counter, pn-counter, kv-g-counter, kv-pn-counter, caspaxos, txn-list-append, txn-rw-register, log, swim, heartbeat, plumtree, push-pull, gossipsub, command, requests
 
         $ serve gossip --set fanuot=3
         error: --set fanuot=3: fanuot: unknown key `fanuot`; did you mean `fanout`?

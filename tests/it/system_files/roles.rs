@@ -68,15 +68,12 @@ fn a_server_that_exits_while_the_system_settles_fails() {
 #[test]
 fn the_wipe_of_one_role_is_no_excuse_for_another() {
     let db = "[roles.db]\nrun = 'sleep 1000'\nready = 'test $(date +%M%S) -lt 1'";
-    let Some(workspace) = system(&format!("{SET}{db}")) else { return };
-    let faults = r#"{"at": "1s", "for": "1ms", "fault": {"kill": ["db"]}}, {"at": "1s", "for": "1ms", "fault": {"wipe": ["set0"]}}"#;
-    workspace.write(
-        "f.json",
-        format!(
-            r#"{{"name": "f", "workload": {{"g-set": {{"time_limit": "1.1s"}}}}, "faults": [{faults}]}}"#
-        ),
-    );
-    assert_says(&run(&workspace, "run f.json"), 1, &["db did not get ready again"]);
+    let Some(workspace) = system(&format!("[roles.app]\n{IDLE}count = 2\n{db}\n{CLIENTS}talk_to = 'app'"))
+    else {
+        return;
+    };
+    let faults = r#"{"at": "1s", "for": "1ms", "fault": {"kill": ["db"]}}, {"at": "1s", "for": "1ms", "fault": {"wipe": ["app0"]}}"#;
+    assert_says(&run_faults(&workspace, faults), 1, &["db did not get ready again"]);
 }
 
 #[test]

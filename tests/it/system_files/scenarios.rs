@@ -77,7 +77,7 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
         ("view small.json --out page.html", 0, "page.html"),
         ("check small.json", 0, "\"db\""),
         ("why small.json --samples 2", 0, "on db, the check exited"),
-        ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "check: once"),
+        ("sweep small.json --seeds 0..2 --set expect=null --out sweep", 1, "on db, the check exited"),
     ] {
         assert_says(&run(&workspace, command), code, &[words]);
     }
@@ -94,6 +94,6 @@ fn explore_leaves_out_a_role_that_is_spared() {
         Some(run(&workspace, "explore s.json --kinds crash --env FLAGS=forgetful"))
     };
     let Some(exposed) = explore("") else { return };
-    assert_says(&exposed, 1, &["value lost"]);
+    assert_says(&exposed, 1, &["set crashes", "acknowledged value 0"]);
     assert_says(&explore("spared = true").unwrap(), 2, &["no deviation is possible"]);
 }
