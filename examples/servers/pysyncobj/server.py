@@ -1,8 +1,12 @@
 #!/usr/bin/python3
-"""A set for g-set on the Raft library PySyncObj. It reads requests from TCP port 4000, so its client is socat."""
+"""A set for g-set on the Raft library PySyncObj. It reads requests from TCP port 4000, so its client is socat.
+
+With a number as its argument, it writes a snapshot whenever the log has that many entries.
+"""
 import json
 import os
 import socketserver
+import sys
 from typing import Any
 
 from pysyncobj import SyncObj, SyncObjConf, SyncObjException, replicated
@@ -13,6 +17,9 @@ class Elements(SyncObj):
         own = os.environ["RUMORMILL_ADDRESS"]
         others = [f"{address}:4321" for address in os.environ["RUMORMILL_ADDRESSES"].split() if address != own]
         settings = SyncObjConf(journalFile=os.environ["RUMORMILL_DATA"] + "/journal", connectionRetryTime=0.5)
+        if sys.argv[1:]:
+            settings.fullDumpFile = os.environ["RUMORMILL_DATA"] + "/snapshot"
+            settings.logCompactionMinEntries = int(sys.argv[1])
         super().__init__(f"{own}:4321", others, settings)
         self.elements: list[int] = []
 

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Redis and a Sentinel on each node. The first node begins as the primary. Both programs rewrite their files after a failover.
+# Arguments are passed on to Redis.
 set -eu
 cd "$RUMORMILL_DATA"
 primary=${RUMORMILL_ADDRESSES%% *}
@@ -10,7 +11,7 @@ if [ ! -f sentinel.conf ]; then
   printf '%s\n' 'protected-mode no' "sentinel monitor main $primary 6379 $majority" \
     'sentinel down-after-milliseconds main 1000' 'sentinel failover-timeout main 2000' > sentinel.conf
 fi
-redis-server redis.conf &
+redis-server redis.conf "$@" &
 # A Sentinel that starts before the replicas have connected learns of them only 10 s later.
 sleep 1
 exec redis-server sentinel.conf --sentinel
