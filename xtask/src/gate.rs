@@ -45,7 +45,7 @@ pub enum Step {
     RealTime,
     /// Run programs in virtual time, in each language and with sockets.
     VirtualTime,
-    /// Test the examples of etcd and SQLite.
+    /// Test the examples of etcd, SQLite and the shop.
     Servers,
     /// Compare the simulated disk with ext4 in a loop device. This needs root.
     Disk,

@@ -1,4 +1,4 @@
-//! The step that tests the examples of etcd and SQLite: each passes as it is, and fails with an unsafe setting.
+//! The step that tests the examples of etcd, SQLite and the shop: each passes as it is, and fails with an unsafe setting or a bug.
 
 use super::{Outcome, built, command};
 use crate::root;
@@ -7,6 +7,7 @@ const ETCD: &str = "-w lin-kv --server $0/etcd/server.sh --ready 'etcdctl endpoi
     --time-limit 4 --settle 0 --rate 20 --nemesis partition --nemesis-interval 1";
 const SQLITE: &str =
     "-w g-set --client $0/sqlite/client.py --time-limit 3 --settle 1 --nemesis crash --nemesis-interval 0.5";
+const SHOP: &str = "run $0/../systems/shop/double-charge.json --system $0/../systems/shop/rumormill.toml";
 
 pub(super) fn test_examples() -> Outcome {
     let (etcd, sqlite) = rayon::join(
@@ -23,12 +24,18 @@ pub(super) fn test_examples() -> Outcome {
             )
         },
     );
-    Ok(etcd? + &sqlite?)
+    let (fixed_shop, broken_shop) =
+        rayon::join(|| run(SHOP, 0), || run(&format!("{SHOP} --env BUG=retry"), 1));
+    Ok([etcd?, sqlite?, fixed_shop?, broken_shop?].concat())
 }
 
-/// Runs a test, checks its exit code, and returns the first line of its report.
 fn test(options: &str, seeds: &str, exit_code: i32) -> Outcome {
-    let line = format!("\"$1\" test {options} --start-date 2030-01-01 {seeds}").replace("$0", "\"$0\"");
+    run(&format!("test {options} --start-date 2030-01-01 {seeds}"), exit_code)
+}
+
+/// Runs rumormill, checks its exit code, and returns the first line of its report. `$0` stands for `examples/servers`.
+fn run(arguments: &str, exit_code: i32) -> Outcome {
+    let line = format!("\"$1\" {arguments}").replace("$0", "\"$0\"");
     let mut shell = command("sh");
     shell.args(["-c", &line]).arg(root().join("examples/servers")).arg(built("rumormill"));
     // Failures are saved in the working directory.
