@@ -3,7 +3,7 @@
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram, UnixListener};
 
-use crate::program::Workspace;
+use crate::program::{CommandOutput, Workspace};
 use crate::program_disks::{fault, run_script, script_command, workspace};
 use crate::support::few_or_many;
 
@@ -147,4 +147,54 @@ fn a_node_cannot_change_what_paths_mean() {
     let Some(workspace) = workspace() else { return };
     let script = "python3 -S -c 'import os; os.chroot(\".\")' 2>&1 | grep -o PermissionError";
     assert_eq!(run_script(&workspace, script, &[], "--disk"), "PermissionError\n");
+}
+
+/// Tests a system file with two nodes and a client, which run these scripts. Only the folder `shared` is real.
+#[track_caller]
+fn test_system(workspace: &Workspace, node: &str, client: &str) -> CommandOutput {
+    workspace.write("node.sh", format!("{node}\nexec sleep 1000"));
+    workspace.write("client.sh", client);
+    workspace.write(
+        "rumormill.toml",
+        "real_paths = ['shared']\n[roles.a]\ncount = 2\nrun = 'sh -e node.sh'\nready = 'true'\n\
+         [clients]\nrun = 'sh -e client.sh'\nworkload = 'command'\n",
+    );
+    let output = workspace.run(["test"]);
+    assert_eq!(output.code, 0, "{output:?}");
+    output
+}
+
+#[test]
+fn with_a_system_file_each_node_changes_its_own_copy_of_all_but_the_real_paths() {
+    let Some(workspace) = workspace() else { return };
+    workspace.shell("mkdir private shared; echo old > private/file; ln -s ../private shared/link");
+    let (private, before) = (workspace.path("private"), describe(&workspace, "private"));
+    let script = format!(
+        "echo 1 >> {0}/file; echo 2 >> shared/link/file; (cd shared; echo 3 >> ../private/file)
+         mkdir {0}/new; chmod 700 {0}; mv {0} {0}-moved; echo $(cat {0}-moved/file) >> {0}-moved/../shared/log",
+        private.display()
+    );
+    let output = test_system(&workspace, &script, &script);
+    assert_eq!(workspace.read("shared/log"), "old 1 2 3\n".repeat(3));
+    assert_eq!(describe(&workspace, "private"), before);
+    assert!(!output.contains("shared"), "{output:?}");
+}
+
+#[test]
+fn with_a_system_file_random_operations_leave_the_real_tree_unchanged() {
+    let Some(workspace) = workspace() else { return };
+    workspace.shell(&format!("python3 -S random_files.py record 0 {}", few_or_many(10, 500)));
+    let before = describe(&workspace, "real");
+    test_system(&workspace, "", "python3 -S random_files.py replay");
+    assert_eq!(describe(&workspace, "real"), before);
+}
+
+#[test]
+fn with_a_system_file_programs_keep_their_names_and_see_no_other_disk() {
+    let Some(workspace) = workspace() else { return };
+    let script =
+        "mkdir shared; echo $(pwd -P) $(cat /proc/$$/comm) $(ls /dev/shm | grep rumormill-disk) > shared/log";
+    test_system(&workspace, "", script);
+    let home = workspace.path(".").canonicalize().unwrap();
+    assert_eq!(workspace.read("shared/log"), format!("{} sh\n", home.display()));
 }
