@@ -85,15 +85,16 @@ pub(crate) fn expire(node: &mut Node, due: u64) {
 fn time_out(node: &mut Node, id: ThreadId) {
     let (pid, clock) = (node.process(id).pid, node.process(id).clock.now());
     let scheduler = &mut node.scheduler;
-    let is_throttled =
-        |thread: &Thread| thread.pid == pid && matches!(thread.wait, Some((WaitKind::Throttled, _)));
-    if !is_throttled(scheduler.thread(id)) {
+    if !scheduler.throttled.contains(&id) {
         return scheduler.wake(id, Action::TimeOut);
     }
-    let throttled = scheduler.find_threads(is_throttled);
+    let mut throttled = scheduler.throttled.clone();
+    throttled.retain(|other| scheduler.threads[other].pid == pid);
     if throttled.len() > 1 && clock > scheduler.now {
         return scheduler.throttle_until(id, clock);
     }
+    // The first one has used up the reads of the clock, which all share. It would do so again.
+    throttled.rotate_left(1);
     throttled.into_iter().for_each(|id| scheduler.wake(id, Action::TimeOut));
 }
 

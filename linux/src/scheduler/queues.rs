@@ -36,6 +36,8 @@ pub(crate) struct Scheduler {
     blocked: BTreeMap<ThreadId, u64>,
     /// Blocked threads whose files the tracer polls. They are not in `blocked`, so the scheduler does not scan idle threads.
     set_aside: BTreeMap<ThreadId, u64>,
+    /// Threads that wait with [`WaitKind::Throttled`], in the order in which they began to.
+    pub(super) throttled: Vec<ThreadId>,
     /// The epoch in which the watched files were last polled.
     polled_epoch: u64,
     /// Incremented by every event that may unblock a thread. A blocked thread retries its call at most once per epoch.
@@ -292,6 +294,8 @@ impl Scheduler {
         }
         if kind == WaitKind::Blocked {
             self.blocked.insert(id, self.epoch);
+        } else if kind == WaitKind::Throttled {
+            self.throttled.push(id);
         }
         self.thread(id).wait = Some((kind, deadline));
         Action::Switch
@@ -307,7 +311,8 @@ impl Scheduler {
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
             WaitKind::Blocked => _ = self.blocked.remove(&id).or_else(|| self.set_aside.remove(&id)),
-            WaitKind::Throttled | WaitKind::Stalled | WaitKind::Sync | WaitKind::Process(_) => {}
+            WaitKind::Throttled => self.throttled.retain(|other| *other != id),
+            WaitKind::Stalled | WaitKind::Sync | WaitKind::Process(_) => {}
         }
     }
 
@@ -331,9 +336,12 @@ impl Scheduler {
 
     /// Gives a throttled thread a new deadline.
     pub(crate) fn throttle_until(&mut self, id: ThreadId, deadline: u64) {
-        self.end_wait(id);
+        if let Some((_, Some(previous))) = self.thread(id).wait.replace((WaitKind::Throttled, Some(deadline)))
+        {
+            self.deadlines.remove(&(previous, id));
+        }
+        self.original_deadlines.swap_remove(&id);
         self.deadlines.insert((deadline, id));
-        self.thread(id).wait = Some((WaitKind::Throttled, Some(deadline)));
     }
 
     /// Moves the deadline of a thread's pending call by this many nanoseconds, but not into the past.
