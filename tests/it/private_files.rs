@@ -198,3 +198,10 @@ fn with_a_system_file_programs_keep_their_names_and_see_no_other_disk() {
     let home = workspace.path(".").canonicalize().unwrap();
     assert_eq!(workspace.read("shared/log"), format!("{} sh\n", home.display()));
 }
+
+#[test]
+fn a_listing_follows_the_creation_and_removal_of_a_real_path() {
+    let Some(workspace) = workspace() else { return };
+    let script = "test -z $(ls | grep shared); mkdir shared; test -n \"$(ls | grep shared)\"; rmdir shared; test -z $(ls | grep shared)";
+    test_system(&workspace, "", script);
+}

@@ -2,15 +2,18 @@
 //!
 //! It permits all that the resolver does, so a run is the same with and without it. It does not cover owners, permissions and times.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use landlock::{
     ABI, AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _, RulesetCreatedAttr as _,
     RulesetError, path_beneath_rules,
 };
+use rustix::fs::{FsWord, statfs};
 
 /// Where POSIX message queues are mounted.
 const QUEUES: &str = "/dev/mqueue";
+/// The type of their file system (statfs(2)).
+const MQUEUE_MAGIC: FsWord = 0x1980_0202;
 
 /// Lets this process and its descendants write only to devices, to the kernel's files, and below these folders.
 ///
@@ -22,7 +25,7 @@ pub fn limit_writes_to(folders: &[PathBuf]) {
 fn restrict(folders: &[PathBuf]) -> Result<(), RulesetError> {
     let mut changes = AccessFs::from_write(ABI::V3);
     // Landlock takes a queue for a file, but only a path can permit it.
-    if !Path::new(QUEUES).exists() {
+    if !statfs(QUEUES).is_ok_and(|system| system.f_type == MQUEUE_MAGIC) {
         changes.remove(AccessFs::WriteFile);
     }
     Ruleset::default()

@@ -10,6 +10,7 @@ use rumormill_core::base::hash::hash_of;
 
 use super::disk::{Disk, sorted_names};
 use super::image::PAGE;
+use super::lower_layer::FIRST_REVEALED_INODE;
 use super::paths::UNLISTED;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::table::StatLayout;
@@ -92,7 +93,10 @@ impl Disk {
         }
         self.reveal_all(folder)?;
         let mut entries = vec![(0, ".".into()), (1, "..".into())];
-        for name in sorted_names(folder)? {
+        let (listed, mut names) = (self.list_real_paths_in(folder), sorted_names(folder)?);
+        names.retain(|name| !listed.contains_key(name));
+        names.extend(listed.keys().filter(|name| listed[*name].symlink_metadata().is_ok()).cloned());
+        for name in names {
             if folder != self.root() || UNLISTED.iter().all(|unlisted| name != *unlisted) {
                 entries.push((
                     2 + self.listing_key.with(hash_of(&name.as_bytes())).stream().below(END - 2),
@@ -112,8 +116,14 @@ impl Disk {
             if start + length > capacity {
                 return Ok((start > 0).then_some((records, *place)));
             }
-            let real = fs::symlink_metadata(folder.join(name))?;
-            let inode = self.inode(real.ino());
+            let (real, inode) = match listed.get(name) {
+                // Its real number may be new in each run.
+                Some(path) => (fs::symlink_metadata(path)?, FIRST_REVEALED_INODE | place),
+                None => fs::symlink_metadata(folder.join(name)).map(|real| {
+                    let inode = self.inode(real.ino());
+                    (real, inode)
+                })?,
+            };
             let original = self.lower.original_of(inode).and_then(|original| fs::metadata(original).ok());
             records.extend(original.as_ref().map_or(inode, Metadata::ino).to_le_bytes());
             records.extend(entries.get(index + 1).map_or(END, |(place, _)| *place).to_le_bytes());

@@ -183,7 +183,7 @@ impl Disk {
         Ok(inode)
     }
 
-    /// Reveals all entries of a real folder of the disk, except the disks of nodes. Does nothing for any other path.
+    /// Reveals all entries of a real folder of the disk, except real paths and the disks of nodes. Does nothing for any other path.
     pub(crate) fn reveal_all(&mut self, folder: &Path) -> io::Result<()> {
         let Some(real) = fs::symlink_metadata(folder).ok().filter(|real| real.is_dir()) else {
             return Ok(());
@@ -192,10 +192,11 @@ impl Disk {
         let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(());
         };
-        for name in
-            sorted_names(&lower.original).unwrap_or_default().iter().filter(|name| !is_name_of_disk(name))
-        {
-            self.reveal(folder, name)?;
+        let listed = self.list_real_paths_in(folder);
+        for name in sorted_names(&lower.original).unwrap_or_default() {
+            if !is_name_of_disk(&name) && !listed.contains_key(&name) {
+                self.reveal(folder, &name)?;
+            }
         }
         self.lower.folders[&inode].is_listed = true;
         Ok(())

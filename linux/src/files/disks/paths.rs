@@ -1,6 +1,7 @@
 //! The layout of a disk, and its real paths as programs and reports name them. The [resolver](super::resolver) translates the other way.
 
-use std::ffi::OsStr;
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -69,6 +70,18 @@ impl Disk {
     /// Returns the folder in which the node's processes start, as they see it.
     pub(crate) fn start_folder(&self) -> PathBuf {
         self.to_private(&self.working_folder)
+    }
+
+    /// Returns the listed paths whose names belong to this real folder of the disk, by those names. They need not exist.
+    pub(super) fn list_real_paths_in(&self, folder: &Path) -> BTreeMap<OsString, PathBuf> {
+        let (PrivatePaths::AllExcept(listed), Ok(rest)) =
+            (&self.private_paths, folder.strip_prefix(self.root().join(HOST)))
+        else {
+            return BTreeMap::new();
+        };
+        let original = Path::new("/").join(rest);
+        let children = listed.iter().filter(|path| path.parent() == Some(&original));
+        children.filter_map(|path| Some((path.file_name()?.to_owned(), path.clone()))).collect()
     }
 
     /// Returns the real folders below which the node can change files, if it cannot do so everywhere. These are the parents of the disk
