@@ -101,8 +101,8 @@ pub(crate) struct SocketTable {
     outgoing_bytes: usize,
     /// Whether the packets of one step have exceeded [`MAX_BYTES_IN_FLIGHT`]. Further ones are discarded, and the node must be stopped.
     pub(crate) is_flooded: bool,
-    /// The path and the text of the file in /proc/net that was read last. A program may read it in pieces, which must fit together.
-    last_read_file: (String, String),
+    /// The last text of each file in /proc/net, by its name. A program may read it in pieces, which must fit together.
+    read_files: IndexMap<String, String>,
     /// What the program has used without effect. The tracer takes them.
     pub(crate) gaps: Vec<Gap>,
 }
@@ -127,7 +127,7 @@ impl SocketTable {
             outgoing: Vec::new(),
             outgoing_bytes: 0,
             is_flooded: false,
-            last_read_file: Default::default(),
+            read_files: IndexMap::default(),
             gaps: Vec::new(),
         }
     }

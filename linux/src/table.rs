@@ -25,7 +25,7 @@ use row::Awaited::{
     self as Waits, Completion, Connection, Copy, Epoll, Futex, Lock, Object, Peer, Poll, Queue, Room, Select,
     Signal, Time,
 };
-use row::Condition::{self, Above, Always, AtMost, Between, Differs, Equals, HasBits, OneOf};
+use row::Condition::{self, Above, Always, AtMost, Between, Differs, Equals, Exceeds, HasBits, OneOf};
 use row::Follows::{ByFlags, IfAsked, No, Yes};
 use row::IdInput::{Argument, Chosen, FileOwner, SentCredentials, Word};
 use row::IdKind::{Children, CpuClock, Group, NewGroup, Signed, Task};
@@ -284,7 +284,7 @@ static ROWS: &[Row] = &[
     call(201, "time").trap(Machine(|[address, ..]| Query::Seconds(address))),
     FUTEX.case(HasBits(1, FUTEX_CMD_MASK, FUTEX_WAIT)).timeout(Span(3)),
     FUTEX.timeout(Deadline(3, Clock::OfFutex)),
-    call(203, "sched_setaffinity").trap(Threads(|[task, ..]| ThreadCall::SetAffinity { task: task as i32 })),
+    call(203, "sched_setaffinity").trap(Threads(|[task, length, address, ..]| ThreadCall::SetAffinity { task: task as i32, length: length as u32, address })),
     call(204, "sched_getaffinity")
         .trap(Threads(|[task, length, address, ..]| ThreadCall::GetAffinity { task: task as i32, length: length as u32, address })).in_template(Harmless),
     call(205, "set_thread_area"),
@@ -434,9 +434,9 @@ static ROWS: &[Row] = &[
     call(336, "uprobe"),
     call(424, "pidfd_send_signal").trap(Signals(|_| SignalCall::Send(Addressing::Pidfd))),
     call(425, "io_uring_setup").trap(Sockets(|_| SocketCall::IoUring)).refused_with_disk(ENOSYS),
-    // A call that submits work and also waits for it leaves nothing to happen in real time. libuv batches epoll_ctl(2) in this way.
+    // A call that submits work and also waits for all of it leaves nothing to happen in real time. libuv batches epoll_ctl(2) in this way.
     call(426, "io_uring_enter").case(Equals(1, 0)).trap(Kernel).gap("io_uring"),
-    call(426, "io_uring_enter").case(Equals(2, 0)).trap(Kernel).gap("io_uring"),
+    call(426, "io_uring_enter").case(Exceeds(1, 2)).trap(Kernel).gap("io_uring"),
     call(426, "io_uring_enter"),
     call(427, "io_uring_register"),
     call(428, "open_tree").refused_with_disk(EPERM),
@@ -724,7 +724,7 @@ pub(crate) enum ThreadCall {
     ThreadId,
     SetRobustList(u64),
     GetAffinity { task: i32, length: u32, address: u64 },
-    SetAffinity { task: i32 },
+    SetAffinity { task: i32, length: u32, address: u64 },
     Yield,
     Exit,
     ExitGroup,

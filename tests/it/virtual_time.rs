@@ -145,10 +145,11 @@ fn every_thread_sees_itself_on_processor_0() {
     let Some(workspace) = workspace().filter(|_| !skip_without(&["taskset"])) else { return };
     let script = "python3 -S -c 'import ctypes, os; libc, cpu = ctypes.CDLL(None), ctypes.c_int(7); \
                   libc.syscall(309, ctypes.byref(cpu), None, None); print(libc.sched_getcpu(), cpu.value, os.sched_getaffinity(0))'
+                  taskset -c 9999 true 2> /dev/null || echo refused
                   grep Cpus_allowed_list /proc/self/status";
     let last = "$(grep Cpus_allowed_list /proc/self/status | grep -o '[0-9]*$')";
     workspace.shell(&format!("taskset -c {last} {}", script_command(&workspace, script, &[], "")));
-    assert_eq!(workspace.read("logs/n0.log"), "0 0 {0}\nCpus_allowed_list:\t0\n");
+    assert_eq!(workspace.read("logs/n0.log"), "0 0 {0}\nrefused\nCpus_allowed_list:\t0\n");
 }
 
 #[test]
@@ -175,4 +176,29 @@ fn a_thread_does_not_spin_while_another_sleeps_for_its_reads_of_the_clock() {
     workspace.shell("cc -pthread -o poll poll.c");
     let polls: u32 = run_script(&workspace, "./poll; echo", &[], "").trim().parse().unwrap();
     assert!((1..100).contains(&polls), "{polls}");
+}
+
+#[test]
+fn a_thread_that_spins_on_the_clock_does_not_starve_another() {
+    let Some(workspace) = workspace().filter(|_| !skip_without(&["cc"])) else { return };
+    let program = r#"
+        #include <pthread.h>
+        #include <stdio.h>
+        #include <time.h>
+        static void *spin(void *unused) { for (;;) time(NULL); }
+        static void *work(void *unused) {
+          time_t start = time(NULL);
+          for (int reads = 0; reads < 3000; reads++) time(NULL);
+          printf("%ld\n", time(NULL) - start);
+          return unused;
+        }
+        int main(void) {
+          pthread_t spinner, worker;
+          pthread_create(&spinner, NULL, spin, NULL);
+          pthread_create(&worker, NULL, work, NULL);
+          return pthread_join(worker, NULL);
+        }"#;
+    workspace.write("spin.c", program);
+    workspace.shell("cc -pthread -o spin spin.c");
+    assert_eq!(run_script(&workspace, "./spin", &[], ""), "0\n");
 }

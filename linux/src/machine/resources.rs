@@ -84,9 +84,7 @@ impl UsageFile {
             UsageFile::Load => "0.00 0.00 0.00 1/1 1\n".to_owned(),
             UsageFile::Uptime => format!("{0}.{1:02} {0}.{1:02}\n", uptime_ticks / 100, uptime_ticks % 100),
             UsageFile::Processors => {
-                let is_processor =
-                    |line: &&str| matches!(line.as_bytes(), [b'c', b'p', b'u', b'0'..=b'9', ..]);
-                let count = real_text.lines().filter(is_processor).count() as u64;
+                let count = count_processors(real_text);
                 // The first line has the sums. The fourth number is the idle time.
                 let mut lines = vec![format!("cpu  0 0 0 {} 0 0 0 0 0 0\n", uptime_ticks * count)];
                 lines
@@ -105,6 +103,11 @@ impl UsageFile {
             }
         }
     }
+}
+
+/// Returns the number of processors in the text of /proc/stat.
+pub(crate) fn count_processors(stat: &str) -> u64 {
+    stat.lines().filter(|line| matches!(line.as_bytes(), [b'c', b'p', b'u', b'0'..=b'9', ..])).count() as u64
 }
 
 /// Returns the value of a field of proc_pid_stat(5), numbered from 1, if it is a measurement.

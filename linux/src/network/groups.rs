@@ -158,7 +158,7 @@ impl SocketTable {
         let passes_loopback = match group.ip().octets() {
             [127, ..] => true,
             [10, ..] => false,
-            _ => socket.multicasts_to_loopback,
+            _ => group.ip().is_multicast() && socket.multicasts_to_loopback,
         };
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;

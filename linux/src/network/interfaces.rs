@@ -9,6 +9,7 @@ use nix::libc::{self, IFNAMSIZ};
 use rumormill_core::base::id::NodeId;
 
 use super::caller::{SocketCaller, encode_address, fail};
+use super::listing::UNIX_LISTING;
 use super::{SocketOutcome, SocketTable, node_address};
 use crate::Gap;
 use crate::ptrace::arguments::Message;
@@ -134,6 +135,7 @@ impl SocketTable {
     fn format_network_file(&mut self, name: &str) -> Option<String> {
         // Sockets that the program has closed must not be listed.
         self.follow_program();
+        self.gaps.extend((name == "unix").then_some(UNIX_LISTING));
         let [loopback, ethernet] = list_interfaces(self.node);
         Some(match name {
             "if_inet6" | "ipv6_route" | "igmp6" | "nf_conntrack" => String::new(),
@@ -174,14 +176,14 @@ impl SocketTable {
         // The position stays in the kernel's open file, so that lseek(2) and dup(2) work.
         let mut file = File::from(OwnedFd::from(caller.program_end()?));
         let position = transfer.offset.map_or_else(|| file.stream_position(), Ok)?;
-        if position == 0 || self.last_read_file.0 != path {
+        if position == 0 || !self.read_files.contains_key(name) {
             let Some(content) = self.format_network_file(name) else {
                 self.gaps.push(Gap::Named("the statistics in /proc/net"));
                 return Ok(SocketOutcome::PassThrough(None));
             };
-            self.last_read_file = (path.to_owned(), content);
+            self.read_files.insert(name.to_owned(), content);
         }
-        let (_, content) = &self.last_read_file;
+        let content = &self.read_files[name];
         let buffers = Message::read(transfer, 0, &caller.process.memory).or(fail(libc::EFAULT))?.buffers;
         let count =
             caller.scatter(&buffers, content.as_bytes().get(position as usize..).unwrap_or_default())?;

@@ -12,6 +12,10 @@ use super::netlink::find_attribute;
 use super::socket::SocketState;
 use super::tcp::{Connection, Phase};
 use super::{SocketId, SocketTable, UNBOUND};
+use crate::Gap;
+
+/// The gap of a program that lists Unix sockets, and finds none.
+pub(super) const UNIX_LISTING: Gap = Gap::Named("the list of Unix sockets");
 
 /// The inode number of a node's first socket. Tools keep it in 32 bits, and the kernel rarely counts this far.
 const FIRST_INODE: u32 = 2_000_000_000;
@@ -139,13 +143,14 @@ impl SocketTable {
     }
 
     /// Returns the messages that answer a `struct inet_diag_req_v2`. Its bytecode is ignored; ss(8) applies its filter again.
-    pub(super) fn diagnose_sockets(&self, request: &[u8]) -> Vec<Vec<u8>> {
+    pub(super) fn diagnose_sockets(&mut self, request: &[u8]) -> Vec<Vec<u8>> {
         const REQUEST_BYTES: usize = 56;
         /// The attribute for a protocol whose number exceeds a byte, such as MPTCP.
         const INET_DIAG_REQ_PROTOCOL: u16 = 3;
         let Some(&[family, protocol, _, _, a, b, c, d, ref ports @ ..]) = request.first_chunk::<12>() else {
             return Vec::new();
         };
+        self.gaps.extend((i32::from(family) == libc::AF_UNIX).then_some(UNIX_LISTING));
         let protocol =
             find_attribute(request.get(REQUEST_BYTES..).unwrap_or_default(), INET_DIAG_REQ_PROTOCOL)
                 .and_then(<[u8]>::first_chunk)

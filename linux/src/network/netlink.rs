@@ -28,7 +28,7 @@ type Message = (u16, Vec<u8>);
 impl SocketTable {
     /// Returns the datagrams that answer the requests in one datagram. `port` is the address of the program's socket.
     pub(super) fn answer_requests(
-        &self,
+        &mut self,
         protocol: NetlinkProtocol,
         port: u32,
         mut requests: &[u8],

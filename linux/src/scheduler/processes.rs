@@ -14,9 +14,10 @@ use super::futex_calls::wake_changed_futexes;
 use super::jobs::report_job_change;
 use super::locks::{release_robust_mutexes, release_robust_mutexes_of_process};
 use super::queues::{Action, ThreadId, WaitKind, fail};
+use crate::machine::resources;
 use crate::ptrace::memory::Memory;
 use crate::ptrace::tracee::{TraceStop, Tracee};
-use crate::system::proc::list_threads;
+use crate::system::proc::{list_threads, read_proc};
 use crate::system::shortage;
 use crate::table::{Syscall, ThreadCall};
 use crate::{Caveat, ChildExit};
@@ -43,7 +44,7 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
         ThreadCall::ProcessId => return Action::Return(node.ids.to_virtual(pid).into()),
         ThreadCall::ThreadId => return Action::Return(node.ids.to_virtual(tracee.0).into()),
         ThreadCall::SetRobustList(address) => node.scheduler.thread(id).robust_list = address,
-        ThreadCall::GetAffinity { task, .. } | ThreadCall::SetAffinity { task }
+        ThreadCall::GetAffinity { task, .. } | ThreadCall::SetAffinity { task, .. }
             if task != 0 && !node.ids.exists(node.ids.to_real(task)) =>
         {
             return fail(libc::ESRCH);
@@ -53,7 +54,15 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
         }
         // Every thread sees itself on processor 0, and stays on the real one that the run has chosen.
         ThreadCall::GetAffinity { address, .. } => return caller.answer(address, &1_u64.to_le_bytes()),
-        ThreadCall::SetAffinity { .. } => return Action::Return(0),
+        ThreadCall::SetAffinity { length, address, .. } => {
+            let count = resources::count_processors(&read_proc("stat")) as usize;
+            let Ok(mask) = caller.memory().read(address, count.div_ceil(8).min(length as usize)) else {
+                return fail(libc::EFAULT);
+            };
+            let is_chosen =
+                |index: usize| mask.get(index / 8).is_some_and(|byte| byte >> (index % 8) & 1 == 1);
+            return if (0..count).any(is_chosen) { Action::Return(0) } else { fail(libc::EINVAL) };
+        }
         ThreadCall::Yield => {
             tracee.set_result(0);
             return count_poll(node, id);

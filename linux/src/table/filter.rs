@@ -115,6 +115,13 @@ fn choose(condition: &Condition, yes: Code, no: Code) -> Code {
             let offset = vec![instruction(BPF_ALU | libc::BPF_SUB, *range.start())];
             load(low_half(index), [offset, branch(BPF_JGT, range.end() - range.start(), no, yes)].concat())
         }
+        Condition::Exceeds(index, other) => {
+            let copy = vec![instruction(libc::BPF_MISC | libc::BPF_TAX, 0)];
+            load(
+                low_half(other),
+                [copy, load(low_half(index), branch(BPF_JGT | libc::BPF_X, 0, yes, no))].concat(),
+            )
+        }
         Condition::Above(index, limit) => {
             let limit = u32::try_from(limit).expect("the limits in the table have 32 bits");
             load(
@@ -152,7 +159,7 @@ mod tests {
     fn is_trapped_by(filter: &[sock_filter], call: &Syscall) -> bool {
         let halves = call.arguments.iter().flat_map(|argument| [*argument as u32, (argument >> 32) as u32]);
         let data: Vec<u32> = [call.number as u32, X86_64, 0, 0].into_iter().chain(halves).collect();
-        let (mut next, mut word) = (0, 0);
+        let (mut next, mut word, mut copy) = (0, 0, 0);
         loop {
             let sock_filter { code, jt, jf, k } = filter[next];
             let jump = |is_true| usize::from(if is_true { jt } else { jf });
@@ -164,10 +171,25 @@ mod tests {
                 0x05 => next += k as usize,
                 0x15 => next += jump(word == k),
                 0x25 => next += jump(word > k),
+                0x07 => copy = word,
+                0x2d => next += jump(word > copy),
                 0x35 => next += jump(word >= k),
                 0x06 => return k == libc::SECCOMP_RET_TRACE,
                 _ => panic!("unknown instruction {code:#x}"),
             }
+        }
+    }
+
+    #[test]
+    fn io_uring_is_trapped_unless_a_call_waits_for_all_that_it_submits() {
+        let filter = compile(ROWS, |row| &row.trap_in_any_run, TRAP);
+        for (submitted, awaited, is_trapped) in [(0, 1, true), (1, 0, true), (2, 1, true), (2, 2, false)] {
+            let call = Syscall::new(libc::SYS_io_uring_enter, &[3, submitted, awaited]);
+            assert_eq!(
+                [is_trapped_by(&filter, &call), call.row().gap.is_some()],
+                [is_trapped; 2],
+                "{call:?}"
+            );
         }
     }
 

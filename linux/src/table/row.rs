@@ -51,6 +51,8 @@ pub(super) enum Condition {
     AtMost(usize, u32),
     Between(usize, RangeInclusive<u32>),
     Above(usize, u64),
+    /// The argument is greater than the one with the second index.
+    Exceeds(usize, usize),
 }
 
 impl Condition {
@@ -66,6 +68,7 @@ impl Condition {
             Condition::AtMost(index, limit) => word(index).cast_unsigned() <= *limit,
             Condition::Between(index, range) => range.contains(&word(index).cast_unsigned()),
             Condition::Above(index, limit) => arguments[*index] > *limit,
+            Condition::Exceeds(index, other) => word(index).cast_unsigned() > word(other).cast_unsigned(),
         }
     }
 }
