@@ -43,7 +43,7 @@ def draw() -> dict[str, object]:
     found = taken["responses"][1]["response_range"].get("kvs")
     ticket = int(b64decode(found[0]["value"])) + 1 if found else 1
 
-    time.sleep(0.1)  # The work that the lock protects.
+    time.sleep(0.3)  # The work that the lock protects.
 
     is_mine = {"key": LOCK, "target": "CREATE", "create_revision": taken["header"]["revision"]}
     write, release = {"request_put": {"key": COUNTER, "value": encode(str(ticket))}}, {"request_delete_range": {"key": LOCK}}

@@ -24,7 +24,8 @@ while (unfinished := unfinished_jobs()) and time.monotonic() < deadline:
 time.sleep(1)  # A worker may still be busy with a job that is no longer pending.
 results = Counter(queue.lrange("done", 0, -1))
 
-for operation in map(json.loads, sys.stdin):
+history = [json.loads(line) for line in sys.stdin]
+for operation in history:
     job = operation["request"]["job"]
     if results[job] > 1:
         print(f"{job} has run {results[job]} times")
@@ -34,5 +35,6 @@ for operation in map(json.loads, sys.stdin):
         print(f"{job} is lost: it has left the queue without a result")
     else:
         continue
-    print("cite", operation["id"])
+    # With the final request, the diagram also shows what happened after the job was submitted.
+    print("cite", operation["id"], history[-1]["id"])
     sys.exit(1)
