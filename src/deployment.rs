@@ -49,7 +49,7 @@ pub(crate) struct Deployment {
     /// The name in reports and in the names of saved failures. By default, that of the file's folder.
     pub(crate) name: Option<String>,
     /// How long clients send requests and faults happen. The default is "20s".
-    time_limit: Option<Span>,
+    pub(crate) time_limit: Option<Span>,
     /// Time without faults and requests before final requests and checks. The default is "10s".
     pub(crate) settle: Option<Span>,
     /// Time that a packet takes. The default is "1ms".

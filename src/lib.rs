@@ -102,6 +102,7 @@ pub mod cli;
 mod deployment;
 #[cfg(feature = "cli")]
 mod history;
+mod hunt;
 #[cfg(feature = "cli")]
 mod network_files;
 #[cfg(feature = "cli")]

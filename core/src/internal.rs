@@ -14,7 +14,7 @@ pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
-pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario};
+pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, with_fired_faults};
 pub use crate::run::explore::recovery::can_crash_in_recovery;
 pub use crate::run::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
@@ -41,7 +41,10 @@ pub use crate::sim::continuation::with_next_observer;
 pub use crate::sim::fault::system::{Action, ClientCut, Direction};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
-pub use crate::sim::untouched_faults::untouched_faults;
+pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
+pub use crate::sim::reactive::reactor::Reactor;
+pub use crate::sim::reactive::rules::FaultScope;
+pub use crate::sim::reactive::{ListedFaults, list_faults, with_reactor};
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;

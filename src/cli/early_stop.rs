@@ -93,6 +93,16 @@ impl<'a> Batch<'a> {
         is_failure: impl Fn(&T) -> bool + Sync,
         mut on_result: impl FnMut(T) -> Result<(), Failure>,
     ) -> Result<(BatchEnd, u64), Failure> {
+        self.run_with_remarks(run, is_failure, |result| on_result(result).map(|()| String::new()))
+    }
+
+    /// Like [`run`](Batch::run), but the line of progress also has what `on_result` returns.
+    pub(super) fn run_with_remarks<T: Send>(
+        &self,
+        run: impl Fn(u64) -> Result<T, Failure> + Sync,
+        is_failure: impl Fn(&T) -> bool + Sync,
+        mut on_result: impl FnMut(T) -> Result<String, Failure>,
+    ) -> Result<(BatchEnd, u64), Failure> {
         let Batch { runs_per_seed, stop, interrupt, stored: (stored_runs, mut failures), .. } = *self;
         let first = self.runs.start;
         let deadline = stop.duration.map(|duration| now() + duration);
@@ -120,11 +130,12 @@ impl<'a> Batch<'a> {
             }
             count += 1;
             failures += u64::from(result.as_ref().is_ok_and(&is_failure));
-            bar.show(stored_runs + count, Some(failures));
             match result.and_then(&mut on_result) {
-                Ok(()) => ControlFlow::Continue(()),
-                error => ControlFlow::Break(error),
+                Ok(remark) => bar.remark = remark,
+                Err(failure) => return ControlFlow::Break(Err(failure)),
             }
+            bar.show(stored_runs + count, Some(failures));
+            ControlFlow::Continue(())
         };
         let mut workers = vec![(); self.jobs.unwrap_or_else(core_count).max(1)];
         run_in_order(self.runs.clone().take_while(may_start), &mut workers, make_run, deliver).transpose()?;

@@ -73,6 +73,12 @@ pub(super) fn command_for_seeds(seeds: &Range<u64>, more_options: &str) -> Strin
     join_for_rerun(words, ["--seeds".to_owned(), format_seeds(seeds) + more_options])
 }
 
+/// Like [`command_for_seeds`], for the seeds of one shard or of all. It stores no result.
+pub(super) fn command_for_part(seeds: &Range<u64>) -> String {
+    let words = command_without(&[&SEED_OPTIONS[..], &["--jobs", "--shard", "--out"]].concat());
+    join_for_rerun(words, ["--seeds".to_owned(), format_seeds(seeds)])
+}
+
 /// Like [`command_without`], but as one string, and with the program's file name instead of its path.
 fn portable_command_without(omitted_options: &[&str], seeds: Option<&Range<u64>>) -> String {
     let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());

@@ -13,8 +13,9 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 
 /// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines wipes with other faults.
 pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[&str]) {
-    // `swarm` only mixes other kinds of faults, and any program must expect stalls and slow syncs.
-    let kinds = nemesis.iter().copied().filter(|kind| !matches!(*kind, "swarm" | "stall" | "slow-sync"));
+    // `swarm` and `reactive` only mix other kinds of faults, and any program must expect stalls and slow syncs.
+    let kinds =
+        nemesis.iter().copied().filter(|kind| !matches!(*kind, "swarm" | "reactive" | "stall" | "slow-sync"));
     let kinds = kinds.map(|kind| match kind {
         "churn" | "disk" | "crash-all" | "crash-in-sync" | "crash-in-stall" => "crash",
         "kill-all" | "kill-in-sync" | "kill-in-stall" => "kill",

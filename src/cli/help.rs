@@ -11,7 +11,7 @@ pub(super) const ABOUT: &str =
 
 /// The groups of commands: a heading and the names of its commands.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Test and see", &["test", "regress", "run", "view", "replay", "judge"]),
+    ("Test and see", &["hunt", "test", "regress", "run", "view", "replay", "judge"]),
     ("Find out why a run fails", &["shrink", "why", "explore"]),
     ("Many runs", &["sweep", "merge", "compare"]),
     ("Choose a fanout", &["fanout", "spread"]),
@@ -33,7 +33,11 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 74 input or output failed; 130 interrupted";
 
 /// The options that `-h` lists for each command with many options, in this order. For other commands it lists all.
-const MAIN_OPTIONS: [(&str, &str); 11] = [
+const MAIN_OPTIONS: [(&str, &str); 12] = [
+    (
+        "hunt",
+        "system for fail-fast jobs junit json shard out workload bin virtual sockets disk node-count nemesis",
+    ),
     (
         "test",
         "system nemesis seeds for shrink time-limit log-stderr html junit workload bin virtual sockets disk node-count verbose",

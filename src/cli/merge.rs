@@ -1,4 +1,4 @@
-//! `merge`: combines the shards of a sweep or an exploration, and prints the summary.
+//! `merge`: combines the shards of a sweep, a hunt or an exploration, and prints the summary.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -7,6 +7,8 @@ use super::explore::{Shards, merge_shards};
 use super::interrupt::Interrupt;
 use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
+use super::test::hunt;
+use super::tested_program::note_unused;
 use super::{CliResult, Failure};
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
@@ -24,7 +26,7 @@ pub(super) struct Args {
     /// Folders of all shards, in any order.
     #[arg(value_name = "DIR", required = true)]
     parts: Vec<PathBuf>,
-    /// Folder for the merged sweep.
+    /// Folder for the merged result.
     #[arg(long, value_name = "DIR", help_heading = super::OUTPUT)]
     out: PathBuf,
     #[command(flatten)]
@@ -37,6 +39,17 @@ pub(super) fn merge(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
+    if hunt::is_stored_hunt(&args.parts[0]) {
+        let Exports { export_json, export_csv, svg, html, .. } = &args.exports;
+        let outputs = [
+            ("--export-json", export_json),
+            ("--export-csv", export_csv),
+            ("--svg", svg),
+            ("--html", &html.html),
+        ];
+        note_unused(&outputs.map(|(name, path)| (name, path.is_some())), "a hunt has no figures");
+        return hunt::merge(&args.parts, &args.out, args.exports.json, terminal, out);
+    }
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
     let (manifest, parts) = read_parts(&args.parts).map_err(|error| match error {

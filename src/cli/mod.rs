@@ -149,7 +149,7 @@ fn format_welcome(program: &str) -> String {
     format!(
         "rumormill finds out why a distributed program fails.\n\n  \
          {program} new --system       describe your servers and checks in one file\n  \
-         {program} test -h            test your own program, with random faults\n  \
+         {program} hunt -h            search for failures of your own program\n  \
          {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
          {program} list               the workloads, protocols and scenarios\n  \
          {program} new my-scenario    write a scenario file to start from\n\n\
@@ -205,6 +205,11 @@ enum Command {
     /// It repeats the run many times. Each time, all random draws after some instant are replaced by new ones. The later that
     /// instant, the more of these runs still fail for the same reason.
     Why(why::Args),
+    /// Search for failures, with faults that it chooses itself.
+    ///
+    /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do, and shrinks each different
+    /// failure.
+    Hunt(Box<test::hunt::Args>),
     /// Test your program, or a protocol, with random requests and faults.
     Test(Box<test::Args>),
     /// Run saved failures, and fail until all of them pass.
@@ -218,7 +223,7 @@ enum Command {
     Sweep(Box<sweep::Args>),
     /// Try every single fault, then every combination of two, and so on.
     Explore(Box<explore::Args>),
-    /// Merge the shards of a sweep.
+    /// Merge the shards of a sweep or a hunt.
     ///
     /// The result has the same bytes, and the same table, as a sweep that was run without shards.
     Merge(merge::Args),
@@ -226,7 +231,7 @@ enum Command {
     Compare(compare::Args),
     /// Find the smallest scenario that fails for the same reason.
     Shrink(shrink::Args),
-    /// Check a system file, or a scenario, which it prints with all defaults.
+    /// Check a system file, or print a scenario with all defaults.
     Check(check::Args),
     /// Create a system file, a scenario, a Rust crate, or the examples.
     New(new::Args),
@@ -305,6 +310,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Replay(args) => replay::replay(protocols, &args, terminal, out),
         Command::View(args) => view::view(protocols, &args, out),
         Command::Why(args) => why::why(protocols, &args, terminal, out),
+        Command::Hunt(args) => test::hunt::hunt(protocols, *args, terminal, out),
         Command::Test(args) => test::test(protocols, &args, terminal, out),
         Command::Regress(args) => regress::regress(protocols, &args, terminal, out),
         Command::Sweep(args) => sweep::sweep(protocols, &args, terminal, out),

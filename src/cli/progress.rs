@@ -27,6 +27,8 @@ pub(super) struct ProgressBar {
     line: StatusLine,
     /// Whether stderr is the log of a CI system.
     is_logged: bool,
+    /// What else the line says, if anything.
+    pub(super) remark: String,
 }
 
 impl ProgressBar {
@@ -45,8 +47,17 @@ impl ProgressBar {
         let is_ci = std::env::var("CI").is_ok_and(|value| !["", "0", "false"].contains(&value.as_str()));
         let (line, started_at, last_redraw) = (StatusLine::new(), now(), Duration::ZERO);
         let is_logged = is_ci && !line.is_visible;
-        let bar =
-            ProgressBar { unit, total, time_limit, already_done, started_at, last_redraw, line, is_logged };
+        let bar = ProgressBar {
+            unit,
+            total,
+            time_limit,
+            already_done,
+            started_at,
+            last_redraw,
+            line,
+            is_logged,
+            remark: String::new(),
+        };
         if time_limit.is_some() {
             bar.line.show(&bar.format_line(already_done, None, Duration::ZERO));
         }
@@ -75,8 +86,9 @@ impl ProgressBar {
         let rate = if rate < 10.0 { format!("{rate:.1}") } else { format!("{rate:.0}") };
         let total = self.total.map_or_else(String::new, |total| format!(" of {total}"));
         let failed = failures.map_or_else(String::new, |failures| format!(", {failures} failed"));
+        let remark = if self.remark.is_empty() { String::new() } else { format!("{}; ", self.remark) };
         format!(
-            "{done}{total} {unit}{failed}; {rate} {unit}/s, {} to go",
+            "{done}{total} {unit}{failed}; {remark}{rate} {unit}/s, {} to go",
             format_seconds(by_count.min(by_time))
         )
     }

@@ -37,7 +37,7 @@ pub(super) fn add_default(
     if !takes_programs || ["system", "bin", "server", "client", "protocol"].iter().any(has) {
         return words;
     }
-    let is_needed = if name == "test" {
+    let is_needed = if matches!(name, "test" | "hunt") {
         if has(&"node_count") && !has(&"workload") {
             print_note(&format!("{FILE_NAME} is used, so set `count` in its roles"));
         }

@@ -27,6 +27,7 @@ use crate::report::terminal::{Row, Terminal};
 use crate::run::QuietPanics;
 
 mod failure;
+pub(super) mod hunt;
 mod many_seeds;
 mod nodes;
 mod options;
@@ -144,6 +145,30 @@ fn describe_seed(arg: clap::Arg) -> clap::Arg {
 }
 
 impl Args {
+    /// Returns the options of a test that describe its scenario, without any others.
+    fn for_hunt(program: ExternalProgramArgs, scenario: ScenarioArgs, overrides: Overrides) -> Args {
+        Args {
+            program,
+            scenario,
+            overrides,
+            seeds: None,
+            test_count: None,
+            stop: StopArgs::default(),
+            jobs: None,
+            shrink: false,
+            budget: Span::ZERO,
+            nodes: Vec::new(),
+            logs: LogArgs::default(),
+            trace: None,
+            html: Html::default(),
+            figures: Vec::new(),
+            json: false,
+            ci: CiArgs::default(),
+            edn: false,
+            save: None,
+        }
+    }
+
     /// Formats the report of one run. Returns `None` for the short report of a failure, which needs more than the run itself.
     fn format_report(&self, report: &Report<'_>, terminal: Terminal, started_at: Instant) -> Option<String> {
         if self.json {
@@ -152,7 +177,7 @@ impl Args {
             Some(report.text(terminal.colours))
         } else {
             let hint = match self.program.system.is_some() && self.scenario.faults.nemesis.is_empty() {
-                true => Row::text("next", "add --nemesis swarm --seeds 0..20 for random faults"),
+                true => Row::text("next", "`hunt` in place of `test` adds faults, and searches for failures"),
                 false => Row::text("more", "add --verbose for all figures, or --html FILE to see the run"),
             };
             report.is_plain_pass().then(|| report.pass_text(terminal, now() - started_at, Vec::new(), hint))

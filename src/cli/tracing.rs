@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Focus, Timeline};
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Focus, Timeline, with_fired_faults};
 
 use super::Failure;
 use super::interrupt::{Interrupt, WorkerOutput};
@@ -111,12 +111,8 @@ pub(super) fn run_with_requests(
             }
             partial => record_timeline(protocol, &scenario, &summary).or(partial),
         };
-        (
-            summary,
-            recorder.map(Recorder::finish),
-            timeline,
-            requests.map(|requests| requests.finish(&scenario)),
-        )
+        let explicit = requests.map(|requests| requests.finish(&scenario, Some(&summary)));
+        (summary, recorder.map(Recorder::finish), timeline, explicit)
     };
     let mut sink = io::sink();
     let out = draft.as_mut().map_or(&mut sink as &mut dyn Write, |draft| draft);
@@ -146,7 +142,8 @@ pub(super) fn record_timeline(
     summary: &Summary,
 ) -> Option<Timeline> {
     let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
-    (protocol.run(scenario, None, Some(&mut timeline)).digest == summary.digest).then_some(timeline)
+    (protocol.run(&with_fired_faults(scenario, summary), None, Some(&mut timeline)).digest == summary.digest)
+        .then_some(timeline)
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

@@ -2,7 +2,7 @@
 //!
 //! The nemesis chooses kinds and times as for any cluster. This module only replaces what each fault is aimed at.
 
-use rumormill_core::internal::{Action, ClientCut, Direction};
+use rumormill_core::internal::{Action, ClientCut, Direction, FaultScope};
 
 use super::{CLIENTS, Deployment, RoleId, UPGRADE};
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -22,6 +22,17 @@ enum Links {
     Within(Vec<NodeId>),
     Between(Vec<NodeId>, Vec<NodeId>),
     ToClients(Vec<NodeId>),
+}
+
+impl Links {
+    /// Returns `None` for the links of clients.
+    fn to_sides(&self) -> Option<[NodeSet; 2]> {
+        match self {
+            Links::Within(nodes) => Some([to_set(nodes), to_set(nodes)]),
+            Links::Between(a, b) => Some([to_set(a), to_set(b)]),
+            Links::ToClients(_) => None,
+        }
+    }
 }
 
 impl Deployment {
@@ -84,6 +95,14 @@ impl Deployment {
             Some(Fault { fault: kind, ..fault })
         };
         drawn.into_iter().filter_map(aim).collect()
+    }
+
+    /// Returns the nodes and the links between nodes that may have faults.
+    pub(crate) fn to_scope(&self, members: &Members) -> FaultScope {
+        FaultScope {
+            nodes: NodeSet::from_nodes(members.iter().filter(|node| self.has_faults(self.role_of(*node)))),
+            links: self.list_links(members).iter().filter_map(Links::to_sides).collect(),
+        }
     }
 
     /// Returns whether `explore` may inject a fault at a message or an input.
@@ -166,12 +185,7 @@ fn draw_some(nodes: &[NodeId], stream: &mut Stream) -> NodeSet {
 
 /// Draws the ends of some links between nodes.
 fn draw_sides(links: &[Links], stream: &mut Stream) -> Option<[NodeSet; 2]> {
-    let to_sides = |links: &Links| match links {
-        Links::Within(nodes) => Some([to_set(nodes), to_set(nodes)]),
-        Links::Between(a, b) => Some([to_set(a), to_set(b)]),
-        Links::ToClients(_) => None,
-    };
-    pick(&links.iter().filter_map(to_sides).collect::<Vec<_>>(), stream).cloned()
+    pick(&links.iter().filter_map(Links::to_sides).collect::<Vec<_>>(), stream).cloned()
 }
 
 fn draw_cut(links: &Links, stream: &mut Stream) -> FaultKind {

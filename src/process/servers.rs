@@ -493,6 +493,10 @@ impl Nodes for Servers {
         self.run.first_violation()
     }
 
+    fn note_fault(&mut self, fault: &Fault) {
+        self.faults.push(fault.clone());
+    }
+
     fn list_served_members(&self) -> Option<Members> {
         let served = self.list_served();
         let others = (0..self.run.members.id_count()).map(NodeId).filter(|node| !served.contains(node));

@@ -17,12 +17,14 @@ use crate::workload::Verdict;
 mod failure;
 mod figures;
 mod history;
+mod hunt;
 mod pass;
 pub(crate) mod programs;
 mod seeds;
 
 pub(crate) use failure::Findings;
 pub(crate) use history::HistoryReport;
+pub(crate) use hunt::{describe_finding, describe_progress, find_omission, format_hunt};
 pub(crate) use seeds::{SeedDetails, SeedTally, SeedsReport};
 
 impl Report<'_> {
@@ -51,7 +53,7 @@ impl Report<'_> {
 }
 
 /// Names what was run, without the seed: "quickstart · gossip · broadcast · 25 nodes".
-fn describe_subject(scenario: &Scenario) -> String {
+pub(crate) fn describe_subject(scenario: &Scenario) -> String {
     let (protocol, workload) = (scenario.protocol_or_program(), scenario.workload.name.as_str());
     let name = if super::has_generated_name(scenario) { "" } else { &scenario.name };
     let nodes = format_count(scenario.members().present_count().into(), "node");
@@ -59,7 +61,7 @@ fn describe_subject(scenario: &Scenario) -> String {
 }
 
 /// Formats the real time that a command took. It is empty in piped output, which must be repeatable.
-fn describe_cost(terminal: Terminal, elapsed: Duration) -> String {
+pub(crate) fn describe_cost(terminal: Terminal, elapsed: Duration) -> String {
     let tenths = (elapsed.as_secs_f64() * 10.0).round().max(1.0);
     if terminal.is_interactive { format!("{} s", format_number(tenths / 10.0)) } else { String::new() }
 }

@@ -154,3 +154,16 @@ fn a_second_signal_stops_it_at_once() {
     let output = child.wait_with_output().unwrap();
     assert_eq!((output.status.code(), output.stdout.len(), output.stderr.len()), (Some(130), 0, 0));
 }
+
+#[test]
+fn an_interrupted_hunt_reports_and_saves_its_failures() {
+    let workspace = Workspace::new();
+    let child = start(
+        &workspace,
+        "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --nemesis partition".split(' '),
+    );
+    wait_for_work(&child);
+    let (out, _) = interrupt(child, Signal::INT);
+    assert!(out.starts_with("FAIL  1 failure in") && out.contains("not fully shrunk"), "{out}");
+    assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 1);
+}

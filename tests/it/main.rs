@@ -42,6 +42,7 @@ mod forked;
 mod growth;
 mod histories;
 mod host;
+mod hunt;
 mod interrupted;
 mod liars;
 mod libraries;

@@ -300,10 +300,10 @@ impl CommandOutput {
 }
 
 /// The protocols that only stand for programs of the user.
-pub const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
+pub(crate) const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
 
 /// Returns why the program refuses a command line, also in a folder with a system file.
-pub fn find_usage_error(mut words: Vec<String>) -> Option<String> {
+pub(crate) fn find_usage_error(mut words: Vec<String>) -> Option<String> {
     let parse = |words: &[String]| {
         rumormill::cli::command().try_get_matches_from(words).err().filter(|error| error.use_stderr())
     };

@@ -1,6 +1,8 @@
 //! Makes the randomly generated operations and faults of a scenario explicit, so that the shrinker and users can edit them.
 
-use super::{DrawnSchedule, Protocol};
+use std::borrow::Cow;
+
+use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
 use crate::scenario::document::Raw;
@@ -10,10 +12,16 @@ use crate::sim::{Observer, TraceEvent, WhenBusy};
 /// Returns an equivalent scenario that lists its operations, faults and group members instead of drawing them. The run is the same.
 pub fn explicit(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let mut recorder = ExplicitRecorder::new(protocol, scenario);
-    if recorder.needs_run() {
-        protocol.run(scenario, None, Some(&mut recorder));
+    let summary = recorder.needs_run().then(|| protocol.run(scenario, None, Some(&mut recorder)));
+    recorder.finish(scenario, summary.as_ref()).scenario
+}
+
+/// Returns the scenario to show an observer. A fault that reacts may be cut short, so only after a run is it known how long each lasts.
+pub fn with_fired_faults<'a>(scenario: &'a Scenario, summary: &Summary) -> Cow<'a, Scenario> {
+    match scenario.reacts() {
+        true => Cow::Owned(Scenario { faults: summary.faults.clone(), nemesis: None, ..scenario.clone() }),
+        false => Cow::Borrowed(scenario),
     }
-    recorder.finish(scenario).scenario
 }
 
 /// A scenario that lists its operations and faults, and draws nothing.
@@ -31,6 +39,7 @@ pub struct ExplicitRecorder {
     /// The scenario, if the protocol has [resolved](Protocol::resolve) it.
     resolved: Option<Scenario>,
     schedule: DrawnSchedule,
+    reacts: bool,
     /// For each scheduled operation, whether it has been sent. Final reads have higher indices and are not recorded.
     is_sent: Vec<bool>,
     /// The requests as they were sent, each with the index of its operation.
@@ -44,21 +53,26 @@ impl ExplicitRecorder {
         let schedule = protocol.drawn(resolved.as_ref().unwrap_or(scenario));
         ExplicitRecorder {
             resolved,
+            reacts: scenario.reacts(),
             is_sent: vec![false; schedule.operations.len()],
             schedule,
             sent: Vec::new(),
         }
     }
 
-    /// Returns whether the recorder must observe a run. If a free client takes over the request of a busy one, only a run shows which client
-    /// sends each request, and when.
+    /// Returns whether the recorder must observe a run, because faults react or requests move.
     pub fn needs_run(&self) -> bool {
+        self.reacts || self.moves_requests()
+    }
+
+    /// If a free client takes over the request of a busy one, only a run shows which client sends each request, and when.
+    fn moves_requests(&self) -> bool {
         matches!(self.schedule.when_busy, WhenBusy::NextFree | WhenBusy::AnyFree)
     }
 
-    /// Returns the explicit form of the scenario that the recorder was made for.
-    pub fn finish(self, scenario: &Scenario) -> ExplicitScenario {
-        let (run_indices, operations) = if self.needs_run() {
+    /// Returns the explicit form of the scenario that the recorder was made for. `summary` is that of the observed run, if any.
+    pub fn finish(self, scenario: &Scenario, summary: Option<&Summary>) -> ExplicitScenario {
+        let (run_indices, operations) = if self.moves_requests() {
             self.sent.into_iter().unzip()
         } else {
             self.schedule.operations.into_iter().enumerate().unzip()
@@ -66,7 +80,9 @@ impl ExplicitRecorder {
         let scenario = self.resolved.as_ref().unwrap_or(scenario);
         let scenario = Scenario {
             operations: Some(operations),
-            faults: self.schedule.faults,
+            faults: summary
+                .filter(|_| self.reacts)
+                .map_or(self.schedule.faults, |summary| summary.faults.clone()),
             nemesis: None,
             workload: scenario.drawn_workload().into_owned(),
             concurrency: scenario.drawn_concurrency(),
@@ -85,7 +101,7 @@ impl Observer for ExplicitRecorder {
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
-            && self.needs_run()
+            && self.moves_requests()
             && let Some(is_sent @ false) = self.is_sent.get_mut(index)
         {
             *is_sent = true;

@@ -73,7 +73,14 @@ pub fn run_with_stories(
     scenario: &Scenario,
     observer: Option<&mut dyn Observer>,
 ) -> Summary {
-    let summary = protocol.run(scenario, None, observer);
+    let summary = match observer {
+        Some(observer) if scenario.reacts() => {
+            let summary = protocol.run(scenario, None, None);
+            protocol.run(&explicit::with_fired_faults(scenario, &summary), None, Some(observer));
+            summary
+        }
+        observer => protocol.run(scenario, None, observer),
+    };
     let lost: Vec<Value> =
         summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MAX_TRACED_VALUES).collect();
     if lost.is_empty() || protocol.tells_stories() {

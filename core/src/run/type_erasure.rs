@@ -1,5 +1,8 @@
 //! Implements [`Protocol`] for node types. This module is compiled again for each node type, so it holds little other code.
 
+use std::borrow::Cow;
+
+use super::explicit;
 use std::ops::Range;
 
 use super::panics::{RunEnd, catch_node_panic};
@@ -21,8 +24,9 @@ use crate::scenario::regions::Regions;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::continuation::with_next_observer;
 use crate::sim::deviations::Deviation;
-use crate::sim::fault::{Fault, FaultHistory};
-use crate::sim::untouched_faults::untouched_faults;
+use crate::sim::fault::FaultHistory;
+use crate::sim::reactive::reactor::Reactor;
+use crate::sim::reactive::{ListedFaults, list_faults, with_reactor};
 use crate::sim::{Counters, InjectionPoint, Observer, RunOutcome, SerializationCheck, Setup, Sim};
 use crate::watch::traffic::Traffic;
 use crate::workload::problem_kind::ProblemKind;
@@ -68,12 +72,15 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
+        // Deviations and snapshots need faults that stay where they are.
+        let scenario =
+            if scenario.reacts() { Cow::Owned(explicit(self, scenario)) } else { Cow::Borrowed(scenario) };
         Box::new(TypedRuns::<N> {
-            scenario,
             setup: scenario.setup::<N>(),
             load: scenario.workload_config::<N::Workload>(),
             serialization_check: SerializationCheck::check_all(),
             snapshots: SnapshotCache::default(),
+            scenario,
         })
     }
 }
@@ -130,7 +137,8 @@ fn build_sim<'a, N: Node<Workload: Workload>>(
     has_digest: bool,
 ) -> JudgedSim<'a, N> {
     let collector = new_collector::<N>(scenario, &setup.members);
-    let sim = Sim::new(setup, collector).check_serialization();
+    let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, None);
+    let sim = with_reactor(Sim::new(setup, collector), reactor).check_serialization();
     if has_digest { sim } else { sim.without_digest() }
 }
 
@@ -156,7 +164,7 @@ type JudgedSim<'a, N> = Sim<'a, N, CollectorOf<N>>;
 /// The parts of a run's setup that its summary contains.
 struct RunPlan {
     members: Members,
-    faults: Vec<Fault>,
+    fault_count: usize,
     storm_end: Time,
     settled: Time,
     has_deviations: bool,
@@ -168,7 +176,7 @@ impl RunPlan {
         let has_deviations = !setup.deviations.is_empty();
         RunPlan {
             members: members.clone(),
-            faults: faults.clone(),
+            fault_count: faults.len(),
             storm_end: *storm_end,
             settled: *end,
             has_deviations,
@@ -183,7 +191,8 @@ impl RunPlan {
         problem: Option<Problem>,
         detail: Detail<'_>,
     ) -> Summary {
-        let RunPlan { members, faults, storm_end, settled, .. } = self;
+        let RunPlan { members, fault_count, storm_end, settled, .. } = self;
+        let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);
         let log = sim.fault_history();
         let run_context = context(sim, &members, &log);
         let (history, collector, counters) = (sim.history(), sim.collector(), sim.counters());
@@ -206,10 +215,9 @@ impl RunPlan {
             verdict: if ended_normally { summary.verdict } else { Verdict::Fail },
             // If the run did not end normally, its other problems are consequences of that.
             problems: if ended_normally { summary.problems } else { problem.into_iter().collect() },
-            // Leave out the trailing entries, which belong to faults that deviations added. Such faults cut no links.
-            cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
+            cut_by,
             faults,
-            untouched: untouched_faults(sim),
+            untouched,
             aimed_hits: crate::sim::aimed_faults::aimed_hits(sim),
             missed: sim.missed_deviations(),
             storm_end,
@@ -295,7 +303,7 @@ fn with_reached(mut summary: Summary, reached: Vec<(&'static str, bool)>) -> Sum
 
 /// A scenario that is run repeatedly, each time with other deviations.
 struct TypedRuns<'a, N: Node<Workload: Workload>> {
-    scenario: &'a Scenario,
+    scenario: Cow<'a, Scenario>,
     setup: Setup<N>,
     load: <N::Workload as Workload>::Config,
     /// Payload variants that were checked for serialization in earlier runs.
@@ -306,13 +314,13 @@ struct TypedRuns<'a, N: Node<Workload: Workload>> {
 impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
     fn sim(&self, deviations: &[Deviation]) -> JudgedSim<'static, N> {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        let collector = new_collector::<N>(self.scenario, &setup.members);
+        let collector = new_collector::<N>(&self.scenario, &setup.members);
         Sim::new(setup, collector).with_serialization_check(self.serialization_check.clone()).without_digest()
     }
 
     fn judge_in_full(&self, deviations: &[Deviation]) -> Judgement {
         let setup = Setup { deviations: deviations.to_vec(), ..self.setup.clone() };
-        Judgement::from_summary(&run_and_judge(self.scenario, setup, Detail::NoDigest, None), self.scenario)
+        Judgement::from_summary(&run_and_judge(&self.scenario, setup, Detail::NoDigest, None), &self.scenario)
     }
 }
 
@@ -332,7 +340,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
-            if recover(self.scenario, &self.load, &mut sim, !deviations.is_empty()).has_failed() {
+            if recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).has_failed() {
                 return self.judge_in_full(deviations);
             }
             return Judgement { missed, ..Judgement::PASSES };
@@ -340,12 +348,12 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let plan = RunPlan::from_setup(&self.setup);
         let mut summary = plan.summary::<N>(&self.load, &sim, problem, Detail::NoDigest);
         if summary.verdict != Verdict::Fail {
-            recover(self.scenario, &self.load, &mut sim, !deviations.is_empty()).judge(&mut summary);
+            recover(&self.scenario, &self.load, &mut sim, !deviations.is_empty()).judge(&mut summary);
         }
         let summary = summary
-            .with_setting_warnings(self.scenario, &self.scenario.review_settings::<N>())
-            .with_run_warnings(self.scenario);
-        Judgement { missed, ..Judgement::from_summary(&summary, self.scenario) }
+            .with_setting_warnings(&self.scenario, &self.scenario.review_settings::<N>())
+            .with_run_warnings(&self.scenario);
+        Judgement { missed, ..Judgement::from_summary(&summary, &self.scenario) }
     }
 
     fn decisions(&mut self, deviations: &[Deviation], within: &Range<Time>) -> Vec<InjectionPoint> {

@@ -51,7 +51,8 @@ impl WarningKind {
         WarningKind::about(WarningTopic::Nodes, cause)
     }
 
-    pub(super) fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
+    /// Returns the kind of all warnings with this topic and this cause.
+    pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
         WarningKind { topic, cause: hash_of(&(std::any::type_name::<T>(), cause)) }
     }
 }
@@ -336,7 +337,7 @@ fn warn_by_kind(
         let causes =
             || faults.iter().filter(|(fault, _)| kind.can_draw(&fault.fault)).map(|(_, cause)| *cause);
         match causes().next() {
-            None if !nemesis.kinds.contains(&NemesisKind::Swarm) => {
+            None if !nemesis.kinds.contains(&NemesisKind::Swarm) && !nemesis.is_reactive() => {
                 warnings.push(Warning::NoFaultsOfKind { kind, timing })
             }
             Some(Some(cause)) if causes().all(|cause| cause.is_some()) => {

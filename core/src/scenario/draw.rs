@@ -55,6 +55,12 @@ impl Scenario {
         faults
     }
 
+    /// Returns whether some faults react to the run, so that only a run shows them.
+    #[doc(hidden)]
+    pub fn reacts(&self) -> bool {
+        self.nemesis.as_ref().is_some_and(|nemesis| nemesis.reacts_with(self.seed))
+    }
+
     /// Returns the complete input of the simulator. Everything that the file leaves open is drawn from the seed.
     ///
     /// # Panics

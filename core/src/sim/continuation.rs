@@ -18,7 +18,10 @@ pub fn with_next_observer<'b, N: Node, W>(
     observer: Option<&'b mut dyn Observer>,
 ) -> Sim<'b, N, W> {
     let log = sim.observer.as_ref().map(|earlier| earlier.log.clone()).unwrap_or_default();
-    Sim { observer: observer.map(|observer| AttachedObserver { observer, log }), ..sim }
+    Sim {
+        observer: observer.map(|observer| AttachedObserver { observer: Some(observer), log, reactor: None }),
+        ..sim
+    }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

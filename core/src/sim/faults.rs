@@ -37,6 +37,8 @@ pub(super) struct FaultSchedule {
     pub(super) hits: Vec<AimedHit>,
     /// Indices of the faults that aimed faults added, ascending.
     pub(super) from_aimed: Vec<usize>,
+    /// Indices of the faults that the reactor added, ascending.
+    pub(super) from_reactor: Vec<usize>,
     pub(super) untouched: UntouchedFaults,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,

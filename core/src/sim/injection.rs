@@ -276,8 +276,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             |injector: &FaultInjector| injector.remaining == 0 && injector.recorded_range.is_empty();
         if self.fault_injector.as_deref().is_some_and(is_done) {
             self.fault_injector = None;
-            let are_sends_observed =
-                self.observer.as_ref().is_some_and(|attached| attached.observer.wants_sends());
+            let are_sends_observed = self.observer.as_ref().is_some_and(|attached| attached.wants_sends());
             self.adjusts_deliveries = self.send_queues.is_some() || are_sends_observed;
         }
     }

@@ -53,6 +53,7 @@ mod pipes;
 mod prefetch;
 pub mod queue;
 mod quiescence;
+pub(crate) mod reactive;
 #[doc(hidden)]
 pub mod regions;
 mod results;
@@ -62,7 +63,7 @@ mod setup;
 mod snapshot;
 mod timer_storm;
 mod timers;
-pub(crate) mod untouched_faults;
+mod untouched_faults;
 mod when_busy;
 
 pub use counters::Counters;
@@ -177,6 +178,8 @@ struct RunBounds {
     /// Events before this instant take the fast path, which does not check for faults, client operations or the end of the run.
     /// Delivering a message moves this instant only if the delivery starts an injected fault.
     next_check: Time,
+    /// Whether the run has a reactor, so that any event may move `next_check`.
+    reacts: bool,
 }
 
 impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
@@ -234,6 +237,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 stops_at: Time::MAX,
                 pauses_at: Time::MAX,
                 next_check: Time::ZERO,
+                reacts: false,
             },
             livelock: LivelockCheck::new(),
             active_handler: None,
@@ -254,7 +258,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.write_notes_to(&log);
         }
         self.adjusts_deliveries |= observer.wants_sends();
-        self.observer = Some(AttachedObserver { observer, log });
+        let reactor = self.observer.take().and_then(|earlier| earlier.reactor);
+        self.observer = Some(AttachedObserver { observer: Some(observer), log, reactor });
         self
     }
 
@@ -347,13 +352,13 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         let end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
         let next = self.next_transition().min(self.next_invocation()).min(self.next_client_host_event());
-        self.bounds.next_check = next.min(end).min(self.bounds.pauses_at);
+        self.bounds.next_check = next.min(end).min(self.bounds.pauses_at).min(self.next_reaction());
     }
 
     /// Processes a queued event, the start or end of a fault, or a closed-loop client's request. Returns `false` if the run is over.
     fn step(&mut self) -> bool {
         // Any handler may have sent a packet to a client.
-        if self.has_client_hosts() {
+        if self.has_client_hosts() || self.bounds.reacts {
             self.update_next_check();
         }
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
@@ -370,6 +375,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         }
         let (transition, client_host_event) = (self.next_transition(), self.next_client_host_event());
         let next = transition.min(client_host_event).min(self.next_invocation());
+        let reaction = self.next_reaction();
+        if reaction <= next && reaction < self.bounds.pauses_at {
+            self.react(reaction);
+            return true;
+        }
         if next >= self.bounds.pauses_at || (!self.clients.has_unfinished() && next > self.bounds.end) {
             return false;
         }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::TraceEvent;
+use super::reactive::reactor::Reactor;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::Rejection;
@@ -51,9 +52,12 @@ impl<O: Observer> Observer for WithoutLogs<O> {
 /// The observer of a running simulation, and the log lines that it has not seen yet.
 ///
 /// The lines are reported just before the next event. A check after each handler would be plainer, but runs without an observer would pay for it.
+#[derive(Default)]
 pub(super) struct AttachedObserver<'a> {
-    pub(super) observer: &'a mut dyn Observer,
+    pub(super) observer: Option<&'a mut dyn Observer>,
     pub(super) log: LogQueue,
+    /// It is here, so that runs without one need no second check at each event.
+    pub(super) reactor: Option<Box<Reactor>>,
 }
 
 impl AttachedObserver<'_> {
@@ -65,15 +69,22 @@ impl AttachedObserver<'_> {
             self.report_logs();
         }
         self.observer.see(now, &event);
+        if let Some(reactor) = &mut self.reactor {
+            reactor.see(now, &event);
+        }
     }
 
     #[cold]
     #[inline(never)]
     pub(super) fn report_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &dyn Payload) {
-        if self.observer.wants_sends() {
+        if self.wants_sends() {
             self.report_logs();
-            self.observer.see_send(now, src, dst, &body.body());
+            self.observer.iter_mut().for_each(|observer| observer.see_send(now, src, dst, &body.body()));
         }
+    }
+
+    pub(super) fn wants_sends(&self) -> bool {
+        self.observer.as_ref().is_some_and(|observer| observer.wants_sends())
     }
 
     /// Like [`report_send`](AttachedObserver::report_send), for the response to a client.

@@ -60,7 +60,7 @@ impl FaultSchedule {
 }
 
 /// Returns the indices of the faults that have touched nothing, ascending, for [`Summary::untouched`](crate::run::Summary::untouched).
-pub fn untouched_faults<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<usize> {
+pub(super) fn untouched_faults<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<usize> {
     let UntouchedFaults { active, ended } = &sim.faults.untouched;
     let mut indices = super::network::unused_link_faults(&sim.network, &sim.faults.all);
     indices.extend(active.iter().chain(ended));

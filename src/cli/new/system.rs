@@ -34,6 +34,6 @@ pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
     Ok(format!(
         "{FILE_NAME} is written, with a small server, a client, requests and a check in Python. Next steps:\n\n{change_folder}  \
          {program} test\n  \
-         {program} test --nemesis swarm --seeds 0..20 --shrink\n"
+         {program} hunt --for 1m\n"
     ))
 }

@@ -75,7 +75,7 @@ impl FailingRun {
             tracing::run_with_requests(protocol, scenario, options, requests, self.first.clone(), interrupt)?;
         if explicit.is_none() && run.summary.fingerprint(scenario).is_some() {
             let requests = ExplicitRecorder::new(protocol, scenario);
-            explicit = (!requests.needs_run()).then(|| requests.finish(scenario));
+            explicit = (!requests.needs_run()).then(|| requests.finish(scenario, None));
         }
         if let Some(explicit) = explicit {
             self.add(ObservedRun { explicit, summary: run.summary.clone() });
@@ -159,7 +159,7 @@ fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize, jobs
     let observe = |(): &mut (), _| {
         let mut requests = ExplicitRecorder::new(protocol, scenario);
         let summary = protocol.run(scenario, None, Some(&mut requests));
-        Some(ObservedRun { explicit: requests.finish(scenario), summary })
+        Some(ObservedRun { explicit: requests.finish(scenario, Some(&summary)), summary })
     };
     let mut runs = Vec::new();
     run_in_order(0..count, &mut vec![(); jobs.clamp(1, count)], observe, |run| {

@@ -95,7 +95,8 @@ pub(super) struct ClientArgs {
 pub(super) struct FaultArgs {
     /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
     /// crash-all, kill-all (all nodes at once); slow-sync, crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall,
-    /// kill-in-stall; pause-clients; action. With swarm, each seed draws its own kinds and rates.
+    /// kill-in-stall; pause-clients; action. With swarm, each seed draws its own kinds and rates. With reactive, faults
+    /// respond to what the nodes do, as in `hunt`.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     pub(super) nemesis: Vec<String>,
     /// Mean time until a fault begins, and mean time until it ends: 10 or 10s (default: 10s).

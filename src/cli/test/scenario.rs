@@ -27,9 +27,11 @@ const DEFAULT_INTERVAL: f64 = 10.0;
 /// The kind of the nemesis with which each seed draws its own kinds.
 const SWARM: &str = "swarm";
 
-/// What `--nemesis swarm` stands for if programs have disks.
-const SWARM_WITH_DISKS: [&str; 13] = [
-    SWARM,
+/// The kinds that only mix others.
+const MIXERS: [&str; 2] = [SWARM, "reactive"];
+
+/// What these choose from if programs have disks, and `--nemesis` has no other kind.
+const KINDS_WITH_DISKS: [&str; 12] = [
     "partition",
     "crash",
     "pause",
@@ -134,7 +136,7 @@ impl Args {
         if !faults.nemesis.is_empty() {
             let has_disks = self.program.has_disks();
             let default_delay = has_disks.then(|| (time_limit / 4.0).min(MAX_DEFAULT_DELAY_SECONDS));
-            let is_limited = has_disks && self.nemesis_kinds().contains(&SWARM);
+            let is_limited = has_disks && self.nemesis_kinds().iter().any(|kind| MIXERS.contains(kind));
             let interval =
                 or_file(faults.nemesis_interval, |file| file.faults.interval).unwrap_or(DEFAULT_INTERVAL);
             settings.extend([
@@ -250,7 +252,8 @@ impl Args {
 
     /// Returns whether programs have disks, and `--nemesis` leaves all choices to the seed.
     fn is_swarm_with_disks(&self) -> bool {
-        self.program.has_disks() && self.nemesis_kinds() == [SWARM]
+        let kinds = self.nemesis_kinds();
+        self.program.has_disks() && !kinds.is_empty() && kinds.iter().all(|kind| MIXERS.contains(kind))
     }
 
     /// Returns the kinds of random faults, with those that a swarm with disks stands for.
@@ -260,8 +263,14 @@ impl Args {
             return json!(self.nemesis_kinds());
         }
         if let Some(kinds) = file.map(|file| &file.faults.kinds).filter(|kinds| !kinds.is_empty()) {
-            let others = kinds.iter().copied().filter(|kind| *kind != NemesisKind::Swarm);
-            return json!(Vec::from_iter([NemesisKind::Swarm].into_iter().chain(others)));
+            let others =
+                kinds.iter().filter(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
+            return self
+                .nemesis_kinds()
+                .into_iter()
+                .map(Value::from)
+                .chain(others.map(|kind| json!(kind)))
+                .collect();
         }
         let has_peers = self.list_nodes().len() > 1;
         let has_use = |kind: &&str| match (*kind, file) {
@@ -273,9 +282,8 @@ impl Args {
             has_clients.then_some("pause-clients"),
             file.filter(|file| !file.actions.is_empty()).map(|_| "action"),
         ];
-        json!(Vec::from_iter(
-            SWARM_WITH_DISKS.into_iter().filter(has_use).chain(others.into_iter().flatten())
-        ))
+        let kinds = KINDS_WITH_DISKS.into_iter().filter(has_use).chain(others.into_iter().flatten());
+        self.nemesis_kinds().into_iter().chain(kinds).collect()
     }
 
     /// Returns the key `load_ranges`, or null if the load is fixed. It has the settings that neither an option nor `--set` gives.

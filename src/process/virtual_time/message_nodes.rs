@@ -73,6 +73,10 @@ impl Nodes for MessageNodes {
         &mut self.run
     }
 
+    fn note_fault(&mut self, fault: &Fault) {
+        self.kills.extend(matches!(fault.fault, FaultKind::Kill(_)).then(|| fault.clone()));
+    }
+
     fn machines(&mut self) -> &mut dyn Machines {
         &mut *self.machines
     }

@@ -18,6 +18,8 @@ use crate::node::InputOf;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
 use crate::process::lock;
 use crate::run::Summary;
+use crate::sim::fault::Fault;
+use crate::sim::{Observer, TraceEvent};
 use crate::workload::{Entry, Problem, Verdict};
 
 /// Texts for the report, each with the kind by which it groups them.
@@ -65,6 +67,9 @@ pub(crate) trait Nodes: Send {
     fn find_reason_to_stop(&mut self, _now: Time) -> Option<Problem> {
         None
     }
+
+    /// Adds a fault that was not planned, and begins now.
+    fn note_fault(&mut self, fault: &Fault);
 
     /// Returns the members that a workload may ask and judge, if only some of them serve it.
     fn list_served_members(&self) -> Option<Members> {
@@ -259,4 +264,24 @@ impl fmt::Debug for SharedRunState {
 /// A node's `Config` must implement `Hash`. This one contains no settings, so nothing is hashed.
 impl Hash for SharedRunState {
     fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+/// Tells the nodes of a run about its reactive faults, as they know the planned ones.
+pub(super) struct FaultFeed<'a> {
+    pub(super) state: &'a SharedRunState,
+    pub(super) planned_count: usize,
+}
+
+impl Observer for FaultFeed<'_> {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        if let TraceEvent::FaultBegins(index, fault) = *event
+            && index >= self.planned_count
+        {
+            self.state.lock().note_fault(fault);
+        }
+    }
 }

@@ -76,6 +76,11 @@ fn may_delay_nodes(setup: &Setup<ExternalNode>, system: &System) -> bool {
 }
 
 impl RunState {
+    /// Notes that faults which are not planned may delay an answer.
+    pub(super) fn expect_delays(&mut self) {
+        self.client_timeout = None;
+    }
+
     pub(super) fn new(
         system: &'static System,
         judge: &'static dyn ErasedWorkload,

@@ -5,13 +5,15 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    EndedCluster, HeldEvents, LogSink, Ordeal, Recovery, WarningKind, WithoutLogs, add_warnings,
-    check_simulation, excuse_refusals, run_with_guard, set_disk_counters, stop_evidence, with_next_observer,
+    EndedCluster, HeldEvents, ListedFaults, LogSink, Ordeal, Reactor, Recovery, WarningKind, WarningTopic,
+    WithoutLogs, add_warnings, check_simulation, excuse_refusals, list_faults, run_with_guard,
+    set_disk_counters, stop_evidence, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
 use super::checks::{aim_final_requests, may_stay_unready, run_checks};
 use super::message_nodes::MessageNodes;
+use super::nodes::FaultFeed;
 use super::nodes::{ProgramDiagnostics, SharedRunState};
 use super::resolve::{check_references, resolve};
 use super::run_state::RunState;
@@ -260,7 +262,8 @@ impl ExternalProtocol {
             }
             None => Some("the checks of the system file, which take too many events"),
         };
-        let warning = omission.map(|text| (format!("not checked: {text}"), WarningKind::of(&text)));
+        let warning = omission
+            .map(|text| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text)));
         recovery.warning = recovery.warning.or(warning);
         recovery
     }
@@ -322,8 +325,15 @@ impl ExternalProtocol {
         let (system, launcher) = (&self.pool.system, self.pool.launcher(&setup.members));
         if let Some((deployment, resolved)) = system.file().zip(resolved.as_ref()) {
             aim_final_requests(&mut setup, deployment, resolved);
+            // The digest tells n0..n1 from n0 and n1, but a saved scenario has a name for each.
+            setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
         }
         let mut run = RunState::new(system, self.judge, &setup, spawn_mode, log.cloned());
+        let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
+        let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, scope);
+        if reactor.is_some() {
+            run.expect_delays();
+        }
         if let Some(error) = preparation_error.flatten() {
             run.report_preparation_error(error);
         }
@@ -334,11 +344,12 @@ impl ExternalProtocol {
             }
         };
         let (state, has_clients) = (setup.config.clone(), system.has_client_programs());
-        let (members, faults) = (setup.members.clone(), setup.faults.clone());
+        let (members, planned_count) = (setup.members.clone(), setup.faults.len());
+        let mut feed = reactor.is_some().then_some(FaultFeed { state: &state, planned_count });
         let (regions, has_deviations) = (setup.network.regions.clone(), !setup.deviations.is_empty());
         let mut held = if observer.is_some() { HeldEvents::new(&members) } else { HeldEvents::default() };
         let (storm_end, settled) = (setup.storm_end, setup.end);
-        let sim = Sim::new(setup, ()).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
+        let sim = with_reactor(Sim::new(setup, ()), reactor).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
         let sim =
             if let Some(window) = injection_window { sim.record_points_in(window.clone()) } else { sim };
         // External programs report no events, so the values that a node holds are derived from its messages and reads.
@@ -346,6 +357,7 @@ impl ExternalProtocol {
         let mut traffic = scenario.measures_bytes().then(|| Traffic::new(scenario.nodes, regions, None));
         let mut observers = MultiObserver(vec![&mut recorder]);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
+        observers.0.extend(feed.iter_mut().map(|feed| feed as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
         observers.0.extend(observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer));
@@ -367,7 +379,9 @@ impl ExternalProtocol {
             .retain(|point| system.file().is_none_or(|file| file.allows_fault_at(point.decided.what)));
         let aimed_hits = rumormill_core::internal::aimed_hits(&sim);
         let (digest, disk_counters) = (sim.final_digest(), sim.disk_counters());
-        let observed = observe(&sim, &state, faults, &recording);
+        let ListedFaults { faults, cut_by, untouched: mut untouched_faults } =
+            list_faults(&sim, planned_count);
+        let observed = observe(&sim, &state, (faults, cut_by), &recording);
         let ordeal = Ordeal {
             members: state.lock().list_served_members().unwrap_or_else(|| members.clone()),
             faults: sim.faults().to_vec(),
@@ -377,7 +391,6 @@ impl ExternalProtocol {
             has_client_programs: has_clients,
         };
         let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim));
-        let mut untouched_faults = rumormill_core::internal::untouched_faults(&sim);
         untouched_faults.extend(state.lock().list_untouched_faults());
         untouched_faults.sort_unstable();
         let mut evidence = EngineEvidence {
@@ -460,11 +473,11 @@ impl ExternalProtocol {
     }
 }
 
-/// Collects what the judge gets to know about a run with these planned faults.
+/// Collects what the judge gets to know about a run with these faults, each with the messages that it dropped.
 fn observe(
     sim: &Sim<'_, ExternalNode>,
     state: &SharedRunState,
-    faults: Vec<Fault>,
+    (faults, cut_by): (Vec<Fault>, Vec<u64>),
     recording: &Recording,
 ) -> Observed {
     // Without simulated disks a crash counts as a wipe, because the program's state is lost. Only a `kill` keeps the disk then.
@@ -477,7 +490,7 @@ fn observe(
         counters: sim.counters(),
         ended: sim.now(),
         members: state.lock().list_served_members().unwrap_or_else(|| sim.fault_history().members.clone()),
-        cut_by: sim.drops_by_fault()[..faults.len()].to_vec(),
+        cut_by,
         faults,
         wipes,
         observations: Observations::from_recording(recording),

@@ -160,7 +160,7 @@ fn check_shrinking<N: Liar>() {
             let summary = protocol.run(&scenario, None, Some(&mut recorder));
             summary
                 .fingerprint(&scenario)
-                .map(|fingerprint| (fingerprint, recorder.finish(&scenario), summary))
+                .map(|fingerprint| (fingerprint, recorder.finish(&scenario, None), summary))
         };
         let (fingerprint, failing, summary) =
             (0..100).find_map(failing).unwrap_or_else(|| panic!("{name}: no seed fails"));

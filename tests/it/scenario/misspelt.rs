@@ -56,7 +56,7 @@ const ALTERNATIVES: [(&str, &str); 26] = [
 /// Changes to `everything.json` for other protocols. A null removes the key.
 const OTHERS: [&str; 19] = [
     r#"{ "protocol": { "requests": {} }, "workload": { "requests": { "rate": 1.0, "time_limit": "10s", "workers": "in_turn" } }, "operations": null, "expect": {},
-         "tested_program": { "system": "." }, "nemesis": { "kinds": ["action"] },
+         "tested_program": { "system": "." }, "nemesis": { "kinds": ["action", "reactive", "crash"] },
          "system": { "roles": { "db": ["n0"] }, "optional": ["n1"], "draws_counts": true, "checks": ["sums"], "vary": { "SYNC": [0, 1] },
                      "settings": { "SYNC": 1 }, "final_requests": [] },
          "faults": [{ "at": "1s", "fault": { "action": { "name": "compact", "nodes": ["n0"] } } },

@@ -65,7 +65,7 @@ fn shrink(search: Search<'_>, scenario: &Scenario, batches: usize) -> Shrunk {
     let mut recorder = ExplicitRecorder::new(search.protocol, scenario);
     let summary = search.protocol.run(scenario, None, Some(&mut recorder));
     let mut budget = 0..batches;
-    search.run(&recorder.finish(scenario), &summary, &mut |_| budget.next().is_some()).unwrap()
+    search.run(&recorder.finish(scenario, None), &summary, &mut |_| budget.next().is_some()).unwrap()
 }
 
 /// Returns the first scenario of a liar that fails.

@@ -59,7 +59,7 @@ fn shrink(failure: &Failure) -> Row {
     let protocol = &Counted { protocol: failure.protocol, work: &work };
     let mut recorder = ExplicitRecorder::new(protocol, &scenario);
     let summary = protocol.run(&scenario, None, Some(&mut recorder));
-    let failing = recorder.finish(&scenario);
+    let failing = recorder.finish(&scenario, None);
     let is_repeatable =
         scenario.program.is_none() || protocol.run(&scenario, None, None).digest == summary.digest;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == scenario.workload.name);

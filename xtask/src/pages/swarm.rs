@@ -13,12 +13,20 @@ use raft::{BUGS, Bug, Raft};
 
 use super::{Generated, Scale, committed};
 
-const HEADER: &str = "| bug | plain, 10 s | plain, 1 s | plain, 0.1 s | swarm |\n|---|---|---|---|---|\n";
+const HEADER: &str = "| bug | plain, 10 s | plain, 1 s | plain, 0.1 s | swarm | reactive | both |\n|---|---|---|---|---|---|---|\n";
 
 pub(super) fn generate(scale: Scale) -> Generated {
     let plain =
         |interval| json!({ "kinds": ["partition", "crash", "pause", "flaky", "slow"], "interval": interval });
-    let nemeses = [plain("10s"), plain("1s"), plain("100ms"), json!({ "kinds": ["swarm"] })];
+    let reactive = |kinds: &[&str]| json!({ "kinds": kinds, "interval": "1s" });
+    let nemeses = [
+        plain("10s"),
+        plain("1s"),
+        plain("100ms"),
+        json!({ "kinds": ["swarm"] }),
+        reactive(&["reactive"]),
+        reactive(&["reactive", "swarm"]),
+    ];
     let row = |bug| nemeses.each_ref().map(|nemesis| run_seeds(bug, nemesis, scale.seeds(1_000)));
 
     let mut table = HEADER.to_owned();

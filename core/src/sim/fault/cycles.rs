@@ -51,7 +51,7 @@ impl NemesisKind {
             SlowSync => Cycle::SlowSyncs,
             Stall => Cycle::Stalls,
             Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
-            | Swarm | PauseClients | Action => {
+            | Swarm | PauseClients | Action | Reactive => {
                 return None;
             }
         })
@@ -77,9 +77,13 @@ impl NemesisKind {
             | (Some(Cycle::Stalls), FaultKind::Stall(_)) => true,
             (Some(cycle), FaultKind::Aimed(aimed)) => cycle == Cycle::Aimed(aimed.fault, aimed.during),
             (Some(_), _) => false,
-            (None, FaultKind::Partition(_) | FaultKind::Cut { .. } | FaultKind::CutClients(_)) => {
-                self == NemesisKind::Partition
-            }
+            (
+                None,
+                FaultKind::Partition(_)
+                | FaultKind::Cut { .. }
+                | FaultKind::Hold { .. }
+                | FaultKind::CutClients(_),
+            ) => self == NemesisKind::Partition,
             (None, FaultKind::Crash(_)) => matches!(self, NemesisKind::Crash | NemesisKind::Churn),
             (None, FaultKind::Link(change)) if change.latency.is_some() => self == NemesisKind::Slow,
             (None, FaultKind::Link(_)) => self == NemesisKind::Flaky,

@@ -28,6 +28,7 @@ impl NemesisKind {
             NemesisKind::KillInStall => "kill-in-stall",
             NemesisKind::PauseClients => "pause-clients",
             NemesisKind::Action => "action",
+            NemesisKind::Reactive => "reactive",
         }
     }
 }

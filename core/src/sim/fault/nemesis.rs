@@ -128,6 +128,10 @@ pub enum NemesisKind {
     PauseClients,
     /// A node runs one of the actions of the system file.
     Action,
+    /// Faults that respond to what the nodes do, such as a sync or a new leader. They come in bursts, and each waits until a write succeeds
+    /// again. `interval` is their unit of time: about three times as long as a failover. They are of the other kinds in the list, or else
+    /// partition, crash and pause. Together with "swarm", one in three seeds is left to that.
+    Reactive,
 }
 
 impl Default for Nemesis {
@@ -168,10 +172,16 @@ impl Nemesis {
             ("churn", "it has no effect without the kind \"churn\"; add the kind, or remove the key")
         } else if self.churn.is_some_and(|churn| churn.session.is_zero()) {
             ("churn.session", "nodes must stay for some time; write a longer duration")
-        } else if self.max_faults.is_some() && !self.kinds.contains(&NemesisKind::Swarm) {
+        } else if self.max_faults.is_some()
+            && !self.kinds.contains(&NemesisKind::Swarm)
+            && !self.is_reactive()
+        {
             ("max_faults", "it has no effect without the kind \"swarm\"; add the kind, or remove the key")
         } else if self.max_faults.is_some_and(|count| !(1..=MAX_SWARM_FAULTS).contains(&count)) {
             ("max_faults", "write a number from 1 to 10000")
+        } else if self.is_reactive() && self.effects().is_empty() && !self.kinds.contains(&NemesisKind::Swarm)
+        {
+            ("kinds", "\"reactive\" has no fault to react with; add partition, crash, kill or pause")
         } else if self.kinds.is_empty() {
             ("kinds", "the list is empty; name a kind of fault, or leave out `nemesis`")
         } else {
@@ -202,6 +212,9 @@ impl Nemesis {
         members: &Members,
         profile: Profile,
     ) -> Vec<Fault> {
+        if self.reacts_with(seed) {
+            return self.draw_background(seed, time_limit, members);
+        }
         if self.kinds.contains(&NemesisKind::Swarm) {
             return self.draw_swarm(seed, time_limit, members);
         }
@@ -346,6 +359,7 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         }
         NemesisKind::Churn
         | NemesisKind::Swarm
+        | NemesisKind::Reactive
         | NemesisKind::CrashAll
         | NemesisKind::KillAll
         | NemesisKind::CrashInSync

@@ -4,10 +4,12 @@
 
 use super::nemesis::{draw_kind, draw_targets};
 use super::{Fault, FaultKind, Nemesis, NemesisKind};
+use crate::base::hash::IndexSet;
 use crate::base::id::Members;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
+use crate::sim::reactive::rules::Effect;
 
 /// The fault kinds that a swarm picks from if the scenario lists none.
 const DEFAULT_KINDS: [NemesisKind; 5] = {
@@ -18,14 +20,49 @@ const DEFAULT_KINDS: [NemesisKind; 5] = {
 /// Approximate maximum number of faults of one kind in a run, unless the scenario sets `max_faults`. It is enforced through a lower bound on the mean gap between faults.
 const MAX_FAULTS_OF_A_KIND: u32 = 512;
 
+/// With the kinds "reactive" and "swarm", one in this many seeds is left to the swarm.
+const SWARM_SHARE: u64 = 3;
+
 impl Nemesis {
+    /// Returns the kinds that "swarm" and "reactive" choose from.
+    fn kinds_to_mix(&self) -> Vec<NemesisKind> {
+        let mut kinds = self.kinds.clone();
+        kinds.retain(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
+        if kinds.is_empty() { DEFAULT_KINDS.to_vec() } else { kinds }
+    }
+
+    pub(crate) fn is_reactive(&self) -> bool {
+        self.kinds.contains(&NemesisKind::Reactive)
+    }
+
+    /// Returns whether the run with this seed has faults that react, which only that run shows.
+    #[doc(hidden)]
+    pub fn reacts_with(&self, seed: u64) -> bool {
+        let is_left_to_swarm = || seed % SWARM_SHARE == SWARM_SHARE - 1 || self.effects().is_empty();
+        self.is_reactive() && !(self.kinds.contains(&NemesisKind::Swarm) && is_left_to_swarm())
+    }
+
+    /// Returns what the rules of "reactive" may do.
+    pub(crate) fn effects(&self) -> Vec<Effect> {
+        let effects: IndexSet<Effect> = self.kinds_to_mix().into_iter().filter_map(Effect::of).collect();
+        effects.into_iter().collect()
+    }
+
+    /// Draws the faults that accompany reactive ones in a third of the seeds: a swarm of the kinds that no rule stands for.
+    pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
+        let mut kinds = self.kinds_to_mix();
+        kinds.retain(|kind| Effect::of(*kind).is_none());
+        if kinds.is_empty() || Key::new(seed, "backdrop").stream().below(3) > 0 {
+            return Vec::new();
+        }
+        Nemesis { kinds, ..*self }.draw_swarm(seed, storm_length, members)
+    }
+
     /// Picks a random subset of the fault kinds, and draws a series of faults for each.
     pub(super) fn draw_swarm(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let key = Key::new(seed, "swarm");
         let stream = &mut key.stream();
-        // `self.kinds` includes `Swarm` itself, so a length of 1 means that the scenario lists no other kind.
-        let mut kinds = if self.kinds.len() == 1 { DEFAULT_KINDS.to_vec() } else { self.kinds.clone() };
-        kinds.retain(|kind| *kind != NemesisKind::Swarm);
+        let mut kinds = self.kinds_to_mix();
         stream.shuffle(&mut kinds);
         kinds.truncate(1 + stream.below(kinds.len() as u64) as usize);
         // The last quarter of the storm has no faults, so that clients get responses that reveal the damage.

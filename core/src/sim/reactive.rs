@@ -1,0 +1,98 @@
+//! The nemesis "reactive": faults that begin during the run, in response to what the nodes do.
+//!
+//! [`cues`] turns events into cues, [`rules`] says which fault follows a cue, and a [`Reactor`] runs them in rounds. This module appends its
+//! faults to the schedule as they begin. They are plain faults, so a scenario that lists them has the same run.
+
+use super::Sim;
+use super::fault::TransitionKind::{Begin, End};
+use super::fault::{Fault, FaultTransition, insert_transition};
+use super::observer::AttachedObserver;
+use crate::base::time::Time;
+use crate::node::{EventOf, Node};
+use crate::workload::EventCollector;
+
+pub(crate) mod cues;
+pub(crate) mod reactor;
+pub(crate) mod rules;
+
+use reactor::Reactor;
+
+/// The faults that a scenario must list to repeat a run, and what is known about each.
+#[derive(Clone, Debug)]
+pub struct ListedFaults {
+    /// The planned faults, and then those of the reactor.
+    pub faults: Vec<Fault>,
+    /// For each of them, the number of messages that it has dropped.
+    pub cut_by: Vec<u64>,
+    /// The indices of those that have touched nothing, ascending.
+    pub untouched: Vec<usize>,
+}
+
+/// Returns the first `planned_count` faults of a run and those of its reactor. Deviations and aimed faults add others.
+pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> ListedFaults {
+    let schedule = &sim.faults;
+    let indices = || (0..planned_count).chain(schedule.from_reactor.iter().copied());
+    let mut untouched = super::untouched_faults::untouched_faults(sim);
+    if !schedule.from_reactor.is_empty() {
+        let is_untouched = |(_, index): &(usize, usize)| untouched.binary_search(index).is_ok();
+        untouched = indices().enumerate().filter(is_untouched).map(|(position, _)| position).collect();
+    }
+    ListedFaults {
+        faults: indices().map(|index| schedule.all[index].clone()).collect(),
+        cut_by: indices().map(|index| schedule.drops_by_fault[index]).collect(),
+        untouched,
+    }
+}
+
+/// Returns the cluster with a reactor, if there is one. A snapshot does not have it.
+pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>) -> Sim<'_, N, W> {
+    if let Some(reactor) = reactor {
+        sim.observer.get_or_insert_with(AttachedObserver::default).reactor = Some(Box::new(reactor));
+        sim.bounds.reacts = true;
+    }
+    sim
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Returns when the reactor next wants to act, or [`Time::MAX`].
+    #[inline(always)]
+    pub(super) fn next_reaction(&self) -> Time {
+        if !self.bounds.reacts {
+            return Time::MAX;
+        }
+        self.observer
+            .as_ref()
+            .and_then(|observer| observer.reactor.as_ref())
+            .map_or(Time::MAX, |reactor| reactor.due())
+    }
+
+    /// Lets the reactor schedule what it wants for `at`, before the clock gets there.
+    pub(super) fn react(&mut self, at: Time) {
+        if let Some(reactor) = self.observer.as_mut().and_then(|observer| observer.reactor.as_mut()) {
+            reactor.act(at, &mut self.faults);
+        }
+        self.update_next_check();
+    }
+}
+
+impl super::faults::FaultSchedule {
+    /// Appends a fault of the reactor. Returns its index.
+    fn add_reaction(&mut self, fault: Fault) -> usize {
+        let (begin, end) = fault.period(self.storm_end);
+        let fault = self.push(fault);
+        self.from_reactor.push(fault);
+        insert_transition(&mut self.transitions, FaultTransition { at: begin, kind: Begin, fault });
+        insert_transition(&mut self.transitions, FaultTransition { at: end, kind: End, fault });
+        fault
+    }
+
+    /// Lets a fault that has begun before `at` end then, unless it ends earlier.
+    fn end_reaction(&mut self, fault: usize, at: Time) {
+        let (begin, end) = self.all[fault].period(self.storm_end);
+        if begin < at && at < end {
+            self.all[fault].lasts = Some(at.since(begin));
+            self.transitions.retain(|transition| transition.fault != fault);
+            insert_transition(&mut self.transitions, FaultTransition { at, kind: End, fault });
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Finds the moments of a run at which a fault is most likely to matter. It sees only what any server shows: who sends how much to whom,
+//! syncs, starts, and the responses that clients get.
+
+use std::collections::VecDeque;
+
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::node::wire::Payload;
+use crate::sim::{Envelope, TraceEvent};
+
+/// Number of messages per peer among which the busiest node is found.
+const RECENT_MESSAGES: usize = 4;
+
+/// Number of messages per peer after which a kind of message counts as rare again.
+const MEMORY: u64 = 8;
+
+/// A kind of moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CueKind {
+    /// A random time.
+    Clock,
+    /// A message arrives whose link and size have not been seen lately, such as a request for votes.
+    RareMessage,
+    /// Another node takes part in most messages, as a new leader does.
+    NewBusiest,
+    /// A node begins a sync.
+    Sync,
+    /// A node starts again.
+    Restart,
+    /// A request succeeds.
+    Success,
+}
+
+/// A moment, with the node that has acted and the one that it has dealt with.
+#[derive(Clone, Copy, Debug)]
+pub struct Cue {
+    /// What has happened.
+    pub kind: CueKind,
+    /// The sender of a message, or the node of another event.
+    pub node: NodeId,
+    /// The receiver of a message, the former busiest node, or else `node`.
+    pub peer: NodeId,
+}
+
+/// Follows the events of a run.
+#[derive(Clone, Debug)]
+pub struct CueFinder {
+    peer_count: usize,
+    busiest: NodeId,
+    /// The ends of the latest messages, and how many of them each node has.
+    recent: VecDeque<[NodeId; 2]>,
+    shares: Vec<u32>,
+    message_count: u64,
+    /// For each link and class of sizes, the number of its latest message.
+    latest: IndexMap<(NodeId, NodeId, u32), u64>,
+    buffer: Vec<u8>,
+}
+
+impl CueFinder {
+    /// `id_count` is the number of ids of the cluster. `first` counts as the busiest node until there are messages.
+    pub fn new(id_count: u32, first: NodeId) -> CueFinder {
+        CueFinder {
+            peer_count: id_count.saturating_sub(1).max(1) as usize,
+            busiest: first,
+            recent: VecDeque::new(),
+            shares: vec![0; id_count as usize],
+            message_count: 0,
+            latest: IndexMap::default(),
+            buffer: Vec::new(),
+        }
+    }
+
+    /// Returns the node that takes part in most of the latest messages.
+    pub fn busiest(&self) -> NodeId {
+        self.busiest
+    }
+
+    /// Returns the cues of an event.
+    pub fn find(&mut self, event: &TraceEvent<'_>) -> [Option<Cue>; 2] {
+        let at = |kind, node| [Some(Cue { kind, node, peer: node }), None];
+        match *event {
+            TraceEvent::Deliver(envelope, body) => self.add_message(envelope, body),
+            TraceEvent::Drop(envelope, _, body) => [self.add_message(envelope, body)[0], None],
+            TraceEvent::Sync { node, .. } => at(CueKind::Sync, node),
+            TraceEvent::Start(node, 1..) => at(CueKind::Restart, node),
+            TraceEvent::Response(_, _, node, Ok(_)) => at(CueKind::Success, node),
+            _ => [None, None],
+        }
+    }
+
+    /// Returns a cue if the sender is the new busiest node, and one if the message is rare.
+    fn add_message(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> [Option<Cue>; 2] {
+        if src.index().max(dst.index()) >= self.shares.len() {
+            return [None, None];
+        }
+        self.recent.push_back([src, dst]);
+        [src, dst].iter().for_each(|node| self.shares[node.index()] += 1);
+        if self.recent.len() > RECENT_MESSAGES * self.peer_count {
+            self.recent.pop_front().iter().flatten().for_each(|node| self.shares[node.index()] -= 1);
+        }
+        let has_overtaken = self.shares[src.index()] > self.shares[self.busiest.index()];
+        let former = has_overtaken.then(|| std::mem::replace(&mut self.busiest, src));
+
+        self.buffer.clear();
+        body.write(&mut self.buffer);
+        // Each class is half an octave.
+        let class = (self.buffer.len() as u64).max(1).pow(2).ilog2();
+        self.message_count += 1;
+        let (count, memory) = (self.message_count, MEMORY * self.peer_count as u64);
+        let is_rare =
+            self.latest.insert((src, dst, class), count).is_none_or(|latest| count - latest > memory);
+        if self.latest.len() as u64 > 2 * memory {
+            self.latest.retain(|_, latest| count - *latest <= memory);
+        }
+        [
+            former.map(|peer| Cue { kind: CueKind::NewBusiest, node: src, peer }),
+            is_rare.then_some(Cue { kind: CueKind::RareMessage, node: src, peer: dst }),
+        ]
+    }
+}

@@ -1,0 +1,171 @@
+//! A rule says: at this cue, with this chance, after this delay, do this to that node for so long. All times are shares of one unit.
+
+use std::collections::BTreeSet;
+
+use super::cues::{Cue, CueKind};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::rng::Stream;
+use crate::base::time::Span;
+use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
+
+/// Where faults may happen.
+#[derive(Clone, Debug)]
+pub struct FaultScope {
+    /// The nodes that may go down or be paused.
+    pub nodes: NodeSet,
+    /// The links that may be cut: those between the two sets of an entry.
+    pub links: Vec<[NodeSet; 2]>,
+}
+
+impl FaultScope {
+    /// Returns the scope with all members and their links.
+    pub fn all(members: &Members) -> FaultScope {
+        let nodes = NodeSet::from_nodes(members.iter());
+        let links = (members.present_count() > 1).then(|| [nodes.clone(), nodes.clone()]);
+        FaultScope { nodes, links: Vec::from_iter(links) }
+    }
+
+    /// Returns the nodes from which this one may be cut off.
+    pub fn peers_of(&self, node: NodeId) -> NodeSet {
+        let sides = self.links.iter().flat_map(|[a, b]| [(a, b), (b, a)]);
+        let peers = sides.filter(|(own, _)| own.contains(node)).flat_map(|(_, other)| other.iter());
+        NodeSet::from_nodes(peers.filter(|peer| *peer != node).collect::<BTreeSet<_>>())
+    }
+}
+
+/// What a rule does to its node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Effect {
+    Crash,
+    Kill,
+    Pause,
+    Suspend,
+    Cut,
+}
+
+impl Effect {
+    /// Returns the effect of the rules that stand for a kind of the nemesis, if any do.
+    pub(crate) fn of(kind: NemesisKind) -> Option<Effect> {
+        use NemesisKind::*;
+        match kind {
+            Crash | CrashAll | CrashInSync | CrashInStall => Some(Effect::Crash),
+            Kill | KillAll | KillInSync | KillInStall => Some(Effect::Kill),
+            Pause => Some(Effect::Pause),
+            Suspend => Some(Effect::Suspend),
+            Partition => Some(Effect::Cut),
+            Wipe | Flaky | Slow | Skew | Churn | Disk | Swarm | SlowSync | Stall | PauseClients | Action
+            | Reactive => None,
+        }
+    }
+
+    pub(super) fn is_outage(self) -> bool {
+        matches!(self, Effect::Crash | Effect::Kill)
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Target {
+    Node,
+    Peer,
+    Busiest,
+    /// Only for an outage.
+    All,
+}
+
+/// How links are cut.
+#[derive(Clone, Copy, Debug)]
+enum CutKind {
+    BothWays,
+    LosesOutgoing,
+    HoldsOutgoing,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Rule {
+    pub(super) cue: CueKind,
+    /// It responds to one in this many cues.
+    pub(super) one_in: u64,
+    /// Mean time from the cue to the fault.
+    pub(super) delay: Span,
+    /// Mean duration of the fault.
+    pub(super) lasts: Span,
+    /// Whether its next fault ends the present one. Otherwise it ignores cues until that has ended.
+    pub(super) moves: bool,
+    target: Target,
+    effect: Effect,
+    cut: CutKind,
+}
+
+/// Draws a time from `unit >> max_halvings` to `unit >> min_halvings`, about uniformly on a logarithmic scale.
+pub(super) fn draw_share(unit: Span, min_halvings: u64, max_halvings: u64, stream: &mut Stream) -> Span {
+    let longest = unit.as_nanos() >> (min_halvings + stream.below(max_halvings - min_halvings));
+    Span::from_nanos(longest - stream.below(longest / 2 + 1))
+}
+
+/// Draws a time that is not zero, with this mean.
+pub(super) fn draw_around(mean: Span, stream: &mut Stream) -> Span {
+    Span::from_nanos(1 + stream.below(mean.as_nanos().saturating_mul(2).max(1)))
+}
+
+impl Rule {
+    pub(super) fn draw(cue: CueKind, effects: &[Effect], unit: Span, stream: &mut Stream) -> Rule {
+        let effect = stream.pick_one(effects);
+        let one_in = match cue {
+            CueKind::Clock => 1,
+            CueKind::Sync | CueKind::Success => 1 << stream.below(5),
+            CueKind::RareMessage | CueKind::NewBusiest | CueKind::Restart => 1 << stream.below(2),
+        };
+        let has_delay = stream.below(2) == 0;
+        // Even the shortest outage loses what was not synced, and the node is back before the others have moved on.
+        let is_quick = effect.is_outage() && stream.below(2) == 0;
+        let takes_all = effect.is_outage() && stream.below(4) == 0;
+        let may_move = matches!(cue, CueKind::Clock | CueKind::NewBusiest | CueKind::Success);
+        Rule {
+            cue,
+            one_in,
+            delay: if has_delay { draw_share(unit, 2, 8, stream) } else { Span::ZERO },
+            lasts: if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 4, stream) },
+            moves: may_move && stream.below(8) > 0,
+            target: if takes_all {
+                Target::All
+            } else {
+                stream.pick_one(&[Target::Node, Target::Peer, Target::Busiest])
+            },
+            effect,
+            cut: if stream.below(6) > 0 {
+                CutKind::BothWays
+            } else {
+                stream.pick_one(&[CutKind::LosesOutgoing, CutKind::HoldsOutgoing])
+            },
+        }
+    }
+
+    /// Returns the fault with which the rule responds to a cue, or `None` if its node is outside the scope.
+    pub(super) fn to_fault(self, cue: Cue, busiest: NodeId, scope: &FaultScope) -> Option<FaultKind> {
+        let node = match self.target {
+            Target::Node | Target::All => cue.node,
+            Target::Peer => cue.peer,
+            Target::Busiest => busiest,
+        };
+        let own = NodeSet::from_nodes([node]);
+        let hosts = match self.target {
+            Target::All => Some(scope.nodes.clone()).filter(|nodes| !nodes.is_empty()),
+            Target::Node | Target::Peer | Target::Busiest => scope.nodes.contains(node).then(|| own.clone()),
+        };
+        match self.effect {
+            Effect::Crash => hosts.map(FaultKind::Crash),
+            Effect::Kill => hosts.map(FaultKind::Kill),
+            Effect::Pause => hosts.map(FaultKind::Pause),
+            Effect::Suspend => hosts.map(FaultKind::Suspend),
+            Effect::Cut => {
+                Some(scope.peers_of(node)).filter(|peers| !peers.is_empty()).map(|peers| match self.cut {
+                    CutKind::BothWays => {
+                        FaultKind::Partition(Partition::Groups(vec![Group::Nodes(own), Group::Nodes(peers)]))
+                    }
+                    CutKind::LosesOutgoing => FaultKind::Cut { from: own, to: peers },
+                    CutKind::HoldsOutgoing => FaultKind::Hold { from: own, to: peers },
+                })
+            }
+        }
+    }
+}

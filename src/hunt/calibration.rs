@@ -1,0 +1,149 @@
+//! Derives the time scale of a hunt from a run in which one node is away for a while.
+
+use std::ops::Range;
+
+use rumormill_core::internal::describes_state;
+use serde::{Deserialize, Serialize};
+
+use crate::base::hash::IndexMap;
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::sim::{Observer, TraceEvent};
+
+/// The least unit of time. Systems that recover at once still have timeouts and retries.
+const MIN_UNIT: Span = Span::from_secs(1);
+
+/// Number of requests in a run. More cost time, and make a failure harder to shrink.
+const REQUESTS_PER_RUN: f64 = 300.0;
+
+/// The least number of requests per second. With fewer, a recovery is noticed late.
+const MIN_RATE: f64 = 2.0;
+
+/// How long the system took to serve again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Pace {
+    /// From the loss of a node until the others serve without it. `None` if they do not.
+    pub(crate) failover: Option<Span>,
+    /// From its return until the next success. `None` after a failover, or without a success.
+    pub(crate) restart: Option<Span>,
+}
+
+impl Pace {
+    /// Returns the unit of the rules, in whole tenths of a second. The longest faults then outlast a failover.
+    pub(crate) fn to_unit(self) -> Span {
+        let seconds = self.failover.or(self.restart).unwrap_or_default().as_secs_f64();
+        let unit = (3.0 * seconds).min(2.0 * seconds + 2.0);
+        Span::from_millis((unit * 10.0).round() as u64 * 100).max(MIN_UNIT)
+    }
+}
+
+/// Returns the seconds of requests in a run: enough for a few rounds, or for one if those are long.
+pub(crate) fn to_time_limit(unit: Span) -> f64 {
+    let unit = unit.as_secs_f64();
+    (10.0 * unit).min(60.0).max(5.0 * unit).ceil()
+}
+
+/// Returns the requests per second for a run of this many seconds.
+pub(crate) fn to_rate(time_limit: f64) -> f64 {
+    (REQUESTS_PER_RUN / time_limit.max(1.0)).round().max(MIN_RATE)
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Request {
+    node: NodeId,
+    sent: Time,
+    /// When it got a result. An error that tells the state is one.
+    served: Option<Time>,
+}
+
+/// The requests of a run.
+#[derive(Debug, Default)]
+pub(crate) struct RequestLog(IndexMap<usize, Request>);
+
+impl RequestLog {
+    /// Returns how the system has dealt with the outage of a node.
+    pub(crate) fn measure(&self, absent: NodeId, outage: &Range<Time>) -> Pace {
+        let failover = self.find_failover(absent, outage);
+        let served = self.0.values().filter_map(|request| request.served).filter(|at| *at >= outage.end);
+        Pace { failover, restart: served.min().filter(|_| failover.is_none()).map(|at| at.since(outage.end)) }
+    }
+
+    /// A failover is over when each other node that serves at all has begun to serve several requests in a row.
+    fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Span> {
+        let mut by_node: IndexMap<NodeId, Vec<Request>> = IndexMap::default();
+        for request in self.0.values().filter(|request| request.node != absent && request.sent < outage.end) {
+            let served = request.served.filter(|at| *at < outage.end);
+            by_node.entry(request.node).or_default().push(Request { served, ..*request });
+        }
+        let is_served = |request: &Request| request.served.is_some();
+        let mut end = None;
+        for requests in by_node.values() {
+            let (before, during) =
+                requests.split_at(requests.partition_point(|request| request.sent < outage.start));
+            if during.iter().any(is_served) {
+                // The failures of a node that has them anyway say nothing.
+                let length = if before.iter().all(is_served) {
+                    (during.len() / 4).clamp(3, 12).min(during.len())
+                } else {
+                    1
+                };
+                let streak = during.windows(length).find(|streak| streak.iter().all(is_served))?;
+                end = end.max(streak.iter().filter_map(|request| request.served).min());
+            }
+        }
+        end.map(|end| end.since(outage.start))
+    }
+}
+
+impl Observer for RequestLog {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match *event {
+            TraceEvent::Invoke(operation, _, node, ..) => {
+                self.0.entry(operation).or_insert(Request { node, sent: now, served: None });
+            }
+            TraceEvent::Response(operation, _, _, response)
+                if response.err().is_none_or(|error| describes_state(error.code)) =>
+            {
+                self.0.entry(operation).and_modify(|request| request.served = Some(now));
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each text is a node, with a request in each second: `+` is served at once. n0 is away from 2 s to 11 s.
+    fn measure(nodes: &[&str]) -> (Option<f64>, Option<f64>) {
+        let at = |second: usize| Time::ZERO + Span::from_secs(second as u64);
+        let requests = (0..).zip(nodes).flat_map(|(node, text)| {
+            let to_request = move |(second, mark)| Request {
+                node: NodeId(node),
+                sent: at(second),
+                served: (mark == '+').then(|| at(second)),
+            };
+            text.chars().enumerate().map(to_request)
+        });
+        let pace = RequestLog(requests.enumerate().collect()).measure(NodeId(0), &(at(2)..at(11)));
+        (pace.failover.map(Span::as_secs_f64), pace.restart.map(Span::as_secs_f64))
+    }
+
+    #[test]
+    fn a_failover_ends_when_the_other_nodes_serve_steadily() {
+        let absent = "++...........+";
+        assert_eq!(measure(&[absent]), (None, Some(2.0)));
+        assert_eq!(measure(&[absent, "++...+++++++++", "++....++++++++"]), (Some(4.0), None));
+        assert_eq!(measure(&[absent, "++.+++++.+++++"]), (Some(1.0), None));
+        // Only a leader serves.
+        assert_eq!(measure(&[absent, ".....+++++++++", ".............."]), (Some(3.0), None));
+        // The other shards go on serving.
+        assert_eq!(measure(&[absent, "+++.+.++++++++"]), (Some(4.0), None));
+        assert_eq!(measure(&[absent, "+++.+.++.+.+++"]), (None, Some(0.0)));
+    }
+}

@@ -1,0 +1,182 @@
+//! Counts what the faults of runs have reached.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rumormill_core::internal::{CueFinder, CueKind, FaultEffect, describes_state, fault_effects};
+use serde::{Deserialize, Serialize};
+
+use crate::base::hash::IndexSet;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::run::Summary;
+use crate::scenario::Scenario;
+use crate::sim::fault::{FaultKind, Outage};
+use crate::sim::{Observer, TraceEvent};
+use crate::workload::ReadOrWrite;
+
+/// Faults that are alike for a system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum FaultGroup {
+    Crash,
+    Kill,
+    Wipe,
+    Cut,
+    Pause,
+    BadLinks,
+    BadDisk,
+    WrongClock,
+    Stall,
+    Action,
+}
+
+impl FaultGroup {
+    pub(crate) fn of(fault: &FaultKind) -> FaultGroup {
+        match fault {
+            FaultKind::Aimed(aimed) if aimed.fault == Outage::Kill => FaultGroup::Kill,
+            FaultKind::Crash(_) | FaultKind::Aimed(_) => FaultGroup::Crash,
+            FaultKind::Kill(_) | FaultKind::Join(_) => FaultGroup::Kill,
+            FaultKind::Wipe(_) => FaultGroup::Wipe,
+            FaultKind::Partition(_)
+            | FaultKind::Cut { .. }
+            | FaultKind::Hold { .. }
+            | FaultKind::CutClients(_) => FaultGroup::Cut,
+            FaultKind::Pause(_) | FaultKind::Suspend(_) | FaultKind::Busy(_) | FaultKind::PauseClients(_) => {
+                FaultGroup::Pause
+            }
+            FaultKind::Link(_) => FaultGroup::BadLinks,
+            FaultKind::Disk(_) => FaultGroup::BadDisk,
+            FaultKind::Skew(_) => FaultGroup::WrongClock,
+            FaultKind::Stall(_) => FaultGroup::Stall,
+            FaultKind::Action(_) => FaultGroup::Action,
+        }
+    }
+
+    /// Returns the words for one such fault, and for several.
+    pub(crate) fn names(self) -> [&'static str; 2] {
+        match self {
+            FaultGroup::Crash => ["crash", "crashes"],
+            FaultGroup::Kill => ["kill", "kills"],
+            FaultGroup::Wipe => ["lost disk", "lost disks"],
+            FaultGroup::Cut => ["cut", "cuts"],
+            FaultGroup::Pause => ["pause", "pauses"],
+            FaultGroup::BadLinks => ["period of bad links", "periods of bad links"],
+            FaultGroup::BadDisk => ["period of a bad disk", "periods of bad disks"],
+            FaultGroup::WrongClock => ["wrong clock", "wrong clocks"],
+            FaultGroup::Stall => ["period of stalls", "periods of stalls"],
+            FaultGroup::Action => ["action", "actions"],
+        }
+    }
+
+    /// Returns whether faults of these groups can do what one of this group does. A crash is a kill that may also lose writes.
+    pub(crate) fn is_covered_by(self, groups: &BTreeSet<FaultGroup>) -> bool {
+        groups.contains(&self) || (self == FaultGroup::Kill && groups.contains(&FaultGroup::Crash))
+    }
+}
+
+/// Sums over runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Reach {
+    /// The faults that took effect.
+    pub(crate) faults: BTreeMap<FaultGroup, u64>,
+    /// How often, after all faults so far had ended, a further write was sent and succeeded.
+    pub(crate) recoveries: u64,
+    /// How often another node became the busiest, after the first fault of a run.
+    pub(crate) busiest_changes: u64,
+    pub(crate) requests: u64,
+    /// The requests that succeeded, or got an error that tells the state.
+    pub(crate) served: u64,
+    /// For each condition or pattern that should occur sometimes, the number of runs with it.
+    pub(crate) seen: BTreeMap<String, u64>,
+}
+
+impl Reach {
+    pub(crate) fn add(&mut self, other: &Reach) {
+        other.faults.iter().for_each(|(group, count)| *self.faults.entry(*group).or_default() += count);
+        other.seen.iter().for_each(|(name, count)| *self.seen.entry(name.clone()).or_default() += count);
+        self.recoveries += other.recoveries;
+        self.busiest_changes += other.busiest_changes;
+        self.requests += other.requests;
+        self.served += other.served;
+    }
+
+    pub(crate) fn fault_count(&self) -> u64 {
+        self.faults.values().sum()
+    }
+}
+
+/// Observes one run.
+#[derive(Debug)]
+pub(crate) struct ReachCounter {
+    reach: Reach,
+    finder: CueFinder,
+    active_faults: usize,
+    has_had_fault: bool,
+    /// The writes that were sent since all faults have ended. `None` if no recovery is awaited.
+    later_writes: Option<IndexSet<usize>>,
+}
+
+impl ReachCounter {
+    /// `first` counts as the busiest node until there are messages.
+    pub(crate) fn new(scenario: &Scenario, first: NodeId) -> ReachCounter {
+        let finder = CueFinder::new(scenario.nodes, first);
+        ReachCounter {
+            reach: Reach::default(),
+            finder,
+            active_faults: 0,
+            has_had_fault: false,
+            later_writes: None,
+        }
+    }
+
+    pub(crate) fn busiest(&self) -> NodeId {
+        self.finder.busiest()
+    }
+
+    pub(crate) fn finish(mut self, scenario: &Scenario, summary: &Summary) -> Reach {
+        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
+            if effect == FaultEffect::TookEffect {
+                *self.reach.faults.entry(FaultGroup::of(&fault.fault)).or_default() += 1;
+            }
+        }
+        let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
+        Reach { seen: seen.collect(), ..self.reach }
+    }
+}
+
+impl Observer for ReachCounter {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        let is_change =
+            self.finder.find(event).into_iter().flatten().any(|cue| cue.kind == CueKind::NewBusiest);
+        self.reach.busiest_changes += u64::from(is_change && self.has_had_fault);
+        match *event {
+            TraceEvent::FaultBegins(..) => {
+                (self.active_faults, self.has_had_fault, self.later_writes) =
+                    (self.active_faults + 1, true, None);
+            }
+            TraceEvent::FaultEnds(..) => {
+                self.active_faults = self.active_faults.saturating_sub(1);
+                self.later_writes = (self.active_faults == 0).then(IndexSet::default);
+            }
+            TraceEvent::Invoke(operation, .., effect) => {
+                self.reach.requests += 1;
+                self.later_writes
+                    .iter_mut()
+                    .filter(|_| effect == ReadOrWrite::Changes)
+                    .for_each(|writes| _ = writes.insert(operation));
+            }
+            TraceEvent::Response(operation, _, _, response) => {
+                self.reach.served +=
+                    u64::from(response.err().is_none_or(|error| describes_state(error.code)));
+                let awaited =
+                    self.later_writes.take_if(|writes| response.is_ok() && writes.contains(&operation));
+                self.reach.recoveries += u64::from(awaited.is_some());
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! `hunt`, and the nemesis "reactive" behind it.
+
+use rumormill::protocol;
+use rumormill::run::{explicit, read};
+use serde_json::{Value, json};
+
+use crate::client_programs::assert_says;
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+
+/// A hunt for a protocol that loses values in a partition or a crash.
+const FLOOD: &str = "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1";
+
+fn run(workspace: &Workspace, arguments: &str) -> CommandOutput {
+    workspace.shell(&format!("\"$RUMORMILL\" {arguments}"))
+}
+
+fn system(text: &str) -> Option<Workspace> {
+    (!skip_without(&["python3", TRACING])).then(|| Workspace::with("rumormill.toml", text))
+}
+
+fn reactive_scenario(seed: u64, kinds: &Value) -> String {
+    let scenario = json!({
+        "name": "reactive", "seed": seed, "nodes": 3, "protocol": { "caspaxos": {} }, "warmup": "1s", "settle": "1s",
+        "network": { "latency": { "exponential": { "mean": "10ms" } } },
+        "workload": { "lin-kv": { "rate": 20.0, "time_limit": "6s" } },
+        "nemesis": { "kinds": kinds, "interval": "500ms", "delay": "1s" }
+    });
+    scenario.to_string()
+}
+
+#[test]
+fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
+    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    for (kinds, allowed) in [
+        (json!(["reactive", "kill"]), &["kill"][..]),
+        (json!(["reactive", "partition", "pause", "slow"]), &["partition", "cut", "hold", "pause", "link"]),
+    ] {
+        let mut names = std::collections::BTreeSet::new();
+        for seed in 0..12 {
+            let scenario = read(caspaxos, "s", &reactive_scenario(seed, &kinds)).unwrap();
+            let (summary, listed) = (caspaxos.run(&scenario, None, None), explicit(caspaxos, &scenario));
+            assert_eq!((&listed.faults, &listed.nemesis), (&summary.faults, &None));
+            let listed = read(caspaxos, "saved", &listed.to_concise_json()).unwrap();
+            assert_eq!(caspaxos.run(&listed, None, None).digest, summary.digest, "seed {seed}");
+            for fault in &summary.faults {
+                let (begin, end) = fault.period(summary.storm_end);
+                assert!(begin.as_nanos() >= 2_000_000_000 && end < summary.storm_end, "{fault:?}");
+                names.insert(fault.fault.name());
+            }
+        }
+        assert!(names.contains(allowed[0]) && names.iter().all(|name| allowed.contains(name)), "{names:?}");
+    }
+    let error = read(caspaxos, "s", &reactive_scenario(0, &json!(["reactive", "slow"]))).unwrap_err();
+    assert!(error.to_string().contains("no fault to react with"), "{error}");
+}
+
+#[test]
+fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
+    let workspace = Workspace::new();
+    let output = run(&workspace, "hunt -w lin-kv --node-count 3 --for 0.1s --jobs 2");
+    assert_says(&output, 0, &["no failure in", "that took effect", "since a failover took"]);
+    assert_eq!(workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout, output.stdout);
+}
+
+#[test]
+fn one_kind_of_problem_is_two_failures_if_either_of_two_faults_causes_it() {
+    let workspace = Workspace::new();
+    let result =
+        run(&workspace, &format!("{FLOOD} --nemesis partition,crash --seeds 0..30 --json --junit junit.xml"));
+    let failures = result.json()["failures"].as_array().unwrap().clone();
+    let mut needs: Vec<String> = failures.iter().map(|failure| failure["faults"].to_string()).collect();
+    needs.sort();
+    assert_eq!(
+        (result.code, needs),
+        (1, vec![r#"["crash"]"#.to_owned(), r#"["cut"]"#.to_owned()]),
+        "{result:?}"
+    );
+    assert_eq!(workspace.read("junit.xml").matches("<failure").count(), 2);
+    for failure in failures {
+        assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 0, &["FAIL", "value lost"]);
+    }
+}
+
+#[test]
+fn shards_add_up_to_the_whole_hunt() {
+    let workspace = Workspace::new();
+    let hunt = format!("{FLOOD} --nemesis partition --nemesis-interval 1 --seeds 0..8 --json");
+    for shard in 1..=2 {
+        assert_eq!(run(&workspace, &format!("{hunt} --shard {shard}/2 --out part-{shard}")).code, 1);
+    }
+    assert_says(&run(&workspace, &format!("{hunt} --out part-1")), 64, &["has a hunt already"]);
+    let whole = run(&workspace, &hunt).json();
+    assert_eq!(workspace.shell("rm -r failures && mv part-2 moved").code, 0);
+    let merged = run(&workspace, "merge part-1 moved --out all --json").json();
+    assert_eq!((&merged["runs"], &merged["reached"]), (&whole["runs"], &whole["reached"]));
+    assert_eq!(merged["failures"][0]["runs"], whole["failures"][0]["runs"]);
+    assert_says(&workspace.shell(merged["failures"][0]["rerun"].as_str().unwrap()), 0, &["value lost"]);
+    assert_says(&run(&workspace, "merge moved --out half"), 1, &["lacks 1 shard"]);
+    assert_says(&run(&workspace, "merge part-1 part-1 --out twice"), 64, &["repeats seeds"]);
+    run(&workspace, &format!("{FLOOD} --nemesis crash --seeds 8..9 --out other"));
+    assert_says(&run(&workspace, "merge part-1 other --out mixed"), 64, &["is of another hunt"]);
+}
+
+#[test]
+fn a_hunt_ends_at_a_failure_without_faults_and_proves_nothing_without_them() {
+    let role = "settle = '1s'\n[roles.db]\nrun = 'sleep 1000'\nready = 'true'\n";
+    let Some(broken) = system(&format!("{role}[checks]\nnever = 'false'")) else { return };
+    assert_says(&run(&broken, "hunt"), 1, &["1 failure in 1 run", "check: never", "needs no fault"]);
+    let spared = system(&format!("{role}spared = true")).unwrap();
+    assert_says(&run(&spared, "hunt --seeds 0..3"), 2, &["no fault took effect"]);
+}
+
+#[test]
+fn a_hunt_alone_finds_the_missing_sync_of_the_first_system() {
+    let Some(workspace) = system("") else { return };
+    assert_eq!(
+        workspace
+            .shell("rm rumormill.toml && \"$RUMORMILL\" new --system && sed -i /os.fsync/d server.py")
+            .code,
+        0
+    );
+    let output = run(&workspace, "hunt --fail-fast --budget 0s --rate 4");
+    assert_says(&output, 1, &["check: nothing-lost", "crashes", "not fully shrunk", "a restart took"]);
+    assert_says(&workspace.shell(output.row("next")), 1, &["was acknowledged, but is lost"]);
+}
+
+#[test]
+fn reactive_faults_spare_a_role_and_are_saved_with_their_digest() {
+    let Some(workspace) = system(
+        "time_limit = '6s'\nsettle = '1s'\n[roles.cache]\nrun = 'sleep 1000'\nready = 'true'\nspared = true\n\
+         [roles.db]\ncount = 2\nrun = 'while sleep 0.3; do echo >>log; sync; done'\nready = 'true'",
+    ) else {
+        return;
+    };
+    for (kinds, nodes) in [("reactive,crash,pause,partition", "db"), ("kill-all", r#"["db0","db1"]"#)] {
+        let report =
+            run(&workspace, &format!("test --nemesis {kinds} --nemesis-interval 1 --save s.json --json"))
+                .json();
+        let faults = serde_json::from_str::<Value>(&workspace.read("s.json")).unwrap()["faults"].to_string();
+        assert!(faults.contains(nodes) && !faults.contains("cache"), "{faults}");
+        assert_eq!(run(&workspace, "run s.json --json").json()["digest"], report["digest"]);
+    }
+}
+
+#[test]
+fn the_trace_of_a_reactive_run_is_that_of_its_saved_scenario() {
+    let workspace = Workspace::new();
+    let options = "--nemesis reactive,pause --nemesis-interval 0.5 --time-limit 5 --seed 1";
+    assert_eq!(
+        run(&workspace, &format!("test -w lin-kv --node-count 3 {options} --save s.json --trace t.jsonl"))
+            .code,
+        0
+    );
+    assert_says(&run(&workspace, "replay s.json --against t.jsonl"), 0, &[]);
+}
+
+#[test]
+fn a_failure_that_cannot_be_saved_is_still_reported() {
+    let workspace = Workspace::with("failures", "");
+    let output = run(&workspace, &format!("{FLOOD} --nemesis partition --seeds 0..3"));
+    assert_says(&output, 74, &["FAIL", "value lost", "cannot save"]);
+}
+
+#[test]
+fn a_setting_with_which_a_server_does_not_start_is_a_failure() {
+    let text = "settle = '1s'\n[roles.db]\nrun = 'test $MODE != $BAD && sleep 1000'\nready = 'true'\n[vary]\nMODE = [1, 2, 3]";
+    let Some(workspace) = system(text) else { return };
+    // The calibration has seed 0, and its own setting must work.
+    let codes = [1, 2, 3].map(|bad| {
+        run(&workspace, &format!("hunt --seeds 0..9 --nemesis pause --budget 0s --env BAD={bad}"))
+    });
+    assert_eq!(
+        codes.iter().filter(|output| output.code == 1 && output.contains("in 9 runs")).count(),
+        2,
+        "{codes:?}"
+    );
+}
