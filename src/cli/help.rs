@@ -34,10 +34,7 @@ Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 
 /// The options that `-h` lists for each command with many options, in this order. For other commands it lists all.
 const MAIN_OPTIONS: [(&str, &str); 12] = [
-    (
-        "hunt",
-        "system for fail-fast jobs junit json shard out workload bin virtual sockets disk node-count nemesis",
-    ),
+    ("hunt", "system for fail-fast jobs junit json shard out workload bin virtual node-count nemesis"),
     (
         "test",
         "system nemesis seeds for shrink time-limit log-stderr html junit workload bin virtual sockets disk node-count verbose",
