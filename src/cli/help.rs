@@ -142,7 +142,8 @@ mod tests {
         for (name, options) in MAIN_OPTIONS {
             let page = program.find_subcommand_mut(name).unwrap().render_help().to_string();
             for option in options.split(' ') {
-                assert!(page.contains(&format!(" --{option} ")), "{name} has no --{option}:\n{page}");
+                let is_listed = [' ', '['].iter().any(|next| page.contains(&format!(" --{option}{next}")));
+                assert!(is_listed, "{name} has no --{option}:\n{page}");
             }
             assert!(page.lines().count() <= 25, "{page}");
         }
