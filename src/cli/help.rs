@@ -37,7 +37,7 @@ const MAIN_OPTIONS: [(&str, &str); 12] = [
     ("hunt", "system for fail-fast jobs junit json shard out workload bin virtual node-count nemesis"),
     (
         "test",
-        "system nemesis seeds for shrink time-limit log-stderr html junit workload bin virtual sockets disk node-count verbose",
+        "system nemesis seeds for shrink time-limit log-stderr html workload bin virtual sockets disk verbose",
     ),
     ("regress", "system bin virtual sockets fail-fast jobs log-stderr junit json verbose"),
     ("run", "bin virtual sockets seed set log-stderr trace html json verbose"),
