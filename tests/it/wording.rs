@@ -16,7 +16,7 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ),
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
     ("names that Linux gives to open files", &["socket:", "cwd"]),
-    ("names of keys, figures and programs", &["size", "protocol", "stable", "ruby", "python"]),
+    ("names of keys, figures and programs", &["size", "protocol", "nemesis", "stable", "ruby", "python"]),
     ("layout of a text that is only shown", &["large"]),
 ];
 
