@@ -73,8 +73,11 @@ fn assert_at_failure(chrome: &mut Chrome, evidence: &Json, name: &str) {
 pub(crate) fn every_workload(workspace: &Workspace, chrome: &mut Chrome) {
     let list = String::from_utf8(workspace.rumormill("list workloads")).unwrap();
     let listed = list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-    // No node serves `command`: its client is a program.
-    assert_eq!(listed.filter(|name| !["", "command"].contains(name)).collect::<Vec<_>>(), WORKLOADS);
+    // No node serves `command` and `requests`: their clients are programs.
+    assert_eq!(
+        listed.filter(|name| !["", "command", "requests"].contains(name)).collect::<Vec<_>>(),
+        WORKLOADS
+    );
     for workload in WORKLOADS {
         let evidence = open_failure(workspace, chrome, workload, workload);
         assert_at_failure(chrome, &evidence, workload);
