@@ -102,6 +102,7 @@ pub mod cli;
 mod deployment;
 #[cfg(feature = "cli")]
 mod history;
+#[cfg(feature = "cli")]
 mod hunt;
 #[cfg(feature = "cli")]
 mod network_files;
