@@ -23,6 +23,7 @@ pub use crate::run::recovery::{
     EndedCluster, HeldEvents, Ordeal, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
 };
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
+pub use crate::run::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::summary::programs::{
     LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail, looks_like_error,
@@ -50,7 +51,7 @@ pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Sel
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
 pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
-pub use crate::watch::trace_reader::comparison::is_log;
+pub use crate::watch::trace_reader::comparison::is_annotation;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
@@ -69,6 +70,14 @@ pub fn log_queue<N: crate::node::Node>(ctx: &crate::node::Context<'_, N>) -> Opt
 /// Tells the simulator that a thread of the handler's node begins to stall.
 pub fn report_stall<N: crate::node::Node>(ctx: &mut crate::node::Context<'_, N>, stall: ThreadStall) {
     ctx.outbox.effects.push(crate::node::QueuedEffect::Stall(Box::new(stall)));
+}
+
+/// Tells the observers and the nemesis what the handler's node has done to a file.
+pub fn report_file_operation<N: crate::node::Node>(
+    ctx: &mut crate::node::Context<'_, N>,
+    operation: crate::sim::FileOperation,
+) {
+    ctx.outbox.effects.push(crate::node::QueuedEffect::File(Box::new(operation)));
 }
 
 /// Returns a copy of a document with this JSON at an existing path. Errors in the new value point to the old one.

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{BufRead, Read as _};
 use std::path::Path;
 
-use rumormill_core::internal::is_log;
+use rumormill_core::internal::is_annotation;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 
@@ -123,7 +123,7 @@ impl TraceLines<'_> {
         let is_result = |line: &String| line.contains(&format!("\"kind\": \"{RESULT}\", \"result\""));
         loop {
             match self.next_line()? {
-                Some(line) if is_log(&line) => {}
+                Some(line) if is_annotation(&line) => {}
                 line => return Ok(line.filter(|line| !is_result(line))),
             }
         }

@@ -9,12 +9,12 @@ use rumormill_core::internal::describe_fault;
 
 use super::columns::ColumnHeader;
 use super::initial_view::{InitialView, Opening};
-use super::log_excerpt::LogExcerpt;
+use super::log_excerpt::{LogExcerpt, select_activity};
 use super::moments::key_moments;
 use super::node_order::{Network, Shape, cluster_areas, partition_groups};
 use super::report_data::ReportData;
 use super::run::RunDescription;
-use super::tables::{add_logs, body_columns, event_columns};
+use super::tables::{add_activity, add_logs, body_columns, event_columns};
 use super::thinned::ThinnedRun;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
@@ -146,9 +146,11 @@ pub(super) fn page_data(
     let (run, periods) = (&*thinned.run, &thinned.periods);
     let unit = TimeUnit::for_run(run);
     let Network { links, shape } = Network::in_use(view, subject, about.topology, about.topology_seed);
-    let logs = LogExcerpt::around(view.run, opening.time().unwrap_or(view.stretch.until));
+    let focus = opening.time().unwrap_or(view.stretch.until);
+    let logs = LogExcerpt::around(view.run, focus);
     let mut columns = event_columns(view, run, periods, &links, unit);
     add_logs(&mut columns, &logs, run.ended, unit);
+    add_activity(&mut columns, select_activity(view.run, focus), run.ended, unit);
     let (columns, packed_columns) = columns.pack();
     let (body_columns, packed_bodies) = body_columns(run).pack();
     let moments = key_moments(view, subject, periods);

@@ -38,6 +38,13 @@ impl<'a> LogExcerpt<'a> {
     }
 }
 
+/// Selects the file operations and waits of programs that lead up to `focus`, and a few later ones.
+pub(super) fn select_activity(run: &Recording, focus: Time) -> &[RecordedLine] {
+    let split = run.activity.partition_point(|line| line.at <= focus);
+    let end = split + count_fitting(&mut run.activity[split..].iter(), MAX_LOG_BYTES / 8);
+    &run.activity[end - count_fitting(&mut run.activity[..end].iter().rev(), MAX_LOG_BYTES / 2)..end]
+}
+
 /// Returns how many of the first lines fit into `max_bytes`.
 fn count_fitting(lines: &mut dyn Iterator<Item = &RecordedLine>, max_bytes: usize) -> usize {
     let mut bytes = 0;

@@ -13,7 +13,9 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::sim::Cause;
 use crate::watch::recording::spread::ValueSpread;
-use crate::watch::recording::{Lifecycle, Message, Operation, Outcome, Recording, UpdateKind, ValueUpdate};
+use crate::watch::recording::{
+    Lifecycle, Message, Operation, Outcome, RecordedLine, Recording, UpdateKind, ValueUpdate,
+};
 
 /// Maximum total size of the request texts, in bytes. The same limit applies to the response texts.
 const MAX_BODY_BYTES: usize = 1 << 19;
@@ -63,6 +65,15 @@ pub(super) fn add_logs(columns: &mut Columns, logs: &LogExcerpt<'_>, end: Time, 
     columns.ascending("logs.at", lines().map(|line| unit.time(line.at.min(end))));
     columns.numbers("logs.node", lines().map(|line| line.node.0));
     columns.lines("logs.text", &join_lines(lines().map(|line| &*line.text), usize::MAX));
+}
+
+/// Adds the table `activity`, if there is any.
+pub(super) fn add_activity(columns: &mut Columns, lines: &[RecordedLine], end: Time, unit: TimeUnit) {
+    if !lines.is_empty() {
+        columns.ascending("activity.at", lines.iter().map(|line| unit.time(line.at.min(end))));
+        columns.numbers("activity.node", lines.iter().map(|line| line.node.0));
+        columns.lines("activity.text", &join_lines(lines.iter().map(|line| &*line.text), usize::MAX));
+    }
 }
 
 fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {

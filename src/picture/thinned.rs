@@ -80,6 +80,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         timeline: run.timeline.clone(),
         logs: run.logs.clone(),
         logs_left_out: run.logs_left_out,
+        activity: Vec::new(),
         messages,
         firings,
         ended: run.ended,

@@ -33,6 +33,8 @@ mod explore;
 #[cfg(unix)]
 mod fault_effects;
 mod fault_tolerance;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod file_operations;
 mod flood;
 #[cfg(unix)]
 mod foreign_texts;

@@ -4,6 +4,7 @@
 
 use std::hash::Hash;
 
+use super::file_operation::FileOperation;
 use super::kernel::ThreadStall;
 use super::log::{LogQueue, NoteSink};
 use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncRequest};
@@ -136,6 +137,9 @@ pub enum QueuedEffect<N: Node> {
     /// Report that a thread stalls. Only traced programs have threads.
     #[doc(hidden)]
     Stall(Box<ThreadStall>),
+    /// Report an operation on a file. Only traced programs have files.
+    #[doc(hidden)]
+    File(Box<FileOperation>),
 }
 
 impl<N: Node> Default for Outbox<N> {
@@ -227,7 +231,7 @@ impl<N: Node> Outbox<N> {
                 }
                 QueuedEffect::Emit(event) => effects.push(Effect::Emit(event)),
                 QueuedEffect::Effect(Some(effect)) => effects.push(effect),
-                QueuedEffect::Effect(None) | QueuedEffect::Stall(_) => {}
+                QueuedEffect::Effect(None) | QueuedEffect::Stall(_) | QueuedEffect::File(_) => {}
             }
         }
         if const { N::DURABILITY.needs_sync() } {

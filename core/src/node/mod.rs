@@ -19,6 +19,7 @@ mod context;
 mod durability;
 mod effect;
 mod error;
+pub(crate) mod file_operation;
 mod host;
 mod input;
 mod invariants;

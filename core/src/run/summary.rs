@@ -27,6 +27,7 @@ use crate::workload::{
 
 mod evidence;
 mod final_answers;
+pub(crate) mod hang;
 pub(crate) mod programs;
 
 pub use evidence::resolve_citation;

@@ -93,7 +93,7 @@ pub struct Instants(Vec<Time>);
 
 impl Observer for Instants {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
-        if self.0.last() != Some(&time) && !matches!(event, TraceEvent::Log(..)) {
+        if self.0.last() != Some(&time) && !event.is_annotation() {
             self.0.push(time);
         }
     }

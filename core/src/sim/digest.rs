@@ -125,7 +125,9 @@ impl TraceEvent<'_> {
             TraceEvent::Synced { node, blocks } => (25, node.0, u32::from(*blocks)),
             TraceEvent::WritesLost(node) | TraceEvent::FilesLost(node, _) => (26, node.0, 0),
             TraceEvent::Stall { node, thread, .. } => (31, node.0, *thread),
-            TraceEvent::Log(..) => unreachable!("log lines are no part of the digest"),
+            TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. } => {
+                unreachable!("annotations are no part of the digest")
+            }
         };
         let mut hasher = time_hash.clone();
         hasher.write_u64(kind);

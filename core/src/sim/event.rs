@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::Rejection;
+use crate::node::file_operation::FileOperation;
 use crate::node::service::Service;
 use crate::node::wire::Payload;
 use crate::sim::deviations::Deviation;
@@ -84,7 +85,7 @@ pub enum TraceEvent<'a> {
     /// no control characters, and is no part of the digest.
     FilesLost(NodeId, &'a str),
     /// A node writes a line to its log: a [note](crate::node::Context::note), or a line on a program's stderr. The text has no control characters.
-    /// It follows the input that caused it. Unlike all other events, it is not counted, and is no part of the digest.
+    /// It follows the input that caused it. It is an [annotation](TraceEvent::is_annotation).
     Log(NodeId, &'a str),
     /// A thread of a traced program begins to wait before a system call, because of a fault `stall`.
     Stall {
@@ -97,6 +98,28 @@ pub enum TraceEvent<'a> {
         /// How long the thread waits.
         lasts: Span,
     },
+    /// A program changes or syncs a file on its simulated disk. Writes to one file that follow each other in one instant are merged.
+    /// It follows the input that caused it, and is an [annotation](TraceEvent::is_annotation).
+    File(NodeId, &'a FileOperation),
+    /// Threads of a traced program still wait at the end of a run that fails because a node no longer answers. It is an
+    /// [annotation](TraceEvent::is_annotation). The texts have no control characters.
+    Wait {
+        /// The node.
+        node: NodeId,
+        /// Who waits, such as "3 threads in append".
+        waiter: &'a str,
+        /// What for, such as "a reply from n0:7000".
+        awaited: &'a str,
+        /// When the wait began, if that is known.
+        since: Option<Time>,
+    },
+}
+
+impl TraceEvent<'_> {
+    /// Returns whether the event only shows what happens inside a node. Such events are not counted, and are no part of the digest.
+    pub fn is_annotation(&self) -> bool {
+        matches!(self, TraceEvent::Log(..) | TraceEvent::File(..) | TraceEvent::Wait { .. })
+    }
 }
 
 /// Sender, receiver and send time of a message.

@@ -186,6 +186,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
                 QueuedEffect::Emit(event) => self.emit_event(id, event),
                 QueuedEffect::Stall(stall) => self.begin_stall(id, stall),
+                QueuedEffect::File(operation) => self.notify_observer(TraceEvent::File(id, operation)),
                 QueuedEffect::Effect(effect) => {
                     if let Some(effect) = effect.take() {
                         self.apply_effect(id, effect);

@@ -33,13 +33,13 @@ pub trait Observer {
     fn see_send(&mut self, _now: Time, _src: NodeId, _dst: &dyn fmt::Display, _body: &str) {}
 }
 
-/// An observer that gets no log lines. Runs are compared without them, because they may contain real process ids or addresses.
+/// An observer that gets no log lines and no other annotations. Runs are compared without them, because they may contain real process ids or addresses.
 #[derive(Debug)]
 pub struct WithoutLogs<O>(pub O);
 
 impl<O: Observer> Observer for WithoutLogs<O> {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        if !matches!(event, TraceEvent::Log(..)) {
+        if !event.is_annotation() {
             self.0.see(now, event);
         }
     }

@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeSet;
-use crate::base::rounded::format_span;
+use crate::base::rounded::{format_span, format_time};
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::node::wire::Payload;
@@ -85,6 +85,12 @@ fn compact_json(json: &str) -> String {
 /// Describes the stall of a thread: "thread 3 stalls for 4 ms before write".
 pub(crate) fn describe_stall(thread: u32, call: &str, lasts: Span) -> String {
     format!("thread {thread} stalls for {} before {}", format_span(lasts), printable(call))
+}
+
+/// Describes a wait: "3 threads waiting for a lock since 6.27 s".
+pub(crate) fn describe_wait(waiter: &str, awaited: &str, since: Option<Time>) -> String {
+    let since = since.map(|time| format!(" since {}", format_time(time)));
+    format!("{waiter} waiting for {awaited}{}", since.unwrap_or_default())
 }
 
 /// Describes a fault by its index in the schedule, its kind and the affected nodes: "fault 2, crash n1".

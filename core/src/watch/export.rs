@@ -30,7 +30,7 @@ pub enum Format {
 pub struct Part {
     /// The time range of the exported events, and optionally the node that they must involve.
     pub window: Window,
-    /// If set, keeps only the messages, requests and node events that mention this value, and drops all responses, timers and log lines.
+    /// If set, keeps only the messages, requests and node events that mention this value, and drops all responses, timers and annotations.
     pub value: Option<Value>,
 }
 
@@ -111,7 +111,8 @@ impl Part {
         let Window { from, until, node } = self.window;
         let fields = EventFields::from_event(event);
         let matches_value = |value| match (event, fields.body) {
-            (TraceEvent::Response(..) | TraceEvent::Timer(..) | TraceEvent::Log(..), _) => false,
+            (TraceEvent::Response(..) | TraceEvent::Timer(..), _) => false,
+            _ if event.is_annotation() => false,
             (_, Some(body)) => body.mentions(value),
             (_, None) => fields.operation.is_none(),
         };

@@ -95,6 +95,8 @@ pub struct Recording {
     pub logs: Vec<RecordedLine>,
     /// Number of log lines that are not in `logs`.
     pub logs_left_out: u64,
+    /// The last file operations and waits of programs, in words. They are limited like `logs`.
+    pub activity: Vec<RecordedLine>,
 }
 
 impl Recording {

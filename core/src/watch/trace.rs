@@ -25,6 +25,12 @@ pub const DROP_ANSWER: &str = "drop_answer";
 /// The `kind` of a line of a node's log.
 pub(crate) const LOG: &str = "log";
 
+/// The `kind` of a line for an operation on a file.
+pub(crate) const FILE: &str = "file";
+
+/// The `kind` of a line for threads that wait.
+pub(crate) const WAIT: &str = "wait";
+
 /// The `kind` of the last line, which has the result of the run.
 pub const RESULT: &str = "result";
 
@@ -237,6 +243,26 @@ impl<W: Write> Tracer<W> {
             }
             TraceEvent::Start(_, incarnation) => self.push_u64_field("incarnation", incarnation.into()),
             TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => self.push_json_field("text", text),
+            TraceEvent::File(_, operation) => {
+                self.push_json_field("call", operation.call.id());
+                self.push_json_field("path", &operation.path);
+                if let Some(new_path) = &operation.new_path {
+                    self.push_json_field("new_path", new_path);
+                }
+                if let Some(error) = &operation.error {
+                    self.push_json_field("error", error);
+                }
+                if let Some(bytes) = operation.bytes {
+                    self.push_u64_field("bytes", bytes);
+                }
+            }
+            TraceEvent::Wait { waiter, awaited, since, .. } => {
+                self.push_json_field("waiter", waiter);
+                self.push_json_field("awaited", awaited);
+                if let Some(since) = since {
+                    self.push_u64_field("since_ns", since.as_nanos());
+                }
+            }
             TraceEvent::PauseEnds(_) => self.push_json_field("down", &true),
             TraceEvent::Invoke(.., access) => {
                 self.push_json_field("changes", &(access == ReadOrWrite::Changes))

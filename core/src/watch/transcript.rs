@@ -9,7 +9,7 @@ use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
-    describe_drop, describe_message_drop, describe_payload, describe_stall, fault,
+    describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
 };
 use crate::watch::event_fields::EventFields;
 
@@ -52,7 +52,7 @@ impl<W: Write> Transcript<W> {
         Transcript { out, window, error: None, lines_written: 0, events_seen: 0 }
     }
 
-    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Log lines do not count.
+    /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Annotations do not count.
     ///
     /// # Errors
     /// The first write error.
@@ -66,7 +66,7 @@ impl<W: Write> Transcript<W> {
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
-        let count = u64::from(!matches!(event, TraceEvent::Log(..)));
+        let count = u64::from(!event.is_annotation());
         self.events_seen += count;
         let Window { from, until, node } = self.window;
         let matches_node = node.is_none_or(|node| involves_node(event, node));
@@ -105,6 +105,8 @@ fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>) -> String 
         }
         TraceEvent::Sync { blocks: false, .. } => "in the background".to_owned(),
         TraceEvent::Stall { thread, call, lasts, .. } => describe_stall(thread, call, lasts),
+        TraceEvent::File(_, operation) => operation.to_string(),
+        TraceEvent::Wait { waiter, awaited, since, .. } => describe_wait(waiter, awaited, since),
         TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => text.to_owned(),
         TraceEvent::Timer(_, timer) => printable(&format!("{timer:?}")),
         _ => match fields.dropped {

@@ -175,7 +175,7 @@ impl DiskCall<'_, '_> {
             FileCall::Truncate { fd, size } => self.truncate(fd, size),
             FileCall::Allocate { fd, mode, start, length } => self.allocate(fd, mode, start, length),
             FileCall::Sync(fd, scope) => self.handle_file_sync(fd, scope),
-            FileCall::SyncAll => self.begin_sync(SyncTarget::Everything, 0),
+            FileCall::SyncAll => self.begin_sync(SyncTarget::Everything, &[], 0),
             FileCall::SyncRange { fd, start, length, flags } => {
                 self.handle_range_sync(fd, start, length, flags)
             }
@@ -234,6 +234,7 @@ impl DiskCall<'_, '_> {
         let is_stored = || {
             fs::metadata(descriptor_link(thread, fd as i32)).is_ok_and(|real| real.is_file() || real.is_dir())
         };
+        let mut path = file.as_ref().map(|file| file.path.clone()).unwrap_or_default();
         let target = match file {
             Some(file) if !file.real.is_file() && !file.real.is_dir() => return Ok(None),
             Some(_) if Cursor::read(thread, fd).flags & libc::O_PATH != 0 => {
@@ -247,17 +248,17 @@ impl DiskCall<'_, '_> {
             // A folder of the machine may be the parent of a private name, as /tmp is.
             None if scope == SyncScope::FileSystem => SyncTarget::Everything,
             None => {
-                let parent = fs::read_link(descriptor_link(thread, fd as i32)).unwrap_or_default();
-                let Some(private) = self.disk().find_private_part(&parent) else { return Ok(None) };
+                path = fs::read_link(descriptor_link(thread, fd as i32)).unwrap_or_default();
+                let Some(private) = self.disk().find_private_part(&path) else { return Ok(None) };
                 SyncTarget::Inodes(vec![(private, WHOLE_FILE)])
             }
         };
-        self.begin_sync(target, 0)
+        self.begin_sync(target, &[&path], 0)
     }
 
-    /// Begins a sync, and suspends the thread until it is over. If it succeeds, the call returns `result`.
-    fn begin_sync(&mut self, target: SyncTarget, result: u64) -> Handled {
-        let step = self.disk().begin_sync(target)?;
+    /// Begins a sync of these real paths, and suspends the thread until it is over. If it succeeds, the call returns `result`.
+    fn begin_sync(&mut self, target: SyncTarget, paths: &[&Path], result: u64) -> Handled {
+        let step = self.disk().begin_sync(target, paths)?;
         self.mount.syncs.push((self.caller.id, step));
         Ok(Some(self.caller.wait_for_sync(result)))
     }

@@ -12,6 +12,7 @@ use rumormill_core::base::rng::Stream;
 use rumormill_core::base::text::format_count;
 use rumormill_core::base::time::Time;
 use rumormill_core::internal::{DataLoss, ProgramDisks, SyncOutcome};
+use rumormill_core::sim::FileOperation;
 use rumormill_core::watch::descriptions::format_seconds;
 
 use crate::system::lock;
@@ -25,6 +26,7 @@ mod extents;
 mod image;
 mod journal;
 mod lower_layer;
+mod operations;
 mod paths;
 mod power_loss;
 mod real_folder;
@@ -128,6 +130,11 @@ impl Disks {
         self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).syncs.new_count))
     }
 
+    /// Returns what the processes of a node have done to its files since the last call.
+    pub fn take_operations(&self, node: NodeId) -> Vec<FileOperation> {
+        self.find(node).map_or_else(Vec::new, |disk| lock(&disk).take_operations())
+    }
+
     /// Completes the syncs that a node has begun, and that no simulator will end.
     pub fn end_syncs_of(&self, node: NodeId) {
         if let Some(disk) = self.find(node) {
@@ -197,6 +204,7 @@ impl ProgramDisks for Disks {
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
         disk.abandon_syncs(loss);
+        disk.operations.clear();
         let losses = match loss {
             DataLoss::Nothing => disk.close_all().map(|()| None),
             DataLoss::WholeDisk => {

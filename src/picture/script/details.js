@@ -64,7 +64,17 @@ function aboutNode(node) {
       `${traffic.dropped[node]} to it were dropped. Clients sent it ${counted(rowsWith(operations.node, node).length, "request")}.`),
     listLine("Changes:", rowsWith(lifecycle.node, node), 12, (row) => [timeLink(lifecycle.at[row]), ` it ${describeChange(row)}`]),
     listLine("Events:", rowsWith(events.node, node), 20, (row) => [timeLink(events.at[row]), ` ${run.eventTexts[events.text[row]]}`]),
+    run.activity ? element("div", { id: "activity" }) : [],
   ];
+}
+
+// Lists the last file operations and waits of the selected node.
+function showActivity() {
+  if (!byId("activity")) return;
+  const { at, node, text } = run.activity;
+  const rows = rowsWith(node, view.node).filter((row) => at[row] <= view.at).slice(-6);
+  const item = (row) => element("li", {}, element("span", { class: "quiet" }, `${seconds(at[row])} `), text[row]);
+  byId("activity").replaceChildren(...(rows.length === 0 ? [] : [element("h3", {}, "Its last file operations and waits"), element("ul", {}, rows.map(item))]));
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.

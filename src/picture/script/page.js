@@ -53,6 +53,7 @@ function paint() {
   byId("cursor").style.transform = `translateX(${timeAxis().x(view.at)}px)`;
   paintTimeline(run, colours, byId("time").clientWidth, JSON.stringify({ ...view, at: 0 }));
   if (run.shows === "requests") showRequests();
+  showActivity();
   showLogs();
   page.classList.toggle("squares", hasSquares(run, layout));
   for (const row of document.querySelectorAll("#failure .row")) row.classList.toggle("current", timeOfRow(row) === view.at);

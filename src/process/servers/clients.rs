@@ -227,7 +227,7 @@ impl Servers {
             let still_waiting = self.list_waiting_beside(index, ctx.host_time());
             waiting = if still_waiting.len() < waiting.len() { still_waiting } else { Vec::new() };
         }
-        self.machines.start_syncs(ctx);
+        self.machines.report_disk_use(ctx);
     }
 
     pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &mut NodeContext<'_>) {

@@ -1,6 +1,7 @@
 //! What went wrong with the processes of external programs in a run, as data for reports.
 
 use super::Summary;
+use super::hang::Hang;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
@@ -27,6 +28,8 @@ pub struct ProgramIncidents {
     pub has_client_programs: bool,
     /// The names of the checks of a system file that have passed.
     pub passed_checks: Vec<&'static str>,
+    /// The node that no longer answers, if the run fails for that reason.
+    pub hang: Option<Hang>,
 }
 
 /// The end of the output of a server, a client or a command.

@@ -4,7 +4,7 @@ use crate::base::text::csv_field;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, TraceEvent};
-use crate::watch::descriptions::fault;
+use crate::watch::descriptions::{describe_wait, fault};
 use crate::watch::event_fields::EventFields;
 use crate::watch::recording::body_type;
 use crate::watch::trace::{cause_name, drop_cause_name};
@@ -34,6 +34,8 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),
         TraceEvent::Response(.., Err(rejection)) => rejection.describe(),
         TraceEvent::Timer(_, timer) => format!("{timer:?}"),
+        TraceEvent::File(_, operation) => operation.to_string(),
+        TraceEvent::Wait { waiter, awaited, since, .. } => describe_wait(waiter, awaited, since),
         TraceEvent::Log(_, text) | TraceEvent::FilesLost(_, text) => text.to_owned(),
         _ => body.unwrap_or_default(),
     };

@@ -9,12 +9,12 @@ use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Time;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{
-    describe_message_drop, describe_payload, describe_stall, fault, format_seconds,
+    describe_message_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds,
 };
 
 pub(super) const MAX_DIAGRAM_EVENTS: usize = 300;
 const MAX_LABEL_CHARS: usize = 48;
-/// Maximum number of log lines in a diagram, in addition to its events. The last ones are kept.
+/// Maximum number of log lines and other annotations in a diagram, in addition to its events. The last ones are kept.
 const MAX_LOG_LINES: usize = 100;
 const MAX_LOG_CHARS: usize = 80;
 
@@ -50,9 +50,8 @@ impl Diagram {
             self.logs_left_out += 1;
         }
         self.nodes.insert(node);
-        let text = escape(&truncate_chars(text, MAX_LOG_CHARS));
-        self.logs
-            .push_back((self.lines.len(), format!("Note over {node}: {} logs: {text}", format_seconds(now))));
+        let text = escape(text);
+        self.logs.push_back((self.lines.len(), format!("Note over {node}: {} {text}", format_seconds(now))));
     }
 
     fn add_message(&mut self, envelope: &Envelope, arrow: &str, text: &str) {
@@ -82,7 +81,6 @@ impl Diagram {
                 self.add_note_over_all(now, "begins", &fault(*index, spec))
             }
             TraceEvent::FaultEnds(index, spec) => self.add_note_over_all(now, "ends", &fault(*index, spec)),
-            // The first start of each node, at the beginning of the run, needs no note.
             TraceEvent::Start(_, 0) if now == Time::ZERO => {}
             TraceEvent::Start(node, _) => self.add_note(now, *node, "starts"),
             TraceEvent::Crash(node) => self.add_note(now, *node, "goes down"),
@@ -141,7 +139,13 @@ impl Diagram {
                 let text = format!("is down, answer of {service} dropped: {}", label(*answer));
                 self.add_note(now, *node, &text);
             }
-            TraceEvent::Log(node, text) => self.add_log(now, *node, text),
+            TraceEvent::Log(node, text) => {
+                self.add_log(now, *node, &format!("logs: {}", truncate_chars(text, MAX_LOG_CHARS)))
+            }
+            TraceEvent::File(node, operation) => self.add_log(now, *node, &operation.to_string()),
+            TraceEvent::Wait { node, waiter, awaited, since } => {
+                self.add_log(now, *node, &describe_wait(waiter, awaited, *since))
+            }
             // Omitted, because these frequent events would crowd out the messages.
             TraceEvent::Request(..) | TraceEvent::Timer(..) | TraceEvent::Event(..) => {}
         }

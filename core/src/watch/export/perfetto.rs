@@ -13,7 +13,9 @@ use crate::base::text::truncate_chars;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
 use crate::sim::{Cause, Envelope, TraceEvent};
-use crate::watch::descriptions::{describe_drop, describe_message_drop, describe_stall, fault};
+use crate::watch::descriptions::{
+    describe_drop, describe_message_drop, describe_stall, describe_wait, fault,
+};
 use crate::watch::recording::body_type;
 
 pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": [\n";
@@ -144,6 +146,10 @@ impl PerfettoEncoder {
             TraceEvent::FilesLost(node, text) => self.add_marker(now, node, &format!("loses {text}")),
             TraceEvent::Stall { node, thread, call, lasts } => {
                 self.add_marker(now, node, &describe_stall(thread, call, lasts));
+            }
+            TraceEvent::File(node, operation) => self.add_marker(now, node, &operation.to_string()),
+            TraceEvent::Wait { node, waiter, awaited, since } => {
+                self.add_marker(now, node, &describe_wait(waiter, awaited, since));
             }
             TraceEvent::Timer(node, timer) => self.add_marker(now, node, &format!("timer {timer:?}")),
             TraceEvent::Log(node, text) => {

@@ -17,7 +17,7 @@ use crate::base::time::Time;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::{describe_payload, format_seconds, payload_type};
+use crate::watch::descriptions::{describe_payload, describe_wait, format_seconds, payload_type};
 use crate::watch::selection::Timeline;
 use crate::watch::transcript::Window;
 use crate::workload::ReadOrWrite;
@@ -68,6 +68,7 @@ pub struct Recorder {
     max_timers: usize,
     timeline: Option<Timeline>,
     logs: LastLogLines,
+    activity: LastLogLines,
 }
 
 impl Recorder {
@@ -90,6 +91,7 @@ impl Recorder {
             max_timers: usize::MAX,
             timeline: None,
             logs: LastLogLines::default(),
+            activity: LastLogLines::default(),
         }
     }
 
@@ -114,6 +116,7 @@ impl Recorder {
         self.recording.timeline = self.timeline.unwrap_or_default().into();
         self.recording.values = self.values.into_labels();
         (self.recording.logs, self.recording.logs_left_out) = self.logs.finish();
+        (self.recording.activity, _) = self.activity.finish();
         self.recording
     }
 
@@ -365,7 +368,7 @@ impl Recorder {
 
 impl Observer for Recorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        if !matches!(event, TraceEvent::Log(..)) {
+        if !event.is_annotation() {
             self.recording.ended = self.recording.ended.max(now);
         }
         if let Some(timeline) = &mut self.timeline {
@@ -450,6 +453,18 @@ impl Observer for Recorder {
                 self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
+            TraceEvent::File(node, operation) => {
+                self.activity.push(now, *node, &operation.to_string(), self.recording.messages.len() as u32)
+            }
+            TraceEvent::Wait { node, waiter, awaited, since } => {
+                let text = describe_wait(waiter, awaited, *since);
+                self.activity.push(
+                    now.min(self.recording.ended),
+                    *node,
+                    &text,
+                    self.recording.messages.len() as u32,
+                )
+            }
             TraceEvent::Log(node, text) => {
                 self.logs.push(now, *node, text, self.recording.messages.len() as u32)
             }

@@ -303,6 +303,8 @@ impl Observer for Timeline {
             | TraceEvent::PauseEnds(_)
             | TraceEvent::Late(..)
             | TraceEvent::Log(..)
+            | TraceEvent::File(..)
+            | TraceEvent::Wait { .. }
             | TraceEvent::Event(..) => {}
         }
     }

@@ -16,9 +16,9 @@ use crate::node::service::Service;
 use crate::node::wire::{Payload, SendFailure, Unsent};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
-use crate::sim::{Cause, Envelope, Observer, TraceEvent};
+use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
 use crate::watch::descriptions::Fields;
-use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, LOG, SIZE, cause_name};
+use crate::watch::trace::{BANDWIDTH, DROP_ANSWER, FILE, LOG, SIZE, WAIT, cause_name};
 use crate::workload::ReadOrWrite;
 
 /// A line of any kind. Which fields are present depends on the kind.
@@ -59,6 +59,13 @@ pub(super) struct TraceLine<'a> {
     #[serde(borrow)]
     call: Option<Cow<'a, str>>,
     for_ns: Option<u64>,
+    path: Option<String>,
+    new_path: Option<String>,
+    bytes: Option<u64>,
+    error: Option<String>,
+    waiter: Option<String>,
+    awaited: Option<String>,
+    since_ns: Option<u64>,
     code: Option<u64>,
     #[serde(borrow)]
     text: Option<Cow<'a, str>>,
@@ -124,7 +131,7 @@ impl TraceLine<'_> {
         let from_ids =
             |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
         // Declared here because the event borrows from them.
-        let (rejection, unsent, timer, log_text);
+        let (rejection, unsent, timer, log_text, file_operation, waiter, awaited);
         let event = match &*self.kind {
             "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
             "fault_begins" => TraceEvent::FaultBegins(self.fault_index?, self.fault.as_ref()?),
@@ -186,6 +193,22 @@ impl TraceLine<'_> {
             LOG => {
                 log_text = log_line::clean(self.text.as_deref()?);
                 TraceEvent::Log(node()?, &log_text)
+            }
+            FILE => {
+                file_operation = FileOperation {
+                    call: FileCall::from_id(self.call.as_deref()?)?,
+                    path: log_line::clean(self.path.as_deref()?),
+                    new_path: self.new_path.as_deref().map(log_line::clean),
+                    bytes: self.bytes,
+                    error: self.error.as_deref().map(log_line::clean),
+                };
+                TraceEvent::File(node()?, &file_operation)
+            }
+            WAIT => {
+                waiter = log_line::clean(self.waiter.as_deref()?);
+                awaited = log_line::clean(self.awaited.as_deref()?);
+                let since = self.since_ns.map(Time::from_nanos);
+                TraceEvent::Wait { node: node()?, waiter: &waiter, awaited: &awaited, since }
             }
             _ => return None,
         };

@@ -8,6 +8,7 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::Path;
 
 use nix::libc::{self, O_CREAT, O_TRUNC};
+use rumormill_core::sim::FileCall;
 use rustix::fs::{Access, access};
 use rustix::process::geteuid;
 
@@ -363,6 +364,7 @@ impl DiskCall<'_, '_> {
         }
         let is_new = before.is_none() && flags & O_CREAT != 0;
         if is_new && !self.disk().has_free_inode() {
+            self.disk().note_refusal(FileCall::Create, path);
             return Ok(Some(fail(libc::ENOSPC)));
         }
         let mut call = self.caller.call;
@@ -376,6 +378,7 @@ impl DiskCall<'_, '_> {
         };
         let mut disk = self.disk();
         if is_new {
+            disk.note_operation(FileCall::Create, &[path], None);
             disk.change_names(NameChange::Create, &[path])?;
         } else if flags & libc::O_TMPFILE == libc::O_TMPFILE {
             disk.new_inode(fs::metadata(descriptor_link(self.caller.tracee.0, fd as i32))?.ino());
@@ -436,6 +439,7 @@ impl DiskCall<'_, '_> {
         }
         let change = match usage {
             PathCall::Create(_) if !exists && !self.disk().has_free_inode() => {
+                self.disk().note_refusal(FileCall::Create, &last.place.real);
                 return Ok(Some(fail(libc::ENOSPC)));
             }
             PathCall::Create(_) => NameChange::Create,
@@ -456,6 +460,12 @@ impl DiskCall<'_, '_> {
         }
         let changed = if usage == PathCall::Rename { targets } else { std::slice::from_ref(last) };
         let paths: Vec<&Path> = changed.iter().map(|target| &*target.place.real).collect();
+        let call = match change {
+            NameChange::Create | NameChange::Link => FileCall::Create,
+            NameChange::Remove => FileCall::Remove,
+            NameChange::Rename | NameChange::Replace => FileCall::Rename,
+        };
+        self.disk().note_operation(call, &paths, None);
         self.disk().change_names(change, &paths)?;
         Ok(Some(Action::Continue))
     }

@@ -2,9 +2,10 @@
 
 use std::fs;
 use std::ops::Range;
-use std::path::Path;
+use std::path::PathBuf;
 
 use nix::libc;
+use rumormill_core::sim::FileCall;
 
 use super::{Cursor, DiskCall, Handled, OpenFile, descriptor_link};
 use crate::files::disks::{Inode, SizeChange, SyncTarget};
@@ -61,14 +62,16 @@ impl DiskCall<'_, '_> {
             return Ok(Some(fail(libc::EINVAL)));
         }
         if !self.disk().write(file.inode, &bytes, file.real.len())? {
+            self.disk().note_refusal(FileCall::Write, &file.path);
             return Ok(Some(fail(libc::ENOSPC)));
         }
+        self.disk().note_operation(FileCall::Write, &[&file.path], Some(bytes.end - bytes.start));
         let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
         if sync.is_none() && !is_direct {
             return Ok(Some(Action::Continue));
         }
         match (self.caller.execute(self.caller.call), sync) {
-            (Ok(count), Some(sync)) => self.begin_sync(sync, count),
+            (Ok(count), Some(sync)) => self.begin_sync(sync, &[&file.path], count),
             (Ok(_), None) => self.disk().write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue)),
             (Err(action), _) => Ok(Some(action)),
         }
@@ -78,6 +81,8 @@ impl DiskCall<'_, '_> {
     pub(super) fn handle_range_sync(&mut self, fd: u64, start: u64, length: u64, flags: u32) -> Handled {
         let Some(file) = self.find_open_file(fd)? else { return Ok(None) };
         let bytes = start..if length == 0 { u64::MAX } else { start.saturating_add(length) };
+        self.disk().note_operation(FileCall::SyncRange, &[&file.path], None);
+        self.disk().range_synced.insert(file.inode);
         match [libc::SYNC_FILE_RANGE_WRITE, libc::SYNC_FILE_RANGE_WAIT_AFTER].map(|flag| flags & flag != 0) {
             [true, true] => self.disk().write_and_wait(file.inode, &bytes)?,
             [true, false] => self.disk().start_write(file.inode, &bytes)?,
@@ -109,6 +114,7 @@ impl DiskCall<'_, '_> {
             // Its size must not reach the journal before the data is there.
             let size = if source.is_some() { file.real.len() } else { bytes.end };
             if !self.disk().write(file.inode, &bytes, size)? {
+                self.disk().note_refusal(FileCall::Write, &file.path);
                 return Ok(Some(fail(libc::ENOSPC)));
             }
         }
@@ -127,9 +133,10 @@ impl DiskCall<'_, '_> {
             return Ok(None);
         }
         let Some((file, cursor)) = self.find_writable_file(copy.target[0])? else { return Ok(None) };
+        self.disk().note_operation(FileCall::Write, &[&file.path], Some(count));
         let end = self.read_position(copy.target);
         let sync = to_sync(file.inode, end.saturating_sub(count)..end, cursor.flags, 0);
-        sync.map_or(Ok(None), |sync| self.begin_sync(sync, count))
+        sync.map_or(Ok(None), |sync| self.begin_sync(sync, &[&file.path], count))
     }
 
     pub(super) fn truncate(&mut self, fd: u64, size: u64) -> Handled {
@@ -156,6 +163,7 @@ impl DiskCall<'_, '_> {
                 }
                 // Reserved space would take real memory, so it stays a hole.
                 if !disk.preallocate(file.inode, &bytes) {
+                    disk.note_refusal(FileCall::Extend, &file.path);
                     return Ok(Some(fail(libc::ENOSPC)));
                 }
                 if !keeps_size && bytes.end > size {
@@ -235,16 +243,14 @@ impl DiskCall<'_, '_> {
             let (hex, (start, end)) = (|text| u64::from_str_radix(text, 16).ok(), range.split_once('-')?);
             let (start, end, offset) = (hex(start)?, hex(end)?, hex(offset)?);
             let (from, to) = (address.max(start), address.saturating_add(length).min(end));
-            let mut disk = self.disk();
-            if from >= to
-                || !permissions.ends_with('s')
-                || !Path::new(path.trim_start()).starts_with(disk.root())
-            {
+            let (mut disk, path) = (self.disk(), PathBuf::from(path.trim_start()));
+            if from >= to || !permissions.ends_with('s') || !path.starts_with(disk.root()) {
                 return None;
             }
-            Some((disk.inode(inode.parse().ok()?), offset + from - start..offset + to - start))
+            Some(((disk.inode(inode.parse().ok()?), offset + from - start..offset + to - start), path))
         };
-        let ranges: Vec<_> = maps.lines().filter_map(mapped_bytes).collect();
-        if ranges.is_empty() { Ok(None) } else { self.begin_sync(SyncTarget::Data(ranges), 0) }
+        let (ranges, paths): (Vec<_>, Vec<_>) = maps.lines().filter_map(mapped_bytes).unzip();
+        let paths = Vec::from_iter(paths.iter().map(PathBuf::as_path));
+        if ranges.is_empty() { Ok(None) } else { self.begin_sync(SyncTarget::Data(ranges), &paths, 0) }
     }
 }

@@ -20,6 +20,7 @@ use super::copies::copy_tree;
 use super::image::{PAGE, to_pages};
 use super::journal::Journal;
 use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
+use super::operations::Operation;
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
 use super::real_folder::RealFolder;
 use super::syncs::Syncs;
@@ -68,6 +69,10 @@ pub(crate) struct Disk {
     pub(super) lower: LowerLayer,
     pub(super) journal: Journal,
     pub(super) syncs: Syncs,
+    /// The operations of which the simulator has not been told.
+    pub(super) operations: Vec<Operation>,
+    /// The files that have had a sync_file_range(2) since their last sync.
+    pub(crate) range_synced: BTreeSet<Inode>,
     /// The files with writes in flight, each with the wall clock at which they end.
     pub(super) write_ends: BTreeMap<Inode, u64>,
     /// The files that have been truncated to nothing since they were last closed.
@@ -110,6 +115,8 @@ impl Disk {
             lower: LowerLayer::default(),
             journal: Journal::default(),
             syncs: Syncs::default(),
+            operations: Vec::new(),
+            range_synced: BTreeSet::new(),
             write_ends: BTreeMap::new(),
             truncated: BTreeSet::new(),
             nameless: BTreeSet::new(),

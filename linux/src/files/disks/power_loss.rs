@@ -22,6 +22,9 @@ use crate::files::host::Leftovers;
 /// Maximum number of losses of one power loss that a report names.
 const MAX_NAMED_LOSSES: usize = 3;
 
+/// Follows the lost bytes of a file whose program may have taken them for synced.
+const RANGE_SYNC_REMARK: &str = " (sync_file_range makes nothing durable)";
+
 /// Maximum number of the states for `explore` that keep a prefix of the journal and no data.
 const MAX_PREFIX_STATES: u64 = 8;
 
@@ -54,11 +57,12 @@ impl Disk {
         }
         let model = stream.as_deref_mut().map_or(self.model, |stream| self.commit_random_changes(stream));
         let lost_changes = self.take_changes();
-        let mut losses = Vec::new();
+        let (mut losses, range_synced) = (Vec::new(), std::mem::take(&mut self.range_synced));
         for (file, bytes) in self.lose_writes(&lost_changes, model, stream)? {
             if let Some(path) = paths.get(&file).filter(|path| !is_volatile(path)) {
-                let plural = if bytes == 1 { "" } else { "s" };
-                losses.push(format!("{} unsynced byte{plural} of {path}", format_thousands(bytes)));
+                let (count, plural) = (format_thousands(bytes), if bytes == 1 { "" } else { "s" });
+                let remark = if range_synced.contains(&file) { RANGE_SYNC_REMARK } else { "" };
+                losses.push(format!("{count} unsynced byte{plural} of {path}{remark}"));
             }
         }
         if lost_changes.iter().any(|change| matches!(change.effect, Effect::Names(..))) {
@@ -69,7 +73,11 @@ impl Disk {
         }
         self.clear_memory()?;
         let is_named = |change: &&Change| change.paths.first().is_some_and(|path| !is_volatile(path));
-        losses.extend(lost_changes.iter().filter(is_named).map(describe_change));
+        // A renaming is how programs commit, so it must not be among the losses that are only counted.
+        let (renamings, others): (Vec<_>, Vec<_>) =
+            lost_changes.iter().filter(is_named).partition(|change| change.paths.len() == 2);
+        losses.splice(..0, renamings.into_iter().map(describe_change));
+        losses.extend(others.into_iter().map(describe_change));
         Ok(summarize(losses))
     }
 

@@ -5,12 +5,14 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::ops::Range;
+use std::path::Path;
 
 use rumormill_core::internal::{DataLoss, DiskModel, SyncOutcome};
 
 use super::content::{Update, WHOLE_FILE};
 use super::disk::{Disk, Inode};
 use super::journal::Change;
+use super::operations::Operation;
 
 /// What a sync makes durable.
 #[derive(Debug)]
@@ -41,6 +43,7 @@ pub(super) struct PendingSync {
     writes: Vec<Write>,
     /// Whether it follows a failed sync and has nothing to write, so that it cannot fail.
     is_empty_retry: bool,
+    operations: Vec<Operation>,
 }
 
 /// The dirty pages of one file that a sync writes. They stay dirty until it ends, because a kill may come first.
@@ -62,8 +65,9 @@ impl Syncs {
 }
 
 impl Disk {
-    /// Reads what a sync will make durable. Returns the step of the sync.
-    pub(crate) fn begin_sync(&mut self, target: SyncTarget) -> io::Result<u64> {
+    /// Reads what a sync of these real paths will make durable. Returns the step of the sync.
+    pub(crate) fn begin_sync(&mut self, target: SyncTarget, paths: &[&Path]) -> io::Result<u64> {
+        let operations = self.note_sync(&target, paths);
         let (ranges, inodes) = match &target {
             SyncTarget::Inodes(ranges) | SyncTarget::Data(ranges) => {
                 (ranges.clone(), Some(ranges.iter().map(|(inode, _)| *inode).collect::<Vec<_>>()))
@@ -74,6 +78,7 @@ impl Disk {
         let mut needed_step = if has_folder || inodes.is_none() { u64::MAX } else { 0 };
         let mut writes = Vec::new();
         for (file, bytes) in ranges {
+            self.range_synced.remove(&file);
             self.end_writes(file, &bytes);
             let write = self.prepare_write(file, &bytes)?;
             let Some(content) = self.files.get(&file) else { continue };
@@ -88,7 +93,14 @@ impl Disk {
         }
         let is_empty_retry = !self.syncs.failed.is_empty() && writes.is_empty() && !has_folder;
         let step = self.journal.next_event();
-        self.syncs.pending.push_back(PendingSync { step, inodes, needed_step, writes, is_empty_retry });
+        self.syncs.pending.push_back(PendingSync {
+            step,
+            inodes,
+            needed_step,
+            writes,
+            is_empty_retry,
+            operations,
+        });
         self.syncs.new_count += 1;
         Ok(step)
     }
@@ -107,7 +119,7 @@ impl Disk {
         }
         if has_failed {
             self.syncs.failed.insert(sync.step);
-            return;
+            return self.note_failed_sync(sync.operations);
         }
         if sync.needed_step > self.journal.committed_step {
             self.journal.committed_step = self.journal.committed_step.max(sync.step);

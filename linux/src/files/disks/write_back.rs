@@ -7,6 +7,7 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
+use rumormill_core::sim::FileCall;
 use rustix::fs::{AtFlags, CWD, FallocateFlags, fallocate, linkat};
 
 use super::content::{Content, Update, WHOLE_FILE};
@@ -64,6 +65,10 @@ impl Disk {
     /// Records that a call has truncated or extended the file at this real path.
     pub(crate) fn change_size(&mut self, file: Inode, path: &Path, change: SizeChange) {
         let paths: &[&Path] = if change.to == change.from { &[] } else { &[path] };
+        if change.to != change.from {
+            let call = if change.to > change.from { FileCall::Extend } else { FileCall::Truncate };
+            self.note_operation(call, paths, Some(change.to));
+        }
         if change.to > change.from {
             return self.extend(file, paths, change.to);
         }

@@ -3,7 +3,9 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
-use rumormill_core::internal::{ProgramError, ProgramIncidents, WarningKind, add_warnings, report_stall};
+use rumormill_core::internal::{
+    ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation, report_stall,
+};
 use rumormill_linux::{Caveat, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps};
 
 use super::child_exit::ChildExits;
@@ -111,7 +113,7 @@ impl TracedMachines {
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
         let result = traced.step(run.read_clocks(me, now), input);
         add_new(&mut self.gaps, me, traced.tracer.take_gaps());
-        self.start_syncs(ctx);
+        self.report_disk_use(ctx);
         Some(result)
     }
 
@@ -144,9 +146,13 @@ impl TracedMachines {
         add_new(&mut self.gaps, node, process.tracer.take_gaps());
     }
 
-    /// Tells the simulator of the syncs that the processes of this node have begun. The node gets a tick at the end of each.
-    pub(crate) fn start_syncs(&self, ctx: &mut NodeContext<'_>) {
-        for _ in 0..self.disks.as_ref().map_or(0, |disks| disks.take_new_syncs(ctx.me())) {
+    /// Tells the simulator what the processes of this node have done to its disk. The node gets a tick at the end of each sync.
+    pub(crate) fn report_disk_use(&self, ctx: &mut NodeContext<'_>) {
+        let Some(disks) = &self.disks else { return };
+        for operation in disks.take_operations(ctx.me()) {
+            report_file_operation(ctx, operation);
+        }
+        for _ in 0..disks.take_new_syncs(ctx.me()) {
             ctx.start_sync(&(), Timer::Tick);
         }
     }

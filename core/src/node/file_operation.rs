@@ -1,0 +1,153 @@
+//! The operations of programs on their simulated disks, as observers see them. This module knows no disk.
+
+use std::fmt;
+
+use crate::base::text::format_thousands;
+
+crate::identifiers! {
+    /// What a program does to a file or a folder.
+    #[derive(Hash, PartialOrd, Ord)]
+    #[non_exhaustive]
+    pub enum FileCall {
+        /// It creates a file, a folder or a link.
+        Create = "create",
+        /// It writes with a system call. Writes to a memory map cannot be seen.
+        Write = "write",
+        /// It makes a file shorter.
+        Truncate = "truncate",
+        /// It makes a file longer without a write.
+        Extend = "extend",
+        Rename = "rename",
+        Remove = "remove",
+        /// It begins to sync a file: fsync, fdatasync, msync, or a write with O_SYNC.
+        Sync = "sync",
+        /// It begins to sync the names in a folder.
+        SyncFolder = "sync_folder",
+        /// It begins to sync the whole disk.
+        SyncAll = "sync_all",
+        /// It calls sync_file_range, which makes nothing durable.
+        SyncRange = "sync_file_range",
+    }
+}
+
+impl FileCall {
+    /// Returns whether the call creates, truncates, renames or removes a file. Most programs do that only in rare steps, such as a compaction.
+    pub fn is_structural(self) -> bool {
+        matches!(self, FileCall::Create | FileCall::Truncate | FileCall::Rename | FileCall::Remove)
+    }
+}
+
+/// An operation of a program on its simulated disk. It is displayed in words that follow the name of the node: "syncs data/log".
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct FileOperation {
+    /// What the program does.
+    pub call: FileCall,
+    /// The path as a user would write it, such as `data/log`, without control characters. It is empty for [`FileCall::SyncAll`].
+    pub path: String,
+    /// The path that a renaming gives to the file.
+    pub new_path: Option<String>,
+    /// The number of written bytes, or the size after a truncation or an extension.
+    pub bytes: Option<u64>,
+    /// `ENOSPC` if the disk is full, or `EIO` if a sync fails. Such a sync has a second event, at its end. Other failed calls have none.
+    pub error: Option<String>,
+}
+
+impl FileOperation {
+    /// Returns an operation that succeeds, without a new path and without bytes.
+    pub fn new(call: FileCall, path: String) -> FileOperation {
+        FileOperation { call, path, new_path: None, bytes: None, error: None }
+    }
+
+    /// Returns what the repetitions of this operation have in common: the call, its error, and the paths with `*` for numbers and random parts.
+    pub fn to_kind(&self) -> FileOperation {
+        FileOperation {
+            new_path: self.new_path.as_deref().map(mask_path),
+            error: self.error.clone(),
+            ..FileOperation::new(self.call, mask_path(&self.path))
+        }
+    }
+}
+
+impl fmt::Display for FileOperation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = &self.path;
+        let size = self
+            .bytes
+            .map(|bytes| format!("{} byte{}", format_thousands(bytes), if bytes == 1 { "" } else { "s" }));
+        match (self.call, size) {
+            (FileCall::Create, _) => write!(f, "creates {path}"),
+            (FileCall::Write, Some(size)) => write!(f, "writes {size} to {path}"),
+            (FileCall::Write, None) => write!(f, "writes to {path}"),
+            (FileCall::Truncate, Some(size)) => write!(f, "truncates {path} to {size}"),
+            (FileCall::Truncate, None) => write!(f, "truncates {path}"),
+            (FileCall::Extend, Some(size)) => write!(f, "extends {path} to {size}"),
+            (FileCall::Extend, None) => write!(f, "extends {path}"),
+            (FileCall::Rename, _) => {
+                write!(f, "renames {path} to {}", self.new_path.as_deref().unwrap_or("?"))
+            }
+            (FileCall::Remove, _) => write!(f, "removes {path}"),
+            (FileCall::Sync, _) => write!(f, "syncs {path}"),
+            (FileCall::SyncFolder, _) => write!(f, "syncs the folder {path}"),
+            (FileCall::SyncAll, _) => f.write_str("syncs all files"),
+            (FileCall::SyncRange, _) => write!(f, "calls sync_file_range on {path}"),
+        }?;
+        self.error.as_ref().map_or(Ok(()), |error| write!(f, ", which fails with {error}"))
+    }
+}
+
+/// Replaces numbers and random parts by `*`. Those that follow each other, as in a date or a UUID, become one.
+fn mask_path(path: &str) -> String {
+    let mut masked = String::new();
+    let mut rest = path;
+    while let Some(start) = rest.find(|c: char| c.is_ascii_alphanumeric()) {
+        masked += &rest[..start];
+        rest = &rest[start..];
+        // The names from Python's tempfile may contain underscores.
+        let is_temporary = rest.starts_with("tmp");
+        let is_in_word = |c: char| c.is_ascii_alphanumeric() || (is_temporary && c == '_');
+        let word;
+        (word, rest) = rest.split_at(rest.find(|c| !is_in_word(c)).unwrap_or(rest.len()));
+        let stem = if is_temporary { "tmp" } else { find_stem(word) };
+        if stem.is_empty() && (masked.ends_with("*-") || masked.ends_with("*_")) {
+            masked.pop();
+        } else {
+            masked += stem;
+            masked.extend((stem != word).then_some('*'));
+        }
+    }
+    masked + rest
+}
+
+/// Returns a word without the number at its end, or "" if the word looks hexadecimal or random.
+fn find_stem(word: &str) -> &str {
+    let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
+    let is_hexadecimal = stem != word && stem.len() > 2 && stem.chars().all(|c| c.is_ascii_hexdigit());
+    // In a name such as WiredTiger, at least two small letters follow each capital.
+    let is_camel_case = stem.split(|c: char| c.is_ascii_uppercase()).skip(1).all(|part| part.len() >= 2);
+    let is_random = !is_camel_case && stem.contains(|c: char| c.is_ascii_lowercase());
+    if is_hexadecimal || is_random || stem.contains(|c: char| c.is_ascii_digit()) { "" } else { stem }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_and_random_parts_of_a_path_are_masked() {
+        for (path, pattern) in [
+            ("data/log", "data/log"),
+            ("data/snapshot.tmp", "data/snapshot.tmp"),
+            ("data/000012.sst", "data/*.sst"),
+            ("data/MANIFEST-000005", "data/MANIFEST-*"),
+            ("data/wal12", "data/wal*"),
+            ("data/WiredTigerLog.0000000001", "data/WiredTigerLog.*"),
+            ("data/0000000000000003-00000000000abc1f.wal", "data/*.wal"),
+            ("data/state.XbQkzP", "data/state.*"),
+            ("tmp/tmpab_cxyzw", "tmp/tmp*"),
+            ("./é/1", "./é/*"),
+        ] {
+            assert_eq!(mask_path(path), pattern);
+        }
+    }
+}
