@@ -1,26 +1,27 @@
 #!/usr/bin/python3
 """A set for g-set on the Raft library PySyncObj. It reads requests from TCP port 4000, so its client is socat.
 
-With a number as its argument, it writes a snapshot whenever the log has that many entries.
+It writes a snapshot whenever the log has as many entries as its first argument says. With `dynamic`, members can be added and removed.
 """
 import json
 import os
+import socket
 import socketserver
 import sys
 from typing import Any
 
-from pysyncobj import SyncObj, SyncObjConf, SyncObjException, replicated
+from pysyncobj import (
+    SyncObj,
+    SyncObjConf,
+    SyncObjConsumer,
+    SyncObjException,
+    replicated,
+)
 
 
-class Elements(SyncObj):
+class Elements(SyncObjConsumer):
     def __init__(self) -> None:
-        own = os.environ["RUMORMILL_ADDRESS"]
-        others = [f"{address}:4321" for address in os.environ["RUMORMILL_ADDRESSES"].split() if address != own]
-        settings = SyncObjConf(journalFile=os.environ["RUMORMILL_DATA"] + "/journal", connectionRetryTime=0.5)
-        if sys.argv[1:]:
-            settings.fullDumpFile = os.environ["RUMORMILL_DATA"] + "/snapshot"
-            settings.logCompactionMinEntries = int(sys.argv[1])
-        super().__init__(f"{own}:4321", others, settings)
+        super().__init__()
         self.elements: list[int] = []
 
     @replicated
@@ -42,5 +43,14 @@ class Connection(socketserver.StreamRequestHandler):
             self.wfile.write(json.dumps(response).encode() + b"\n")
 
 
+own, data = os.environ["RUMORMILL_ADDRESS"], os.environ["RUMORMILL_DATA"]
+members = map(socket.gethostbyname, os.environ["RUMORMILL_NODES_RAFT"].split())
+settings = SyncObjConf(
+    journalFile=f"{data}/journal",
+    fullDumpFile=f"{data}/snapshot",
+    logCompactionMinEntries=int(sys.argv[1]),
+    dynamicMembershipChange="dynamic" in sys.argv,
+)
 elements = Elements()
+raft = SyncObj(f"{own}:4321", [f"{member}:4321" for member in members if member != own], settings, consumers=[elements])
 socketserver.ThreadingTCPServer(("", 4000), Connection).serve_forever()
