@@ -24,10 +24,13 @@ enum Task {
         #[arg(long, conflicts_with = "check")]
         tiny: bool,
     },
-    /// Install real servers, reproduce their published failures, and write docs/measurements/defects.md (needs Debian 12).
+    /// Install real servers, search for their published failures, and write docs/measurements/defects.md (needs Debian 12).
     Defects {
-        /// Measure only these rows, and keep the results of the others.
+        /// Measure only these rows. Results in target/servers/results are kept; remove one to measure it again.
         rows: Vec<usize>,
+        /// Measure only these columns.
+        #[arg(long, value_delimiter = ',')]
+        columns: Vec<defects::Column>,
         /// Measure this program instead of a release build.
         #[arg(long)]
         program: Option<PathBuf>,
@@ -75,7 +78,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             }
             Ok(if generated.missed_goals == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
-        Task::Defects { rows, program } => defects::run(&rows, program).map(|()| ExitCode::SUCCESS),
+        Task::Defects { rows, columns, program } => {
+            defects::run(&rows, &columns, program).map(|()| ExitCode::SUCCESS)
+        }
         Task::Fuzz { target, seconds, first_seed } => {
             Ok(fuzz::run(&target, Duration::from_secs(seconds), first_seed))
         }

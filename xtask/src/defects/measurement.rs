@@ -1,131 +1,105 @@
-//! Measures one row: searches for its failure, repeats it, shrinks it, and runs the control.
+//! Measures one cell: searches until the published failure appears, or the CPU time is used up.
 
+use std::collections::BTreeSet;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::cpu_time::children_cpu_seconds;
-use super::rows::{Row, Variant};
-use super::{Result, succeed};
+use super::process_tree::run_with_cpu_limit;
+use super::rows::{ROWS, Row, Variant};
+use super::{Column, Result, succeed};
 use crate::root;
 
-/// Number of seeds that a control must pass.
-const CONTROL_SEEDS: u64 = 50;
+/// CPU time of a cell, in seconds.
+const CPU_SECONDS: f64 = 300.0;
 
-/// The date at which clocks begin. By default it would change with the day, and so would the runs.
-pub(super) const DATE: &str = "2030-01-01";
+/// The real time is never reached. Without a date, the runs would change with the day.
+const OPTIONS: &str = "--for 24h --jobs 1 --start-date 2030-01-01 --json";
 
-/// Real time after which shrinking stops.
-const SHRINK_BUDGET: &str = "5min";
+/// Number of commands that stop at their first failure. A hunt calibrates anew in each, so the next one uses all time that is left.
+const FAIL_FAST_COMMANDS: usize = 2;
 
-/// The result of a row.
-#[derive(Debug, Serialize, Deserialize)]
+const HUNT: &str = "hunt --budget 0s";
+const RESULT: &str = "result.json";
+
+/// The result of a cell.
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Measurement {
-    /// Number of seeds that ran, including the one that failed.
-    pub(super) seeds: u64,
-    /// User and system time of all processes for these seeds.
+    pub(super) runs: u64,
     pub(super) cpu_seconds: f64,
-    pub(super) failure: Option<Failure>,
-    pub(super) control: Control,
+    /// The kinds of problems of the runs that failed.
+    pub(super) problems: BTreeSet<String>,
 }
 
-/// The first failure of a row.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Failure {
-    /// The sentence of the report.
-    pub(super) reason: String,
-    /// Whether its seed fails twice more on its own, with one digest.
-    pub(super) is_repeated: bool,
-    /// The requests and faults that are left after shrinking.
-    pub(super) requests: usize,
-    pub(super) faults: usize,
-}
-
-/// The verdicts of a control.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Control {
-    pub(super) seeds: u64,
-    pub(super) failed: u64,
-    pub(super) unknown: u64,
-}
-
-/// Runs commands in a copy of examples/servers, where their saved failures stay for inspection.
-pub(super) struct Runner {
-    program: PathBuf,
-    servers: PathBuf,
+/// A column of a row. Its commands run in a copy of examples/servers, where their reports and saved failures stay.
+pub(super) struct Cell<'a> {
+    row: &'static Row,
+    column: Column,
+    servers: &'a Path,
     folder: PathBuf,
 }
 
-impl Runner {
-    pub(super) fn new(program: &Path, servers: &Path, row_number: usize) -> Result<Runner> {
-        let folder = servers.join(format!("row-{row_number}"));
-        if folder.exists() {
-            std::fs::remove_dir_all(&folder)?;
+impl Cell<'_> {
+    pub(super) fn new(servers: &Path, number: usize, column: Column) -> Cell<'_> {
+        let folder = servers.join(format!("results/{number}-{column:?}").to_lowercase());
+        Cell { row: &ROWS[number - 1], column, servers, folder }
+    }
+
+    pub(super) fn read(&self) -> Option<Measurement> {
+        serde_json::from_slice(&std::fs::read(self.folder.join(RESULT)).ok()?).ok()
+    }
+
+    pub(super) fn measure(&self, program: &Path) -> Result<()> {
+        let (command, variant, first_step) = match (self.column, &self.row.control) {
+            (Column::Hunt, _) => (HUNT, &self.row.failing, 0),
+            (Column::Swarm, _) => ("test --nemesis swarm", &self.row.failing, 0),
+            (Column::Control, Some(control)) => (HUNT, control, FAIL_FAST_COMMANDS),
+            (Column::Control, None) => return Ok(()),
+        };
+        if self.folder.exists() {
+            std::fs::remove_dir_all(&self.folder)?;
         }
-        succeed(Command::new("cp").arg("-R").arg(root().join("examples/servers")).arg(&folder))?;
-        // Processes that outlive their parent become children of this one, so that their CPU time counts, too.
-        #[cfg(target_os = "linux")]
-        rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
-        Ok(Runner { program: program.to_owned(), servers: servers.to_owned(), folder })
+        std::fs::create_dir_all(&self.folder)?;
+        succeed(Command::new("cp").arg("-R").arg(root().join("examples/servers/.")).arg(&self.folder))?;
+        let mut result = Measurement::default();
+        for step in first_step..=FAIL_FAST_COMMANDS {
+            let stop = if step < FAIL_FAST_COMMANDS { "--fail-fast" } else { "" };
+            self.search(program, &format!("{command} {stop}"), variant, &mut result)?;
+            if result.cpu_seconds >= CPU_SECONDS || result.problems.iter().any(|it| self.row.is_published(it))
+            {
+                break;
+            }
+        }
+        println!("{}: {result:?}", self.folder.display());
+        Ok(std::fs::write(self.folder.join(RESULT), serde_json::to_string(&result)?)?)
     }
 
-    pub(super) fn measure(&self, row: &Row) -> Result<Measurement> {
-        let cpu_before = children_cpu_seconds()?;
-        let search =
-            self.test(row, &row.failing, &format!("--seeds 0..{} --fail-fast --jobs 1", row.max_seeds))?;
-        let cpu_seconds = children_cpu_seconds()? - cpu_before;
-        let first = &search["first_failure"];
-        let failure = match (first["seed"].as_u64(), first["reason"].as_str()) {
-            (Some(seed), Some(reason)) => Some(self.examine(row, seed, reason)?),
-            _ => None,
-        };
-        let control = self.test(row, &row.control, &format!("--seeds 0..{CONTROL_SEEDS}"))?;
-        let control = Control {
-            seeds: count(&control, "runs")?,
-            failed: count(&control, "failures")?,
-            unknown: count(&control, "unknown")?,
-        };
-        Ok(Measurement { seeds: count(&search, "runs")?, cpu_seconds, failure, control })
-    }
-
-    fn examine(&self, row: &Row, seed: u64, reason: &str) -> Result<Failure> {
-        let alone = self.test(row, &row.failing, &format!("--seed {seed}"))?;
-        let shrunk =
-            self.test(row, &row.failing, &format!("--seed {seed} --shrink --budget {SHRINK_BUDGET}"))?;
-        let is_repeated =
-            alone["verdict"] == "fail" && alone["digest"].is_string() && alone["digest"] == shrunk["digest"];
-        let smallest = shrunk["saved"].as_array().and_then(|files| files.last()?.as_str());
-        let smallest = std::fs::read_to_string(self.folder.join(smallest.ok_or("no failure was saved")?))?;
-        let smallest: Value = serde_json::from_str(&smallest)?;
-        let length = |key: &str| smallest[key].as_array().map_or(0, Vec::len);
-        Ok(Failure {
-            reason: reason.to_owned(),
-            is_repeated,
-            requests: length("operations"),
-            faults: length("faults") + length("deviations"),
-        })
-    }
-
-    /// Runs `rumormill test` with further options, and returns its report.
-    fn test(&self, row: &Row, variant: &Variant, options: &str) -> Result<Value> {
-        let Variant { variables, options: own_options, .. } = variant;
+    /// Runs a command on the seeds and with the time that `result` has left, and adds what it finds.
+    fn search(
+        &self,
+        program: &Path,
+        command: &str,
+        variant: &Variant,
+        result: &mut Measurement,
+    ) -> Result<()> {
+        let (Variant { variables, options, .. }, system, seed) = (variant, self.row.system, result.runs);
         let line = format!(
-            "{variables} \"$0\" test {} {options} --start-date {DATE} --json {own_options}",
-            row.options.join(" ")
+            "exec env {variables} \"$0\" {command} --system {system} {options} {OPTIONS} --seed {seed} --junit from-{seed}.xml"
         );
+        let [json, junit] = ["json", "xml"].map(|ending| self.folder.join(format!("from-{seed}.{ending}")));
         let mut shell = Command::new("sh");
-        shell.args(["-c", &line]).arg(&self.program).env("SERVERS", &self.servers).current_dir(&self.folder);
-        let output = shell.output()?;
-        #[cfg(target_os = "linux")]
-        while rustix::process::wait(rustix::process::WaitOptions::empty()).is_ok() {}
-        serde_json::from_slice(&output.stdout).map_err(|_| {
-            format!("{line}: {}\n{}", output.status, String::from_utf8_lossy(&output.stderr)).into()
-        })
+        shell.args(["-c", &line]).arg(program).env("SERVERS", self.servers).current_dir(&self.folder);
+        let seconds_left = CPU_SECONDS - result.cpu_seconds;
+        result.cpu_seconds += run_with_cpu_limit(shell.stdout(File::create(&json)?), seconds_left)?;
+        let report: serde_json::Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();
+        result.runs += report["runs"].as_u64().ok_or(format!("{line}: there is no report"))?;
+        // Only JUnit has the kinds of problems for both commands.
+        let junit = std::fs::read_to_string(junit)?;
+        let failures = junit.split("<failure ").skip(1);
+        let kinds = failures.filter_map(|failure| failure.split_once(" type=\"")?.1.split('"').next());
+        result.problems.extend(kinds.map(str::to_owned));
+        Ok(())
     }
-}
-
-fn count(report: &Value, key: &str) -> Result<u64> {
-    Ok(report[key].as_u64().ok_or(format!("the report has no `{key}`"))?)
 }

@@ -1,8 +1,10 @@
-//! The published failures, each with the commands that reproduce it and its control.
+//! The published failures, each with its system file, the version or setting that fails, and its control.
 
 /// How the makers of a server regard a failure.
 pub(super) enum Kind {
     FixedDefect,
+    /// Users have reported it, and no fixed version was tried.
+    Reported,
     /// The server's manual describes the behaviour.
     Documented,
 }
@@ -12,14 +14,20 @@ pub(super) struct Row {
     pub(super) title: &'static str,
     pub(super) source: &'static str,
     pub(super) kind: Kind,
-    /// The options of `test` that both variants have, in the syntax of a shell, as lines for the page.
-    pub(super) options: &'static [&'static str],
+    /// A file in examples/servers.
+    pub(super) system: &'static str,
     pub(super) failing: Variant,
-    pub(super) control: Variant,
-    /// Number of seeds after which the search ends.
-    pub(super) max_seeds: u64,
-    /// What was chosen with knowledge of the failure.
+    pub(super) control: Option<Variant>,
+    /// The kinds of problems by which the failure shows, as reports name them.
+    problems: &'static [&'static str],
+    /// What the files have because the failure is known.
     pub(super) knowledge: &'static str,
+}
+
+impl Row {
+    pub(super) fn is_published(&self, problem: &str) -> bool {
+        self.problems.contains(&problem)
+    }
 }
 
 /// A version or a setting of a server.
@@ -39,153 +47,186 @@ const fn setting(name: &'static str, options: &'static str) -> Variant {
     Variant { name, variables: "", options }
 }
 
-const ETCD: &str = "--server etcd/server.sh --ready 'etcdctl endpoint health'";
-const ETCD_3_4_3: &str = "PATH=$SERVERS/etcd-3.4.3/bin:$PATH";
-const ETCD_3_4_16: &str = "PATH=$SERVERS/etcd-3.4.16/bin:$PATH";
-const POSTGRES: &str = "-w txn-list-append --ready 'pg_isready -h 127.0.0.1' --setup postgres/setup.sh --client postgres/client.py --node-count 1";
+const LOST: &[&str] = &["value lost", "value vanished"];
+const STALE: &[&str] = &["not linearizable"];
 
-pub(super) const ROWS: [Row; 10] = [
+const ETCD_3_4_3: &str = "PATH=$SERVERS/etcd-3.4.3/bin:$PATH";
+const NATS_CLIENT: &str = "PYTHONPATH=$SERVERS/nats-py-2.17.0";
+const PERSIST_QUEUE: &str = "PYTHONPATH=$SERVERS/persist-queue-1.0.0";
+
+pub(super) static ROWS: [Row; 16] = [
     Row {
         title: "etcd: a single node loses an acknowledged write",
         source: "https://github.com/etcd-io/etcd/issues/14370",
         kind: Kind::FixedDefect,
-        options: &[
-            ETCD,
-            "-w g-set --client etcd/set_client.py --node-count 1 --time-limit 6 --settle 1 --rate 30",
-            "--nemesis crash-in-sync --nemesis-interval 1.5",
-        ],
-        failing: version("3.4.16", ETCD_3_4_16),
-        control: version("3.4.23", ""),
-        max_seeds: 50,
-        knowledge: "one node, and crashes during syncs.",
+        system: "etcd/set.toml",
+        failing: version("3.4.16", "PATH=$SERVERS/etcd-3.4.16/bin:$PATH"),
+        control: Some(version("3.4.23", "")),
+        problems: LOST,
+        knowledge: "the range of nodes begins at one",
     },
     Row {
         title: "PostgreSQL: G2-item at SERIALIZABLE",
         source: "https://jepsen.io/analyses/postgresql-12.3",
         kind: Kind::FixedDefect,
-        options: &[
-            POSTGRES,
-            "--server postgres/server.sh --concurrency 6 --time-limit 2 --settle 0 --rate 200 --latency-dist exponential",
-            "--key-count 3 --max-writes-per-key 4 --max-txn-length 7 --consistency-models serializable",
-        ],
+        system: "postgres/rumormill.toml",
         failing: version("12.3", "PATH=$SERVERS/postgresql-12.3/bin:$PATH"),
-        control: version("15", ""),
-        max_seeds: 50,
-        knowledge: "long transactions on few new rows, in eight tables.",
+        control: Some(version("15", "")),
+        problems: &["write skew"],
+        knowledge: "the keys are spread over eight tables",
     },
     Row {
         title: "PySyncObj forgets its term and vote",
         source: "https://github.com/bakwc/PySyncObj/pull/202",
         kind: Kind::FixedDefect,
-        options: &[
-            "-w g-set --server pysyncobj/server.py --client 'socat - TCP:$RUMORMILL_ADDRESS:4000'",
-            "--time-limit 30 --settle 3 --nemesis kill,partition --nemesis-interval 2",
-        ],
+        system: "pysyncobj/rumormill.toml",
         failing: version("0.3.14", "PYTHONPATH=$SERVERS/pysyncobj-0.3.14"),
-        control: version("0.3.17", "PYTHONPATH=$SERVERS/pysyncobj-0.3.17"),
-        max_seeds: 20,
-        knowledge: "kills, and reconnecting after 0.5 s instead of 5 s.",
+        control: Some(version("0.3.17", "PYTHONPATH=$SERVERS/pysyncobj-0.3.17")),
+        problems: LOST,
+        knowledge: "`kinds` has no power loss, which the journal of no version survives",
     },
     Row {
         title: "etcd: two clients hold one lock",
         source: "https://jepsen.io/analyses/etcd-3.4.3",
         kind: Kind::Documented,
-        options: &[
-            ETCD,
-            "-w g-set --client etcd/set_client.py --time-limit 12 --settle 0 --timeout 30",
-            "--nemesis pause-clients --nemesis-interval 4 --nemesis-delay 0",
-        ],
-        failing: Variant { name: "3.4.3, a paused client", variables: ETCD_3_4_3, options: "-- lock" },
-        control: Variant { name: "guarded writes", variables: ETCD_3_4_3, options: "-- lock guard" },
-        max_seeds: 40,
-        knowledge: "pauses that outlast the lease. The lock is a key with a lease, and not etcd's service for locks.",
+        system: "etcd/lock.toml",
+        failing: Variant { name: "3.4.3", variables: ETCD_3_4_3, options: "--env WRITES=unguarded" },
+        control: Some(Variant { name: "guarded writes", variables: ETCD_3_4_3, options: "" }),
+        problems: LOST,
+        knowledge: "the client, which works for 0.3 s under a lease of 2 s",
     },
     Row {
         title: "NATS acknowledges before it syncs",
         source: "https://jepsen.io/analyses/nats-2.12.1",
         kind: Kind::Documented,
-        options: &[
-            "-w g-set --server nats/server.sh --setup 'until nats/client.py create; do sleep 1; done' --client nats/client.py",
-            "--env PYTHONPATH=$SERVERS/nats-py-2.17.0 --time-limit 2 --settle 10 --rate 10",
-        ],
-        failing: setting(
-            "2.9.10, power loss",
-            r#"--set 'faults=[{"at":"1.5s","for":"200ms","fault":{"crash":["n0","n1","n2"]}}]'"#,
-        ),
-        control: setting(
-            "`kill`",
-            r#"--set 'faults=[{"at":"1.5s","for":"200ms","fault":{"kill":["n0","n1","n2"]}}]'"#,
-        ),
-        max_seeds: 30,
-        knowledge: "the fault, which hits all nodes at once.",
+        system: "nats/rumormill.toml",
+        failing: version("2.9.10", NATS_CLIENT),
+        control: Some(Variant {
+            name: "no power loss",
+            variables: NATS_CLIENT,
+            options: "--nemesis partition,pause,kill,kill-all,action",
+        }),
+        problems: LOST,
+        knowledge: "",
     },
     Row {
         title: "etcd: serializable reads are stale",
         source: "https://etcd.io/docs/v3.4/learning/api_guarantees/",
         kind: Kind::Documented,
-        options: &[
-            ETCD,
-            "-w lin-kv --client etcd/client.py --time-limit 4 --settle 0 --rate 20 --nemesis partition --nemesis-interval 1",
-        ],
-        failing: setting("3.4.23", "-- serializable"),
-        control: setting("default reads", ""),
-        max_seeds: 40,
-        knowledge: "partitions.",
+        system: "etcd/rumormill.toml",
+        failing: setting("3.4.23", "--env READS=serializable"),
+        control: Some(setting("default reads", "")),
+        problems: STALE,
+        knowledge: "",
     },
     Row {
         title: "Redis Sentinel drops the old primary's writes",
         source: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
         kind: Kind::Documented,
-        options: &[
-            "-w g-set --server redis/server.sh --ready 'redis-cli -p 26379 sentinel ckquorum main | grep ^OK'",
-            "--client redis/client.py --time-limit 8 --settle 12",
-        ],
-        failing: setting("7.0, partitions", "--nemesis partition --nemesis-interval 3"),
-        control: setting("no faults", ""),
-        max_seeds: 30,
-        knowledge: "partitions that outlast a failover, which begins after 1 s instead of 30 s.",
+        system: "redis/rumormill.toml",
+        failing: version("7.0", ""),
+        control: None,
+        problems: LOST,
+        knowledge: "`settle` lets an old primary become a replica",
     },
     Row {
         title: "PostgreSQL: asynchronous commits are lost",
         source: "https://www.postgresql.org/docs/15/wal-async-commit.html",
         kind: Kind::Documented,
-        options: &[
-            POSTGRES,
-            r#"--time-limit 3 --settle 0 --rate 20 --key-count 3 --set 'faults=[{"at":"1s","for":"100ms","fault":{"crash":["n0"]}}]'"#,
-        ],
-        failing: setting(
-            "15, `synchronous_commit=off`",
-            "--server 'postgres/server.sh --synchronous_commit=off'",
-        ),
-        control: setting("`on`", "--server postgres/server.sh"),
-        max_seeds: 30,
-        knowledge: "one power loss, with time to recover. With a crash every 0.5 s, 30 seeds passed.",
+        system: "postgres/rumormill.toml",
+        failing: setting("15", "--env SYNCHRONOUS_COMMIT=off"),
+        control: Some(setting("synchronous commits", "")),
+        problems: &["value lost", "reads disagree on the order"],
+        knowledge: "",
     },
     Row {
         title: "ZooKeeper: reads without `sync` are stale",
         source: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperProgrammers.html#ch_zkGuarantees",
         kind: Kind::Documented,
-        options: &[
-            "-w lin-kv --server zookeeper/server.sh --ready 'echo srvr | socat - TCP:127.0.0.1:2181 | grep Mode'",
-            "--client zookeeper/client.py --concurrency 3n --time-limit 3 --settle 0 --rate 20 --nemesis partition --nemesis-interval 1.5",
-        ],
-        failing: setting("3.8.0", ""),
-        control: setting("with `sync`", "-- sync"),
-        max_seeds: 20,
-        knowledge: "partitions, and three clients for each node, because a waiting write blocks its client's reads.",
+        system: "zookeeper/rumormill.toml",
+        failing: setting("3.8.0", "--env READS=local"),
+        control: Some(setting("with `sync`", "")),
+        problems: STALE,
+        knowledge: "",
     },
     Row {
         title: "etcd: a linearizable read is stale after a pause",
         source: "https://github.com/etcd-io/etcd/issues/20418",
         kind: Kind::FixedDefect,
-        options: &[
-            ETCD,
-            "-w lin-kv --client etcd/client.py --concurrency 2n --time-limit 6 --settle 0 --rate 50 --latency 10",
-            "--nemesis pause --nemesis-interval 1.5",
-        ],
+        system: "etcd/rumormill.toml",
         failing: version("3.4.23", ""),
-        control: version("3.4.16", ETCD_3_4_16),
-        max_seeds: 30,
-        knowledge: "pauses that outlast an election, and slow links.",
+        control: Some(version("3.4.16", "PATH=$SERVERS/etcd-3.4.16/bin:$PATH")),
+        problems: STALE,
+        knowledge: "",
+    },
+    Row {
+        title: "NeDB's file is empty after a power loss",
+        source: "https://github.com/louischatriot/nedb/issues/235",
+        kind: Kind::FixedDefect,
+        system: "nedb/rumormill.toml",
+        failing: version("1.1.2", "NODE_PATH=$SERVERS/nedb-1.1.2/node_modules"),
+        control: Some(version("1.8.0", "NODE_PATH=$SERVERS/nedb-1.8.0/node_modules")),
+        problems: &["check: old-records"],
+        knowledge: "`grace`, and the old records with their check",
+    },
+    Row {
+        title: "persist-queue is unreadable after a power loss",
+        source: "https://github.com/peter-wangxu/persist-queue/issues/180",
+        kind: Kind::Reported,
+        system: "persist-queue/rumormill.toml",
+        failing: version("1.0.0", PERSIST_QUEUE),
+        control: Some(Variant {
+            name: "no power loss",
+            variables: PERSIST_QUEUE,
+            options: "--nemesis pause,kill",
+        }),
+        problems: &["no final answer"],
+        knowledge: "`grace`",
+    },
+    Row {
+        title: "Redis replies before its sync, with I/O threads",
+        source: "https://github.com/redis/redis/pull/9678",
+        kind: Kind::FixedDefect,
+        system: "redis/durable.toml",
+        failing: version("6.2.6", "PATH=$SERVERS/redis-server-6.2.6/bin:$PATH"),
+        control: Some(version("7.0.4", "PATH=$SERVERS/redis-server-7.0.4/bin:$PATH")),
+        problems: LOST,
+        knowledge: "I/O threads, and eight clients. `kinds` has no kills ([why](#a-read-of-data-that-is-not-durable))",
+    },
+    Row {
+        title: "etcd's defragmentation reuses an orphaned file",
+        source: "https://github.com/etcd-io/etcd/pull/11613",
+        kind: Kind::FixedDefect,
+        system: "etcd/maintenance.toml",
+        failing: version("3.4.3", ETCD_3_4_3),
+        control: Some(version("3.4.7", "PATH=$SERVERS/etcd-3.4.7/bin:$PATH")),
+        problems: &["check: roles"],
+        knowledge: "the action that deletes a role, and the check of the roles",
+    },
+    Row {
+        title: "PySyncObj loses a member at a restart",
+        source: "https://github.com/bakwc/PySyncObj/issues/133",
+        kind: Kind::FixedDefect,
+        system: "pysyncobj/members.toml",
+        failing: version(
+            "0.3.7",
+            "PYTHONPATH=$SERVERS/pysyncobj-0.3.7 PATH=$SERVERS/pysyncobj-0.3.7/bin:$PATH",
+        ),
+        control: Some(version(
+            "0.3.8",
+            "PYTHONPATH=$SERVERS/pysyncobj-0.3.8 PATH=$SERVERS/pysyncobj-0.3.8/bin:$PATH",
+        )),
+        problems: &["check: members"],
+        knowledge: "the fourth member with its actions, and the check of the members. `kinds` as in row 3",
+    },
+    Row {
+        title: "redb panics in its repair after a power loss",
+        source: "https://github.com/cberner/redb/commit/2388afc8",
+        kind: Kind::FixedDefect,
+        system: "redb/rumormill.toml",
+        failing: version("2.2.0", "PATH=$SERVERS/redb-2.2.0/bin:$PATH"),
+        control: Some(version("2.3.0", "PATH=$SERVERS/redb-2.3.0/bin:$PATH")),
+        problems: &["forbidden log line"],
+        knowledge: "",
     },
 ];

@@ -1,66 +1,60 @@
-//! Formats the results and the commands of the benchmark as Markdown.
+//! Formats the results and the inputs of the benchmark as Markdown.
 
-use super::measurement::{Control, DATE, Measurement};
-use super::rows::{Kind, Row, Variant};
+use super::Column;
+use super::measurement::Measurement;
+use super::rows::{Kind, ROWS, Row, Variant};
 
-const HEADER: &str = "| | failure | kind | fails | seeds | CPU time | repeats | shrunk: requests, faults | control | its seeds |\n\
-                      |---|---|---|---|---|---|---|---|---|---|\n";
+const RESULTS: &str = "| | failure | kind | fails | `hunt` | `swarm` | control | its hunt |\n|---|---|---|---|---|---|---|---|\n";
+const INPUTS: &str = "\n## The files\n\nThey are in `examples/servers`. `SERVERS` is the checkout's `target/servers`.\n\n\
+                      | | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
 
-pub(super) fn format(rows: &[Row], measurements: &[Option<Measurement>]) -> String {
-    let mut text = HEADER.to_owned();
-    for (number, (row, measurement)) in (1..).zip(rows.iter().zip(measurements)) {
-        text += &format_result(number, row, measurement.as_ref());
-    }
-    text += &format!(
-        "\n## The commands\n\nThey run in `examples/servers`, with `--start-date {DATE}` and `--seeds`. `SERVERS` is the checkout's `target/servers`.\n"
-    );
-    for (number, row) in (1..).zip(rows) {
-        text += &format!("\n**{number}.** Chosen with knowledge of the failure: {}\n\n", row.knowledge);
-        text += &format!("    OPTIONS: {}\n", row.options.join("\n             "));
-        text += &format!(
-            "    fails:   {}\n    control: {}\n",
-            format_command(&row.failing),
-            format_command(&row.control)
+const NOT_MEASURED: &str = "not measured";
+
+/// `read` returns the result for the number of a row and a column.
+pub(super) fn format(read: impl Fn(usize, Column) -> Option<Measurement>) -> String {
+    let (mut results, mut inputs) = (RESULTS.to_owned(), INPUTS.to_owned());
+    for (number, row) in (1..).zip(&ROWS) {
+        let Row { title, source, system, failing, control, knowledge, .. } = row;
+        let kind = match row.kind {
+            Kind::FixedDefect => "fixed defect",
+            Kind::Reported => "reported",
+            Kind::Documented => "documented",
+        };
+        let [hunt, swarm] = [Column::Hunt, Column::Swarm]
+            .map(|column| read(number, column).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it)));
+        let verdict = read(number, Column::Control).map_or(NOT_MEASURED.to_owned(), |it| format_control(&it));
+        let cells = control.as_ref().map_or("none |".to_owned(), |it| format!("{} | {verdict}", it.name));
+        results += &format!(
+            "| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {swarm} | {cells} |\n",
+            failing.name
         );
+        let [failing, control] =
+            [Some(failing), control.as_ref()].map(|it| it.map(format_variant).unwrap_or_default());
+        inputs += &format!("| {number} | `{system}` | {failing} | {control} | {knowledge} |\n");
     }
-    text
+    results + &inputs
 }
 
-fn format_result(number: usize, row: &Row, measurement: Option<&Measurement>) -> String {
-    let kind = match row.kind {
-        Kind::FixedDefect => "fixed defect",
-        Kind::Documented => "documented",
-    };
-    let found = measurement.map_or_else(|| "**not measured** | | | ".to_owned(), format_search);
-    let verdicts = measurement.map(|measurement| format_control(&measurement.control)).unwrap_or_default();
-    let Row { title, source, failing, control, .. } = row;
-    format!(
-        "| {number} | [{title}]({source}) | {kind} | {} | {found} | {} | {verdicts} |\n",
-        failing.name, control.name
-    )
-}
-
-fn format_search(measurement: &Measurement) -> String {
-    let Measurement { seeds, cpu_seconds, .. } = measurement;
-    match &measurement.failure {
-        Some(failure) => {
-            let repeats = if failure.is_repeated { "yes" } else { "**no**" };
-            format!("{seeds} | {cpu_seconds:.1} s | {repeats} | {}, {}", failure.requests, failure.faults)
-        }
-        None => format!("**none of {seeds}** | {cpu_seconds:.0} s | | "),
+fn format_search(row: &Row, Measurement { runs, cpu_seconds, problems }: &Measurement) -> String {
+    let (published, others): (Vec<&str>, _) =
+        problems.iter().map(String::as_str).partition(|it| row.is_published(it));
+    let others = if others.is_empty() { String::new() } else { format!("; other: {}", others.join(", ")) };
+    if published.is_empty() {
+        format!("**missed** in {runs} runs{others}")
+    } else {
+        format!("{cpu_seconds:.0} s, run {runs}{others}")
     }
 }
 
-fn format_control(&Control { seeds, failed, unknown }: &Control) -> String {
-    let mut text = format!("{} pass", seeds - failed - unknown);
-    for (count, verdict) in [(unknown, "unknown"), (failed, "fail")] {
-        if count > 0 {
-            text += &format!(", **{count} {verdict}**");
-        }
+fn format_control(Measurement { runs, problems, .. }: &Measurement) -> String {
+    if problems.is_empty() {
+        format!("no failure in {runs} runs")
+    } else {
+        format!("**{}** in {runs} runs", Vec::from_iter(problems.iter().cloned()).join(", "))
     }
-    text
 }
 
-fn format_command(variant: &Variant) -> String {
-    format!("{} rumormill test OPTIONS {}", variant.variables, variant.options).trim().to_owned()
+fn format_variant(variant: &Variant) -> String {
+    let parts = [variant.variables, variant.options].into_iter().filter(|part| !part.is_empty());
+    Vec::from_iter(parts.map(|part| format!("`{part}`"))).join(" ")
 }
