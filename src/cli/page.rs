@@ -1,6 +1,9 @@
 //! Pages and drawings of runs, for `view` and for the option `--html` of other commands.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rumormill_core::internal::add_neighbours;
 
 use super::Failure;
 use crate::atomic_file;
@@ -129,7 +132,9 @@ pub(super) fn rerun_for_page(
     let mut recorder = Recorder::for_page(Window::ALL);
     let summary = run_with_stories(protocol, scenario, Some(&mut recorder));
     let report = Report::new(scenario, &summary, overridden, replay).to_summary();
-    RunPage { annotations, ..RunPage::new(scenario, &recorder.finish(), &report) }.write(html)
+    let mut recording = recorder.finish();
+    add_neighbours(protocol, scenario, &summary, Arc::make_mut(&mut recording.timeline));
+    RunPage { annotations, ..RunPage::new(scenario, &recording, &report) }.write(html)
 }
 
 /// Returns the verdict in capitals with its remark, such as "FAIL (as expected)".

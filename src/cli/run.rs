@@ -70,6 +70,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         final_report: Some(loaded.overridden),
         page_window,
         wants_timeline: !args.json && !terminal.is_verbose(),
+        will_shrink: false,
     };
     let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);

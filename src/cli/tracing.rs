@@ -2,8 +2,11 @@
 
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
+use std::sync::Arc;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, Focus, Timeline, with_fired_faults};
+use rumormill_core::internal::{
+    ExplicitRecorder, ExplicitScenario, Focus, Timeline, add_neighbours, with_fired_faults,
+};
 
 use super::Failure;
 use super::interrupt::{Interrupt, WorkerOutput};
@@ -30,6 +33,8 @@ pub(super) struct RecordOptions<'a> {
     pub(super) page_window: Option<Window>,
     /// Whether a run that fails gets a timeline, for the diagram of a short report.
     pub(super) wants_timeline: bool,
+    /// Whether a smaller run will be drawn instead, so that this one needs no passing neighbour.
+    pub(super) will_shrink: bool,
 }
 
 /// A finished run. An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
@@ -81,9 +86,9 @@ pub(super) fn run_with_requests(
     first: Option<FirstRun>,
     interrupt: &Interrupt,
 ) -> Result<(TracedRun, Option<ExplicitScenario>), Failure> {
-    let RecordOptions { trace, final_report, page_window, wants_timeline } = options;
+    let RecordOptions { trace, final_report, page_window, wants_timeline, will_shrink } = options;
     let mut draft = trace.map(open_draft).transpose()?;
-    let (scenario, is_traced) = (scenario.clone(), draft.is_some());
+    let (original, scenario, is_traced) = (scenario, scenario.clone(), draft.is_some());
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(Recorder::for_page);
@@ -109,7 +114,7 @@ pub(super) fn run_with_requests(
             partial if requests.is_some() => {
                 focused.filter(|_| first.is_some_and(|first| first.digest == summary.digest)).or(partial)
             }
-            partial => record_timeline(protocol, &scenario, &summary).or(partial),
+            partial => record_events(protocol, &scenario, &summary).or(partial),
         };
         let explicit = requests.map(|requests| requests.finish(&scenario, Some(&summary)));
         (summary, recorder.map(Recorder::finish), timeline, explicit)
@@ -132,15 +137,52 @@ pub(super) fn run_with_requests(
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
     super::program::require_start(&summary)?;
-    Ok((TracedRun { summary, trace_result, recording, timeline }, explicit))
+    let mut run = TracedRun { summary, trace_result, recording, timeline };
+    if !will_shrink {
+        run.add_neighbours(protocol, original, interrupt)?;
+    }
+    Ok((run, explicit))
 }
 
-/// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
+impl TracedRun {
+    /// Compares a failure with its passing neighbours, for the diagrams of the report and the page. An interrupt only skips that.
+    fn add_neighbours(
+        &mut self,
+        protocol: &'static dyn Protocol,
+        scenario: &Scenario,
+        interrupt: &Interrupt,
+    ) -> Result<(), Failure> {
+        let of_page = self.recording.as_ref().map(|recording| &*recording.timeline);
+        let timeline = self.timeline.as_ref().or(of_page).filter(|_| self.summary.verdict == Verdict::Fail);
+        let Some(mut timeline) = timeline.cloned() else { return Ok(()) };
+        let (scenario, summary) = (scenario.clone(), self.summary.clone());
+        let compared = interrupt.run_interruptible(move || {
+            add_neighbours(protocol, &scenario, &summary, &mut timeline);
+            timeline
+        })?;
+        if let Some(compared) = compared {
+            if let Some(recording) = &mut self.recording {
+                recording.timeline = Arc::new(compared.clone());
+            }
+            self.timeline = self.timeline.take().and(Some(compared));
+        }
+        Ok(())
+    }
+}
+
+/// Like [`record_events`], and compares the run with its passing neighbours.
 pub(super) fn record_timeline(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     summary: &Summary,
 ) -> Option<Timeline> {
+    let mut timeline = record_events(protocol, scenario, summary)?;
+    add_neighbours(protocol, scenario, summary, &mut timeline);
+    Some(timeline)
+}
+
+/// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
+fn record_events(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Option<Timeline> {
     let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
     (protocol.run(&with_fired_faults(scenario, summary), None, Some(&mut timeline)).digest == summary.digest)
         .then_some(timeline)

@@ -17,6 +17,7 @@ pub(crate) mod explicit;
 pub mod explore;
 pub(crate) mod fault_effects;
 mod figures;
+pub(crate) mod neighbours;
 mod panics;
 pub(crate) mod recovery;
 mod repeated_runs;

@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::neighbours::add_neighbours;
 use super::panics::QuietThread;
 use super::{Protocol, Summary};
 use crate::base::hash::hash_of;
@@ -53,7 +54,8 @@ pub(super) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Ti
 fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
     let _quiet = QuietThread::begin();
     let mut timeline = Timeline::focused(focus);
-    protocol.run(scenario, None, Some(&mut timeline));
+    let summary = protocol.run(scenario, None, Some(&mut timeline));
+    add_neighbours(protocol, scenario, &summary, &mut timeline);
     draw_diagram(&timeline, focus, DiagramStyle::default())
 }
 

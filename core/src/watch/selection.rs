@@ -1,8 +1,8 @@
 //! The events that explain a failure, as the rows of a sequence diagram. The terminal and the page both draw this one selection.
 //!
 //! A [`Timeline`] keeps the events of a run. `analysis` finds their causes, and which of them are repeats or carry a value of the
-//! evidence. `scores` and `fault_scores` rate them, `choice` takes the best that fit, and `rows` puts those into words. Rows keep the order of the run,
-//! so a cause always stands above its effects. No module here knows a protocol.
+//! evidence; `contrast` finds those that a passing run lacks. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them
+//! into words. Rows keep the order of the run, so a cause always stands above its effects. No module here knows a protocol.
 
 use std::fmt;
 
@@ -11,13 +11,13 @@ use crate::base::text::format_thousands;
 use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::evidence::{CitedOperation, Proof};
-use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
 mod analysis;
+mod candidates;
 mod causes;
 mod choice;
-mod fault_scores;
+mod contrast;
 mod fault_words;
 mod identifiers;
 mod labels;
@@ -25,13 +25,12 @@ mod log_lines;
 mod mentions;
 mod repeats;
 mod rows;
-mod scores;
+mod rules;
 mod texts;
 mod timeline;
 
 use analysis::Analysis;
 pub use labels::Label;
-use scores::Candidate;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
 
@@ -56,8 +55,8 @@ pub struct Focus {
     transactions: Vec<usize>,
     /// Log lines that the report shows elsewhere.
     quoted_lines: Vec<String>,
-    /// The node whose panic has ended the run.
-    panicked: Option<NodeId>,
+    /// The kind of the problem, if no outcome of a request shows it.
+    problem: Option<String>,
 }
 
 impl Focus {
@@ -68,11 +67,10 @@ impl Focus {
         Focus::with_values(evidence, values).with_kind(problems.first().map_or("", |problem| &problem.kind))
     }
 
-    /// Adds the [kind](Problem::kind) of the first problem. A panic is no event of the run, so only this gives it a row.
+    /// Adds the [kind](Problem::kind) of the first problem. A panic, an exit or a failed check is no event of the run, so only this gives it a row.
     pub fn with_kind(self, kind: &str) -> Focus {
-        let is_panic = ProblemKind::from_kind(kind) == Some(ProblemKind::Panic);
-        let panicked = self.nodes.first().copied().filter(|_| is_panic && self.nodes.len() == 1);
-        Focus { panicked, ..self }
+        let has_row = self.until.is_some() && self.offending.is_none() && !kind.is_empty();
+        Focus { problem: has_row.then(|| kind.to_owned()), ..self }
     }
 
     /// Like [`new`](Focus::new), with the values in place of the problems that name them.
@@ -92,7 +90,7 @@ impl Focus {
                 Some(Proof::Linearizability(_)) | None => Vec::new(),
             },
             quoted_lines: Vec::new(),
-            panicked: None,
+            problem: None,
         }
     }
 
@@ -207,26 +205,22 @@ pub enum LaneState {
 impl Timeline {
     /// Selects at most `max_rows` rows, or more if the cited operations need them.
     pub fn select(&self, focus: &Focus, max_rows: usize) -> Selection {
-        Selector::new(self, focus).select(max_rows)
-    }
-}
-
-/// The scored events of a run, from which selections of several sizes can be made.
-pub(super) struct Selector<'a> {
-    analysis: Analysis<'a>,
-    candidates: Vec<Candidate>,
-}
-
-impl<'a> Selector<'a> {
-    pub(super) fn new(timeline: &'a Timeline, focus: &'a Focus) -> Selector<'a> {
-        let analysis = Analysis::new(timeline, focus);
-        Selector { candidates: scores::rank(&analysis), analysis }
+        self.with_selector(focus, |select| select(max_rows))
     }
 
-    pub(super) fn select(&self, max_rows: usize) -> Selection {
-        let max_rows = max_rows.min(MAX_ROWS).saturating_sub(self.analysis.focus.panicked.iter().len());
-        let chosen = choice::choose(&self.analysis, &self.candidates, max_rows);
-        rows::to_selection(&self.analysis, &chosen, max_rows)
+    /// Analyses the run once, and passes a function that selects a number of rows to `draw`.
+    pub(super) fn with_selector<T>(
+        &self,
+        focus: &Focus,
+        draw: impl FnOnce(&dyn Fn(usize) -> Selection) -> T,
+    ) -> T {
+        let analysis = Analysis::new(self, focus);
+        let candidates = candidates::find_candidates(&analysis);
+        let proposals = rules::propose(&analysis, &candidates);
+        draw(&|max_rows| {
+            let max_rows = max_rows.min(MAX_ROWS).saturating_sub(focus.problem.iter().len());
+            rows::to_selection(&analysis, &choice::choose(&analysis, &proposals, max_rows), max_rows)
+        })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rumormill_core::internal::{Fingerprint, Search, SearchError, Shrunk, Timeline};
+use rumormill_core::internal::{Fingerprint, Search, SearchError, Shrunk, Timeline, add_neighbours};
 
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
@@ -135,7 +135,7 @@ pub(in crate::cli) fn search(
     };
     let shrunk = Search { protocol, reference, is_repeatable, jobs }.run(explicit, before, &mut keep_going);
     drop(status);
-    let Shrunk { scenario, summary: after, timeline, fingerprint, end, candidate_count } =
+    let Shrunk { scenario, summary: after, mut timeline, fingerprint, end, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
     let end = match end {
         End::FixedPoint => SearchEnd::Finished,
@@ -149,7 +149,12 @@ pub(in crate::cli) fn search(
     }
     // A long run, which a stopped search may leave, is recorded again near its failure.
     let focused = (!timeline.is_complete()).then(|| record_timeline(protocol, &smallest, &after));
-    let timeline = focused.flatten().unwrap_or(timeline);
+    let timeline = focused.flatten().unwrap_or_else(|| {
+        if !interrupt.is_set() {
+            add_neighbours(protocol, &smallest, &after, &mut timeline);
+        }
+        timeline
+    });
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         rerun_command: run_command(protocol, &smallest, &file),

@@ -27,6 +27,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         final_report: Some(Overridden::Yes),
         page_window,
         wants_timeline: !args.json && !terminal.is_verbose(),
+        will_shrink: args.shrink,
     };
     let mut failing = FailingRun::new(protocol, scenario);
     let TracedRun { summary, trace_result, recording, mut timeline } = failing.run(options, interrupt)?;

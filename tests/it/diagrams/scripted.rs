@@ -500,3 +500,50 @@ fn requests_that_are_not_cited_have_the_same_wording() {
     let text = script.draw(&script.focus(), 100, 10);
     assert!(text.contains("write key 0 = 3"), "{text}");
 }
+
+#[test]
+fn a_response_that_outlives_its_node_stands_before_the_crash() {
+    let mut script = Script::default();
+    script.at(1_000).write(0).at(1_002).see(TraceEvent::Crash(NodeId(0))).at(1_003).answer(0);
+    script.at(2_000).read(1).answer(1);
+    let text = script.draw(&script.focus(), 100, 10);
+    assert!(text.split_once("write key 0 = 4 → ok").unwrap().1.contains("n0 crashes"), "{text}");
+}
+
+#[test]
+fn a_client_that_resumes_writes_late_in_a_binary_protocol() {
+    let mut script = Script::default();
+    let fault: Fault =
+        serde_json::from_value(json!({ "at": "0s", "fault": { "pause_clients": ["n2"] } })).unwrap();
+    let packet = |data: &str| json!({ "type": "tcp:2380", "base64": data, "packet_header": "" });
+    script.at(1_000).write(2).at(1_100).see(TraceEvent::FaultBegins(0, &fault));
+    for beat in 12..30 {
+        script.at(beat * 100).deliver(1, 2, &packet("AAECAw=="));
+    }
+    script.at(3_000).see(TraceEvent::FaultEnds(0, &fault));
+    // The strings "counter" and "13", each after its length.
+    script.at(3_002).deliver(2, 1, &packet("Cgdjb3VudGVyEgIxMxI=")).answer(2).at(4_000).read(1).answer(1);
+    let text = script.draw(&script.focus(), 100, 6);
+    assert!(text.contains("\"counter 13\""), "{text}");
+}
+
+#[test]
+fn a_hang_shows_its_first_request_and_the_waiting_threads() {
+    let (mut script, node) = (Script::default(), NodeId(1));
+    let body = JsonBody::new(json!({ "type": "write", "key": 7, "value": 8 }).to_string());
+    for operation in 10..30 {
+        script.at(100 * operation as u64).see(TraceEvent::Invoke(
+            operation,
+            ClientId(1),
+            node,
+            &body,
+            ReadOrWrite::Changes,
+        ));
+        script.see(TraceEvent::TimedOut(operation, ClientId(1), node));
+    }
+    let focus = script.at(4_000).read(1).at(9_000).see(TraceEvent::TimedOut(0, ClientId(0), node)).focus();
+    let since = Some(Time::from_nanos(1_001_000_000));
+    script.at(9_500).see(TraceEvent::Wait { node, waiter: "2 threads", awaited: "a lock", since });
+    let text = script.draw(&focus, 100, 5);
+    assert!(text.contains("1.000 s") && text.contains("2 threads waiting for a lock"), "{text}");
+}

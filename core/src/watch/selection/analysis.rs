@@ -1,11 +1,12 @@
 //! What is known about the events of a run up to its violation, before any of them is chosen.
 
-use super::causes::{Origin, find_origins, find_past};
+use super::causes::{Origin, find_origins};
+use super::contrast::{Contrast, FEW};
 use super::identifiers::find_owners;
-use super::labels::{Content, Labeller, words};
+use super::labels::{Content, Labeller};
 use super::mentions::{Written, find_mentions, may_contain};
 use super::repeats::{Series, find_series};
-use super::texts::{Texts, has_digit, split};
+use super::texts::{Texts, find_numbers};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
 use super::{Focus, LaneState, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -13,6 +14,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
+use crate::sim::event_kind::{EventKind, has_digit, words};
 use crate::sim::fault::Fault;
 use crate::workload::ReadOrWrite;
 
@@ -20,8 +22,6 @@ use crate::workload::ReadOrWrite;
 const FEW_WRITES: usize = 6;
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;
-/// A log line is rare if its node writes at most this many with the same template.
-const FEW_LINES: usize = 3;
 
 /// A request with its outcome. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
@@ -76,10 +76,13 @@ pub(super) struct Analysis<'a> {
     pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
     pub(super) texts: Texts,
     pub(super) origins: Vec<Origin>,
-    /// Whether each event is in the causal past of a cited operation.
-    pub(super) is_past: Vec<bool>,
+    /// The position of the first fault or cited request. What happens before it is harmless.
+    pub(super) first_disturbance: usize,
+    pub(super) contrast: Contrast,
     /// Whether each event carries a followed value, or what a cited request wrote.
     pub(super) mentions: Vec<bool>,
+    /// The positions of the inputs that cause rare log lines.
+    pub(super) triggers: IndexSet<usize>,
     pub(super) series: Vec<Series>,
     /// A message that takes longer than this is late.
     pub(super) usual_latency: Span,
@@ -99,7 +102,7 @@ impl<'a> Analysis<'a> {
             focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
         let texts = Texts::new(entries, Labeller { followed: &followed_words(focus, &values) });
         let mut requests = find_requests(entries, &texts, focus);
-        let followed = find_followed(&requests, &texts, &values);
+        let followed = find_followed(&requests, &texts, focus, &values);
         let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
         for request in requests.iter_mut().filter(|request| request.is_write()) {
             if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
@@ -115,8 +118,12 @@ impl<'a> Analysis<'a> {
                 *owner = if requests[*owner].role < request.role { index } else { *owner };
             }
         }
-        let cited = requests.iter().filter(|request| request.role >= Role::Cited);
-        let anchors: IndexSet<usize> = cited.flat_map(Request::positions).collect();
+        let is_disturbance = |entry: &Entry| match entry.event {
+            Event::Invoke { operation, .. } => focus.cited(operation).is_some(),
+            _ => matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_)),
+        };
+        let first_disturbance = entries.iter().position(is_disturbance).unwrap_or(0);
+        let usual_latency = usual_latency(entries);
         let mut analysis = Analysis {
             focus,
             entries,
@@ -125,10 +132,12 @@ impl<'a> Analysis<'a> {
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
             lives: IndexMap::default(),
-            is_past: find_past(entries, |position| anchors.is_empty() || anchors.contains(&position)),
+            contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
+            first_disturbance,
             mentions: find_mentions(entries, &texts, &followed),
+            triggers: find_triggers(entries, &texts, &origins),
             series: Vec::new(),
-            usual_latency: usual_latency(entries),
+            usual_latency,
             total: timeline.discarded,
             holders: IndexMap::default(),
             owners: find_owners(entries, &texts, &origins),
@@ -138,9 +147,10 @@ impl<'a> Analysis<'a> {
             origins,
             chains,
         };
-        let triggers = find_triggers(entries, &analysis.texts, &analysis.origins);
-        analysis.series =
-            find_series(entries, &analysis.texts, &triggers, &|position| analysis.request_behind(position));
+        let Analysis { texts, triggers, contrast, .. } = &analysis;
+        analysis.series = find_series(entries, texts, triggers, &contrast.novelties, &|position| {
+            analysis.request_behind(position)
+        });
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -182,6 +192,21 @@ impl<'a> Analysis<'a> {
         let is_near =
             if chain == invoke { depth <= MAX_DEPTH } else { end.is_some_and(|end| position < end) };
         (position >= invoke && is_near).then_some(index)
+    }
+
+    /// Returns the first request that hung, if the offending one got no answer: its node has answered none of those that came later.
+    pub(super) fn first_unanswered(&self) -> Option<&Request> {
+        let outcome = |request: &Request| match self.entries[request.end?].event {
+            Event::Ends { outcome, .. } => Some(outcome),
+            _ => None,
+        };
+        let last = self.requests.iter().rposition(|request| request.role == Role::Offending)?;
+        let Request { node, access, .. } = self.requests[last];
+        // A node that is stuck in its writes may still answer reads.
+        let earlier = self.requests[..=last].iter().rev().filter(|request| request.node == node);
+        let stuck =
+            earlier.take_while(|request| request.access != access || outcome(request) != Some(Outcome::Ok));
+        stuck.filter(|request| matches!(outcome(request), None | Some(Outcome::TimedOut))).last()
     }
 
     /// Returns whether a message lacks the followed values, although its sender has one and its receiver has none.
@@ -342,12 +367,14 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
     requests
 }
 
-/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes.
-fn find_followed(requests: &[Request], texts: &Texts, values: &[String]) -> Vec<Written> {
+/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes or of their responses.
+fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[String]) -> Vec<Written> {
     let numbers_of = |request: &Request| {
-        let values: IndexSet<u64> =
-            texts.at(request.invoke).numbers.iter().map(|number| number.value).collect();
-        Vec::from_iter(values)
+        let numbers = match (&texts.at(request.invoke).numbers[..], request.cited) {
+            ([], Some(cited)) => find_numbers(&focus.cited[cited].outcome_text),
+            (numbers, _) => numbers.to_vec(),
+        };
+        Vec::from_iter(numbers.iter().map(|number| number.value).collect::<IndexSet<_>>())
     };
     let writes = requests.iter().filter(|request| request.is_write());
     if values.is_empty() {
@@ -357,7 +384,7 @@ fn find_followed(requests: &[Request], texts: &Texts, values: &[String]) -> Vec<
             .collect();
     }
     let find_write = |value: &String| {
-        let (_, numbers) = split(value);
+        let numbers = find_numbers(value);
         let (values, text) = (numbers.iter().map(|number| number.value).collect(), Some(value.clone()));
         let has_value = |request: &&Request| {
             let label = texts.at(request.invoke).label.to_string();
@@ -372,15 +399,14 @@ fn find_followed(requests: &[Request], texts: &Texts, values: &[String]) -> Vec<
     values.iter().filter_map(find_write).collect()
 }
 
-/// Returns the positions of the inputs that cause rare log lines.
 fn find_triggers(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexSet<usize> {
-    let mut inputs: IndexMap<(NodeId, u64), Vec<Option<usize>>> = IndexMap::default();
+    let mut inputs: IndexMap<(NodeId, EventKind), Vec<Option<usize>>> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
         if let Event::Note(node, Note::Log) = entry.event {
             inputs.entry((node, texts.at(position).template)).or_default().push(origins[position].input);
         }
     }
-    inputs.into_values().filter(|inputs| inputs.len() <= FEW_LINES).flatten().flatten().collect()
+    inputs.into_values().filter(|inputs| inputs.len() <= FEW).flatten().flatten().collect()
 }
 
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {

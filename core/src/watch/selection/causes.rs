@@ -1,15 +1,15 @@
-//! What caused each event: the input that its node was handling, the chain of events that this input belongs to, and happens-before.
+//! What caused each event: the input that its node was handling, and the chain of events that this input belongs to.
 //!
 //! A run has no event for sending, and a program's threads are not visible. So an effect is attributed to the latest input of its
-//! node, if that input is recent, and otherwise to a timer. Happens-before does not depend on this guess.
+//! node, if that input is recent, and otherwise to a timer.
 
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 
-/// An effect counts as the result of an input for this long. In virtual time it is usually immediate.
-const REACTION_TIME: Span = Span::from_millis(3);
+/// An effect counts as the result of an input for this long. In virtual time it is usually immediate, but a client may connect first.
+const REACTION_TIME: Span = Span::from_millis(5);
 
 /// The place of an event among causes and effects. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
@@ -60,9 +60,15 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
             Event::Message(envelope, fate) => {
                 (effect_of(envelope.src, envelope.sent), (fate == Fate::Delivered).then_some(envelope.dst))
             }
-            Event::Note(node, Note::Log | Note::Emits | Note::BeginsSync | Note::Stalls(_)) => {
-                (effect_of(node, *at), None)
-            }
+            Event::Note(
+                node,
+                Note::Log
+                | Note::Emits
+                | Note::BeginsSync
+                | Note::Stalls(_)
+                | Note::File { .. }
+                | Note::Waits,
+            ) => (effect_of(node, *at), None),
             // These continue what the node was doing, however long the service or the disk takes.
             Event::Note(node, note) => {
                 let origin = latest_input(node, *at).map_or(first, |(_, input)| after(input));
@@ -75,26 +81,4 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
         }
     }
     origins
-}
-
-/// Returns for each entry whether it happened before one of the events that `is_anchor` accepts, or would have if it had been delivered.
-pub(super) fn find_past(entries: &[Entry], is_anchor: impl Fn(usize) -> bool) -> Vec<bool> {
-    // For each node, the time until which its events are in the past.
-    let mut reach: IndexMap<NodeId, Time> = IndexMap::default();
-    let mut is_past = vec![false; entries.len()];
-    for (position, Entry { at, event, .. }) in entries.iter().enumerate().rev() {
-        let (place, cause) = match event {
-            Event::Message(envelope, fate) => {
-                (Some(envelope.dst), (*fate == Fate::Delivered).then_some((envelope.src, envelope.sent)))
-            }
-            event => (event.actor(), event.actor().map(|node| (node, *at))),
-        };
-        let is_reached = |node| reach.get(&node).is_some_and(|until| at <= until);
-        is_past[position] = is_anchor(position) || place.is_none_or(is_reached);
-        if let Some((node, time)) = cause.filter(|_| is_past[position]) {
-            let until = reach.entry(node).or_insert(time);
-            *until = time.max(*until);
-        }
-    }
-    is_past
 }

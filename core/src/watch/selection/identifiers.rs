@@ -12,8 +12,6 @@ use crate::base::hash::{IndexMap, hash_of};
 const MAX_PER_TEXT: usize = 16;
 /// A token in more events than this names something that outlives a request, such as a session or a ballot.
 const MAX_USES: usize = 100;
-/// The depth of what a node does when a request arrives.
-pub(super) const HANDLER_DEPTH: u32 = 2;
 
 /// Returns the hashes of the tokens that have a letter and several groups of digits, and are not a quantity such as "2.5ms".
 pub(super) fn find_identifiers(text: &str) -> Vec<u64> {
@@ -28,7 +26,7 @@ pub(super) fn find_identifiers(text: &str) -> Vec<u64> {
     tokens.filter(is_identifier).take(MAX_PER_TEXT).map(hash_of).collect()
 }
 
-/// Returns for each identifier that first appears in the handler of a request the position of that request.
+/// Returns for each identifier that first appears in the chain of a request the position of that request.
 pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexMap<u64, usize> {
     let mut uses: IndexMap<u64, (Origin, usize)> = IndexMap::default();
     for (position, origin) in origins.iter().enumerate() {
@@ -37,9 +35,8 @@ pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) 
         }
     }
     let owner = |(identifier, (first, count)): (u64, (Origin, usize))| {
-        let is_in_handler =
-            first.depth == HANDLER_DEPTH && matches!(entries[first.chain].event, Event::Invoke { .. });
-        (is_in_handler && count <= MAX_USES).then_some((identifier, first.chain))
+        let is_of_request = first.depth > 0 && matches!(entries[first.chain].event, Event::Invoke { .. });
+        (is_of_request && count <= MAX_USES).then_some((identifier, first.chain))
     };
     uses.into_iter().filter_map(owner).collect()
 }

@@ -10,14 +10,13 @@ use serde_json::value::RawValue;
 
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
+use crate::sim::event_kind::{TYPE_KEYS, words};
 use crate::watch::descriptions::Fields;
 
 /// Keys that match a reply with its request.
 pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
 /// Keys that repeat what the arrow shows, if they hold the name of a node.
 const ADDRESS_KEYS: [&str; 6] = ["src", "from", "sender", "dest", "dst", "to"];
-/// Keys under which programs put the type of a message, in order of preference.
-const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "method"];
 /// Keys whose name says nothing if a body has no other field, as in "broadcast 3". Their value is shown even if it is null.
 const CONTENT_KEYS: [&str; 9] =
     ["value", "message", "messages", "echo", "delta", "element", "txn", "update", "state"];
@@ -31,7 +30,7 @@ const MAX_STRING_CHARS: usize = 60;
 const MAX_FIELD_CHARS: usize = 300;
 const MAX_FIELDS: usize = 24;
 const MAX_DEPTH: usize = 8;
-/// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes.
+/// Binary data after the last word is shown in hexadecimal, if it has at most this many bytes. Each word lowers the limit.
 const MAX_HEX_BYTES: usize = 24;
 /// Random bytes rarely have this many letters of the same case in a row.
 const MIN_WORD_BYTES: usize = 5;
@@ -63,6 +62,8 @@ impl fmt::Display for Label {
 pub(super) enum Content {
     /// Text or JSON. The label of long data shows only a part.
     Readable,
+    /// Bytes in an unknown encoding, with some strings. They are the second field of the label.
+    Words,
     /// Bytes in an unknown encoding, whose numbers mean nothing.
     Opaque,
     /// A packet that opens a TCP connection. It matters only if it is dropped.
@@ -218,10 +219,10 @@ impl Labeller<'_> {
         if !strings.is_empty() {
             fields.push(format!("\"{}\"", truncate_chars(&strings.join(" "), MAX_FIELD_CHARS)));
         }
-        if (1..=MAX_HEX_BYTES).contains(&tail.len()) {
+        if (1..=MAX_HEX_BYTES / (1 + strings.len())).contains(&tail.len()) {
             fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
         }
-        (Label { head: name, fields }, Content::Opaque)
+        (Label { head: name, fields }, if strings.is_empty() { Content::Opaque } else { Content::Words })
     }
 
     /// Labels the JSON documents at the start of `data`. Returns `None` if there is none.
@@ -279,7 +280,7 @@ impl Labeller<'_> {
         if first_line.contains("HTTP/1.") {
             let head: Vec<&str> = first_line.split(' ').filter(|word| !word.starts_with("HTTP/1.")).collect();
             let body = text.split_once("\r\n\r\n").map_or("", |(_, body)| body.trim());
-            let fields = (!body.is_empty()).then(|| self.label_body(body).to_string());
+            let fields = (!["", "{}"].contains(&body)).then(|| self.label_body(body).to_string());
             return Label { head: short_text(&head.join(" ")), fields: fields.into_iter().collect() };
         }
         self.label_body(text)
@@ -313,11 +314,6 @@ impl Labeller<'_> {
     }
 }
 
-/// Iterates over the runs of letters, digits and underscores in a text.
-pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
-}
-
 fn as_string(json: &str) -> Option<String> {
     if json.starts_with('"') { serde_json::from_str(json).ok() } else { None }
 }
@@ -336,7 +332,10 @@ fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
         |bytes: &[u8]| bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase);
     let (mut strings, mut tail, mut offset) = (Vec::new(), data, 0);
     for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
-        if strings.len() < MAX_FIELDS && run.windows(MIN_WORD_BYTES).any(is_word) {
+        // Among words, a short string is known by the length before it.
+        let is_counted = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
+        let is_counted = is_counted && run.iter().all(u8::is_ascii_alphanumeric);
+        if strings.len() < MAX_FIELDS && (is_counted || run.windows(MIN_WORD_BYTES).any(is_word)) {
             strings.extend(str::from_utf8(run));
             tail = &data[offset + run.len()..];
         }

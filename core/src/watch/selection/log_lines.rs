@@ -1,11 +1,11 @@
-//! Lines of programs' logs: what a diagram need not repeat of them, and whether they report trouble.
+//! Lines of programs' logs: what a diagram need not repeat of them, and their level.
 //!
 //! This module knows the habits of logging libraries, but no program.
 
-use super::labels::{Labeller, words};
-use super::texts::has_digit;
+use super::labels::Labeller;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
+use crate::sim::event_kind::{has_digit, words};
 use crate::watch::descriptions::Fields;
 
 const MAX_LINE_CHARS: usize = 400;
@@ -18,69 +18,19 @@ const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const TIME_KEYS: [&str; 5] = ["time", "ts", "timestamp", "@timestamp", "asctime"];
 const LEVEL_KEYS: [&str; 4] = ["level", "lvl", "levelname", "severity"];
-/// Beginnings of the words with which programs say that they leave the usual path.
-const TROUBLE: [&str; 36] = [
-    "abort",
-    "anyway",
-    "assum",
-    "cannot",
-    "conflict",
-    "corrupt",
-    "discard",
-    "drop",
-    "duplicate",
-    "evict",
-    "exception",
-    "expire",
-    "fail",
-    "fallback",
-    "falling",
-    "forc",
-    "gap",
-    "giving",
-    "ignor",
-    "lost",
-    "mismatch",
-    "missing",
-    "overwr",
-    "refus",
-    "reject",
-    "reset",
-    "roll",
-    "skip",
-    "stale",
-    "timed",
-    "timeout",
-    "truncat",
-    "unexpected",
-    "unknown",
-    "unreachable",
-    "without",
-];
 
-/// How alarming a line is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tone {
-    /// It has a level such as "DEBUG".
-    Chatty,
-    Calm,
-    /// It has a word such as "ignoring" or "stale".
-    Troubled,
-    /// It has a level such as "WARN".
-    Alarmed,
+/// Returns whether a line has a level such as "WARN".
+pub(super) fn is_loud(line: &str) -> bool {
+    words(line)
+        .take(2 * PREFIX_WORDS)
+        .any(|word| LOUD_LEVELS.iter().any(|level| word.eq_ignore_ascii_case(level)))
 }
 
-pub(super) fn tone(line: &str) -> Tone {
-    let line = line.to_lowercase();
-    if words(&line).any(|word| LOUD_LEVELS.contains(&word)) {
-        Tone::Alarmed
-    } else if words(&line).any(|word| TROUBLE.iter().any(|start| word.starts_with(start))) {
-        Tone::Troubled
-    } else if words(&line).any(|word| ["debug", "dbg", "trace"].contains(&word)) {
-        Tone::Chatty
-    } else {
-        Tone::Calm
-    }
+/// Returns whether a line says nothing by itself: it continues another one, as a frame of a backtrace does, or prints a whole message.
+pub(super) fn is_noise(line: &str) -> bool {
+    let is_indented =
+        line.starts_with(char::is_whitespace) && !line.trim_start().starts_with(|c: char| c.is_ascii_digit());
+    is_indented || (line.contains('{') && words(line).any(|word| word == "type" || word == "msg_id"))
 }
 
 /// Returns a line without its timestamp, its node's name and a level below "warning". The result is safe to print.

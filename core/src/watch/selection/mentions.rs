@@ -73,13 +73,17 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
     };
     let mentions = |position: usize| {
         let text = texts.at(position);
-        let has = |value: &&u64| text.numbers.iter().any(|number| number.value == **value && is_data(number));
+        let has = |value: &&u64| {
+            text.numbers
+                .iter()
+                .any(|number| number.value == **value && (is_data(number) || text.content == Content::Words))
+        };
         let carries = |written: &Written| match &written.text {
             _ if position < written.since => false,
             Some(value) => text.label.fields.iter().any(|field| field.contains(value.as_str())),
             None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
         };
-        text.content == Content::Readable && followed.iter().any(carries)
+        matches!(text.content, Content::Readable | Content::Words) && followed.iter().any(carries)
     };
     (0..entries.len()).map(mentions).collect()
 }

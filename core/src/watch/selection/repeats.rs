@@ -1,14 +1,16 @@
-//! Finds the messages and notes that say nothing new, such as heartbeats and retries, and measures how unusual the others are.
+//! Finds the messages and notes that say nothing new, such as heartbeats and retries.
 //!
 //! A *stream* is what one node says with one template, to one receiver, with one fate. An event repeats the previous one of its stream
 //! if it follows at the usual pace, and differs only in numbers that change nearly every time, such as a sequence number.
 
+use super::contrast::Novelty;
 use super::labels::Content;
 use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::sim::event_kind::EventKind;
 
 /// A stream needs this many events before a number in it can count as always changing.
 const MIN_PERIODIC: usize = 5;
@@ -25,11 +27,6 @@ pub(super) struct Series {
     pub(super) count: usize,
     /// The position of the last one.
     pub(super) last: usize,
-    /// The number of events in the whole stream.
-    pub(super) stream_length: usize,
-    /// How often the stream has news of this sort: 1 for its first event, and otherwise the number of changes of the rarest number
-    /// that has changed.
-    pub(super) frequency: usize,
     /// Whether a periodic timer caused it, as far as its time shows.
     pub(super) is_on_schedule: bool,
 }
@@ -38,7 +35,7 @@ pub(super) struct Series {
 struct Stream {
     node: NodeId,
     receiver: Option<(NodeId, bool)>,
-    template: u64,
+    template: EventKind,
 }
 
 /// Returns all series in order of position. `request_behind` returns the request that an event serves: such an event begins a series.
@@ -47,6 +44,7 @@ pub(super) fn find_series(
     entries: &[Entry],
     texts: &Texts,
     triggers: &IndexSet<usize>,
+    novelties: &[Option<Novelty>],
     request_behind: &dyn Fn(usize) -> Option<usize>,
 ) -> Vec<Series> {
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
@@ -58,17 +56,9 @@ pub(super) fn find_series(
             Event::Message(..) if content == Content::TcpControl => continue,
             Event::Message(_, Fate::Delivered) if content == Content::TcpOpen => continue,
             Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate == Fate::Delivered))),
-            // Each stall is drawn by itself, so none repeats another.
-            Event::Note(_, Note::Stalls(_)) => {
-                let (count, stream_length, frequency) = (1, 1, 1);
-                all.push(Series {
-                    position,
-                    count,
-                    last: position,
-                    stream_length,
-                    frequency,
-                    is_on_schedule: false,
-                });
+            // Stalls and waits do not repeat each other, and the order of file operations matters.
+            Event::Note(_, Note::Stalls(_) | Note::Waits | Note::File { .. }) => {
+                all.push(Series { position, count: 1, last: position, is_on_schedule: false });
                 continue;
             }
             Event::Note(node, _) => (node, None),
@@ -84,7 +74,7 @@ pub(super) fn find_series(
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
         let phase =
             |position| (restarts.partition_point(|restart| *restart < position), request_behind(position));
-        split_stream(entries, texts, positions, triggers, &phase, &mut all);
+        split_stream(entries, texts, positions, triggers, novelties, &phase, &mut all);
     }
     all.sort_by_key(|series| series.position);
     all
@@ -96,6 +86,7 @@ fn split_stream(
     texts: &Texts,
     positions: &[usize],
     triggers: &IndexSet<usize>,
+    novelties: &[Option<Novelty>],
     phase: &dyn Fn(usize) -> (usize, Option<usize>),
     all: &mut Vec<Series>,
 ) {
@@ -113,28 +104,30 @@ fn split_stream(
         |index: &usize| stream_length >= MIN_PERIODIC && 3 * changes[*index] >= 2 * (stream_length - 1);
     let pace =
         Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
-    let begin = |index: usize, frequency| {
+    let begin = |index: usize| {
         let (position, is_on_schedule) = (positions[index], pace.is_on_schedule(index));
-        Series { position, count: 1, last: position, stream_length, frequency, is_on_schedule }
+        Series { position, count: 1, last: position, is_on_schedule }
     };
-    let mut series = begin(0, 1);
+    let mut series = begin(0);
     for (pair, index) in positions.windows(2).zip(1..) {
-        let news = changed(pair).filter(|index| !is_counter(index)).map(|index| changes[index]).min();
+        let has_news = changed(pair).any(|index| !is_counter(&index));
+        let [was_late, is_late] =
+            [pair[0], pair[1]].map(|position| novelties[position] == Some(Novelty::Late));
+        let is_duplicate = novelties[pair[1]] == Some(Novelty::Duplicate);
         let [(old_restarts, old_request), (restarts, request)] = [pair[0], pair[1]].map(phase);
         let is_equal = changed(pair).next().is_none();
         let is_own_story = match (old_request, request) {
-            _ if triggers.contains(&pair[1]) => true,
+            _ if triggers.contains(&pair[1]) || is_late != was_late => true,
             _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
+            _ if (is_late || is_duplicate) && (!is_equal || novelties[pair[0]] != novelties[pair[1]]) => true,
             (None, None) => false,
             (Some(_), None) => !is_equal,
             (_, Some(_)) => !is_equal || old_request != request,
         };
-        if news.is_none() && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
+        if !has_news && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
             (series.count, series.last) = (series.count + 1, pair[1]);
         } else {
-            // A stream that only resumes is as surprising as one whose numbers change now and then.
-            let frequency = news.unwrap_or(stream_length.isqrt() + 1);
-            all.push(std::mem::replace(&mut series, begin(index, frequency)));
+            all.push(std::mem::replace(&mut series, begin(index)));
         }
     }
     all.push(series);

@@ -4,11 +4,12 @@
 //! nodes, equal messages to one node.
 
 use super::analysis::{Analysis, FaultPeriod, Request, Role};
+use super::candidates::{Candidate, Subject};
 use super::choice::SMALL_CLUSTER;
+use super::contrast::Novelty;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::labels::{Label, Labeller};
 use super::repeats::Series;
-use super::scores::{Candidate, Subject};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::IndexSet;
@@ -18,6 +19,8 @@ use crate::base::text::{format_count, format_thousands, printable, truncate_char
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Activity, FaultKind};
 use crate::sim::{Cause, Envelope};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::problem_title;
 use crate::workload::request_texts::{DescribeRequest, find_wording};
 
 /// Minimum time between two rows that is worth a row of its own. It must also be a third of the whole diagram's time.
@@ -31,6 +34,8 @@ const MAX_REQUEST_CHARS: usize = 200;
 #[derive(Clone, Copy)]
 struct Item<'a> {
     position: usize,
+    /// The position at which it is shown. A response that has outlived its node stands before the crash.
+    place: usize,
     candidate: &'a Candidate,
 }
 
@@ -43,12 +48,17 @@ pub(super) fn count_rows(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> usiz
 fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
     let mut items = Vec::new();
     for candidate in chosen {
-        items.push(Item { position: candidate.position, candidate });
+        items.push(Item { position: candidate.position, place: candidate.position, candidate });
         if let Subject::Request(index) = candidate.subject {
-            items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
+            let Request { invoke, end, .. } = analysis.requests[index];
+            items.extend(end.map(|end| Item {
+                position: end,
+                place: place_of_outcome(analysis, end).max(invoke),
+                candidate,
+            }));
         }
     }
-    items.sort_by_key(|item| item.position);
+    items.sort_by_key(|item| (item.place, item.position));
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
             // The messages that the same handler sent are not causes of the answer.
@@ -65,6 +75,19 @@ fn group<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Vec<Item<
         }
     }
     rows
+}
+
+/// Returns the position before the crash of a node, if its response was on the way then. Otherwise returns `end`.
+fn place_of_outcome(analysis: &Analysis<'_>, end: usize) -> usize {
+    let Analysis { entries, lives, usual_latency, .. } = analysis;
+    let Event::Ends { node, outcome: Outcome::Ok, .. } = entries[end].event else { return end };
+    let mut earlier = lives.get(&node).into_iter().flatten().rev().filter(|(position, _)| *position < end);
+    match earlier.find(|(_, life)| matches!(life, Life::Crashes | Life::Restarts)) {
+        Some((crash, Life::Crashes)) if entries[end].at.since(entries[*crash].at) <= *usual_latency => {
+            crash - 1
+        }
+        Some(_) | None => end,
+    }
 }
 
 /// Returns whether an item is an answer that its node gave at once. The wrong answer does not count, because it ends the diagram.
@@ -129,14 +152,14 @@ fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
 /// Returns the rows of the candidates. If there are fewer than `max_rows`, long gaps of time get a row, too.
 pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_rows: usize) -> Selection {
     let groups = group(analysis, chosen);
-    let times: Vec<Time> = groups.iter().map(|row| analysis.entries[row[0].position].at).collect();
+    let times: Vec<Time> = groups.iter().map(|row| analysis.entries[row[0].place].at).collect();
     let mut writer = RowWriter::new(analysis, chosen, &times);
     let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
     let mut spare_rows = max_rows.saturating_sub(groups.len());
     let mut rows: Vec<Row> = Vec::new();
     let mut previous: Option<usize> = None;
     for items in &groups {
-        let first = items[0].position;
+        let first = items[0].place;
         if let Some(previous) = previous.filter(|_| spare_rows > 0) {
             let gap = analysis.entries[first].at.since(analysis.entries[previous].at);
             if gap >= MIN_GAP && gap.as_nanos() >= whole.as_nanos() / 3 {
@@ -145,9 +168,9 @@ pub(super) fn to_selection(analysis: &Analysis<'_>, chosen: &[&Candidate], max_r
             }
         }
         rows.push(writer.row(items));
-        previous = items.last().map(|item| item.position);
+        previous = items.last().map(|item| item.place);
     }
-    rows.extend(writer.panic());
+    rows.extend(writer.problem().filter(|_| !groups.is_empty()));
     let mut latest = String::new();
     for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
         let time = writer.format.format(row.at);
@@ -188,7 +211,7 @@ impl<'a> RowWriter<'a> {
         if analysis.cluster.len() <= 3 {
             lanes.extend(&analysis.cluster);
         }
-        lanes.extend(analysis.focus.panicked);
+        lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
         lanes.sort_unstable();
         // The order of the rows tells apart what happens within a millisecond.
         let to_millis =
@@ -232,21 +255,21 @@ impl<'a> RowWriter<'a> {
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
 
-    /// Returns the last row of a run that a node's panic has ended.
-    fn panic(&self) -> Option<Row> {
+    /// Returns the last row of a diagram whose problem is no wrong outcome.
+    fn problem(&self) -> Option<Row> {
         let Analysis { focus, entries, .. } = self.analysis;
-        let (node, at, last) = (focus.panicked?, focus.until?, entries.len().checked_sub(1)?);
-        let shape = Shape::Marks(Mark::Becomes(LaneState::Down), vec![node]);
-        Some(Row {
-            at,
-            is_offending: true,
-            ..self.new_row(last, shape, Label::plain(format!("{node} panics")), &[])
-        })
+        let (kind, at, last) = (focus.problem.as_ref()?, focus.until?, entries.len().checked_sub(1)?);
+        let (mark, text) = match (ProblemKind::from_kind(kind), &focus.nodes[..]) {
+            (Some(ProblemKind::Panic), [node]) => (Mark::Becomes(LaneState::Down), format!("{node} panics")),
+            _ => (Mark::Note, printable(problem_title(kind))),
+        };
+        let shape = Shape::Marks(mark, Vec::from_iter(focus.nodes.first().copied()));
+        Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
 
     fn row(&mut self, items: &[Item<'_>]) -> Row {
         let analysis = self.analysis;
-        let Item { position, candidate } = items[0];
+        let Item { position, candidate, .. } = items[0];
         match candidate.subject {
             Subject::Request(index) => self.request(&analysis.requests[index], items),
             Subject::FaultBegins(index) => self.fault(index, items),
@@ -320,7 +343,7 @@ impl<'a> RowWriter<'a> {
         Row {
             operation: Some(request.operation),
             is_offending: request.role == Role::Offending && end == request.end,
-            ..self.new_row(position, Shape::Marks(Mark::Request, nodes), Label::plain(text), &remarks)
+            ..self.new_row(items[0].place, Shape::Marks(Mark::Request, nodes), Label::plain(text), &remarks)
         }
     }
 
@@ -458,7 +481,16 @@ impl<'a> RowWriter<'a> {
             (Note::MissesAnswer(service), _) => {
                 label.head = format!("misses the answer of {}: {}", service.name(), label.head);
             }
-            (Note::Log | Note::Emits | Note::BeginsSync | Note::HasSynced | Note::Stalls(_), _) => {}
+            (
+                Note::Log
+                | Note::Emits
+                | Note::BeginsSync
+                | Note::HasSynced
+                | Note::Stalls(_)
+                | Note::File { .. }
+                | Note::Waits,
+                _,
+            ) => {}
         }
         let mut nodes = IndexSet::default();
         for item in items {
@@ -469,7 +501,27 @@ impl<'a> RowWriter<'a> {
         }
         let shape =
             Shape::Marks(if note == Note::Log { Mark::Log } else { Mark::Note }, Vec::from_iter(nodes));
-        self.new_row(series.position, shape, label, &Vec::from_iter(self.describe_repeats(&series)))
+        let remark = match note {
+            Note::File { syncs: true, .. } => self.describe_sync(series.position),
+            _ => self.describe_repeats(&series),
+        };
+        self.new_row(series.position, shape, label, &Vec::from_iter(remark))
+    }
+
+    /// Says if the sync that begins at this position is slow, or if its node goes down before any sync has finished.
+    fn describe_sync(&self, position: usize) -> Option<String> {
+        let Analysis { entries, usual_latency, .. } = self.analysis;
+        let begin = &entries[position];
+        let mut later =
+            (position..entries.len()).filter(|later| entries[*later].event.actor() == begin.event.actor());
+        let end = later.find(|later| {
+            matches!(entries[*later].event, Event::Note(_, Note::HasSynced) | Event::Life(_, Life::Crashes))
+        })?;
+        match entries[end].event {
+            Event::Life(..) => Some("the sync never finishes".to_owned()),
+            _ => (entries[end].at.since(begin.at) > *usual_latency)
+                .then(|| format!("until {}", self.time(end))),
+        }
     }
 
     fn describe_repeats(&self, series: &Series) -> Option<String> {
@@ -523,6 +575,10 @@ impl<'a> RowWriter<'a> {
         if others > 0 {
             let verb = if others_dropped == others { "dropped" } else { "sent" };
             remarks.push(format!("also {verb} to {}", format_count(others, "other node")));
+        }
+        let is_known = analysis.mentions[position] || !analysis.texts.at(position).identifiers.is_empty();
+        if is_known && analysis.contrast.novelties[position] == Some(Novelty::Duplicate) {
+            remarks.push("again".to_owned());
         }
         if analysis.is_late(position) {
             remarks.push(format!("sent at {}", self.format.format(message(analysis, position).0.sent)));

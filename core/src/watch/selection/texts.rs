@@ -4,35 +4,30 @@
 //! template say the same kind of thing.
 
 use super::identifiers::find_identifiers;
-use super::labels::{Content, Label, Labeller, words};
-use super::log_lines::{Tone, tone, without_prefix};
+use super::labels::{Content, Label, Labeller};
+use super::log_lines::without_prefix;
 use super::timeline::{Entry, Event, Note, Outcome};
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::id::NodeId;
-use crate::base::text::{printable, truncate_chars};
+use crate::base::text::printable;
+use crate::sim::event_kind::{EventKind, has_digit, words};
 
 /// Maximum number of numbers that are kept of one text.
 const MAX_NUMBERS: usize = 64;
-/// The tone of a log line is that of its first characters.
-const MAX_TONE_CHARS: usize = 300;
 
 /// The text of an event.
 #[derive(Debug)]
 pub(super) struct Text {
     pub(super) label: Label,
     pub(super) content: Content,
-    pub(super) tone: Tone,
     /// The hash of the whole text.
     pub(super) hash: u64,
-    /// The hash of the template.
-    pub(super) template: u64,
-    /// The hash of the template of the label's head: for a message, of its type.
-    pub(super) kind: u64,
+    pub(super) kind: EventKind,
+    /// The kind of the whole label. For a message it is finer than `kind`, because it has the names and the words of the fields.
+    pub(super) template: EventKind,
     pub(super) numbers: Vec<Number>,
     /// The hashes of tokens such as "n0.40".
     pub(super) identifiers: Vec<u64>,
-    /// The length of the label, in characters.
-    pub(super) length: usize,
 }
 
 /// A word with a digit, such as "12", "n3" or "7f3a".
@@ -44,6 +39,8 @@ pub(super) struct Number {
     pub(super) value: u64,
     /// Whether it is too long to be equal to another number by chance.
     pub(super) is_distinctive: bool,
+    /// Whether it is a small whole number, and so not a port, a version or a time.
+    pub(super) is_count: bool,
 }
 
 /// The texts of all entries. Entries with equal bodies share one.
@@ -57,6 +54,7 @@ pub(super) struct Texts {
 enum Format {
     Json,
     Log(NodeId),
+    File(EventKind),
     Plain,
 }
 
@@ -69,9 +67,9 @@ impl Texts {
                 Event::Note(node, Note::Log) => (Format::Log(node), &**body),
                 Event::Note(_, Note::BeginsSync) => (Format::Plain, "begins a sync"),
                 Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
-                Event::Note(_, Note::Stalls(_)) | Event::Ends { outcome: Outcome::Error(_), .. } => {
-                    (Format::Plain, &**body)
-                }
+                Event::Note(_, Note::File { kind, .. }) => (Format::File(kind), &**body),
+                Event::Note(_, Note::Stalls(_) | Note::Waits)
+                | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, &**body),
                 // A response is labelled only if it is shown, because it can be long.
                 Event::Ends { .. } => (Format::Plain, ""),
                 _ => (Format::Json, &**body),
@@ -80,14 +78,9 @@ impl Texts {
                 let (label, content) = match format {
                     Format::Json => labeller.label(body),
                     Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
-                    Format::Plain => (Label::plain(printable(body)), Content::Readable),
+                    Format::File(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
                 };
-                let tone = if matches!(format, Format::Log(_)) {
-                    tone(&truncate_chars(body, MAX_TONE_CHARS))
-                } else {
-                    Tone::Calm
-                };
-                distinct.push(Text::new(label, content, tone));
+                distinct.push(Text::new(label, content, format, body));
                 distinct.len() as u32 - 1
             }));
         }
@@ -100,43 +93,38 @@ impl Texts {
 }
 
 impl Text {
-    fn new(label: Label, content: Content, tone: Tone) -> Text {
+    fn new(label: Label, content: Content, format: Format, body: &str) -> Text {
         let text = label.to_string();
-        let (template, mut numbers) = split(&text);
-        numbers.truncate(MAX_NUMBERS);
-        let kind = if label.fields.is_empty() { template } else { split(&label.head).0 };
+        let template = match format {
+            Format::File(kind) => kind,
+            Format::Json | Format::Log(_) | Format::Plain => EventKind::of_line(&text),
+        };
         Text {
             hash: hash_of(&text),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
-            length: text.chars().count(),
+            numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
+            kind: if format == Format::Json { EventKind::of_message(body) } else { template },
             label,
             content,
-            tone,
             template,
-            kind,
-            numbers,
         }
     }
 }
 
-pub(super) fn has_digit(word: &str) -> bool {
-    word.contains(|c: char| c.is_ascii_digit())
-}
-
-/// Returns the hash of a text's template, and its numbers. A list of numbers has the same template whatever its length.
-pub(super) fn split(text: &str) -> (u64, Vec<Number>) {
-    let (mut template, mut name, mut follows_number) = (0, 0, false);
-    let mut numbers = Vec::new();
+pub(super) fn find_numbers(text: &str) -> Vec<Number> {
+    let (mut name, mut numbers) = (0, Vec::new());
     for word in words(text) {
         let value = hash_of(word);
-        if has_digit(word) {
-            numbers.push(Number { name, value, is_distinctive: word.len() >= 3 });
-            if !std::mem::replace(&mut follows_number, true) {
-                template = hash_of(&(template, '#'));
-            }
-        } else {
-            (template, name, follows_number) = (hash_of(&(template, value)), value, false);
+        if !has_digit(word) {
+            name = value;
+        } else if numbers.len() < MAX_NUMBERS {
+            numbers.push(Number {
+                name,
+                value,
+                is_distinctive: word.len() >= 3,
+                is_count: word.parse::<u8>().is_ok(),
+            });
         }
     }
-    (template, numbers)
+    numbers
 }

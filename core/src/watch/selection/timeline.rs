@@ -3,16 +3,18 @@
 //! It only copies: bodies are parsed when a selection is made, so a run that passes pays little. Faults and operations are kept like
 //! the history of a run. Messages and log lines are kept up to a limit.
 
+use super::contrast::{FEW, find_starts};
 use super::{Focus, Tally};
-use crate::base::id::{ClientId, NodeId};
+use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
+use crate::sim::event_kind::EventKind;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::{Cause, Envelope, Observer, TraceEvent};
-use crate::watch::descriptions::describe_stall;
+use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
+use crate::watch::descriptions::{describe_stall, describe_wait};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -32,12 +34,18 @@ pub struct Timeline {
     pub(super) discarded: Tally,
     /// The time of the first message or note that was not kept, if all later ones were not kept either.
     pub(super) full_at: Option<Time>,
+    /// The events of a similar run that passes, if one is known.
+    pub(super) passing_run: Vec<Entry>,
+    /// The events of a passing run in which nodes restart, if one is known.
+    pub(super) harmless_restarts: Vec<Entry>,
     focus: Option<Focus>,
     traffic: Usage,
     pinned: Usage,
     operation_bytes: usize,
     /// Number of the next messages and notes that are pinned.
     pin_next: usize,
+    /// The path of the latest file operation.
+    last_path: String,
 }
 
 /// A number of messages and notes, and the length of their bodies.
@@ -104,7 +112,7 @@ pub(super) enum Life {
     Resumes,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Outcome {
     Ok,
     /// An error with this code. The body is its text.
@@ -133,6 +141,13 @@ pub(super) enum Note {
     HasSynced,
     /// A thread stalls for this long.
     Stalls(Span),
+    /// A program changes or syncs a file. A change and the sync that follows at once are one note.
+    File {
+        kind: EventKind,
+        syncs: bool,
+    },
+    /// Threads wait from now until the end of the run.
+    Waits,
 }
 
 impl Event {
@@ -163,6 +178,22 @@ impl Timeline {
     /// Returns false if the end of the run had no room, so that a [`focused`](Timeline::focused) timeline would give a better diagram.
     pub fn is_complete(&self) -> bool {
         self.full_at.is_none()
+    }
+
+    pub(crate) fn set_passing_run(&mut self, run: Timeline) {
+        self.passing_run = run.entries;
+    }
+
+    pub(crate) fn set_harmless_restarts(&mut self, run: Timeline) {
+        self.harmless_restarts = run.entries;
+    }
+
+    /// Returns the nodes that log more than a few lines at a restart.
+    pub(crate) fn find_talkative_restarts(&self) -> NodeSet {
+        let starts = find_starts(&self.entries).into_iter();
+        NodeSet::from_nodes(
+            starts.filter(|start| start.is_restart && start.lines.len() > FEW).map(|start| start.node),
+        )
     }
 
     fn push(&mut self, at: Time, event: Event) {
@@ -205,6 +236,28 @@ impl Timeline {
         self.entries.push(Entry { at, event, body: body.into(), is_pinned });
     }
 
+    fn push_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) {
+        const AND_SYNCS: &str = ", and syncs it";
+        let is_same_file = std::mem::replace(&mut self.last_path, operation.path.clone()) == operation.path;
+        if let Some(Entry {
+            at,
+            event: Event::Note(actor, Note::File { syncs: syncs @ false, .. }),
+            body,
+            ..
+        }) = self.entries.last_mut()
+            && (*at, *actor, operation.call) == (now, node, FileCall::Sync)
+            && is_same_file
+            && operation.error.is_none()
+        {
+            (*syncs, *body) = (true, format!("{body}{AND_SYNCS}").into());
+            self.traffic.bytes += AND_SYNCS.len();
+            return;
+        }
+        let syncs = matches!(operation.call, FileCall::Sync | FileCall::SyncFolder | FileCall::SyncAll);
+        let note = Note::File { kind: EventKind::of_file(operation), syncs };
+        self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
+    }
+
     /// Discards the oldest messages and notes that are not pinned, until half of the room is free.
     fn discard_oldest(&mut self) {
         self.entries.retain(|entry| {
@@ -221,7 +274,9 @@ impl Timeline {
 
 impl Observer for Timeline {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        if self.focus.as_ref().and_then(|focus| focus.until).is_some_and(|until| now > until) {
+        let is_too_late = self.focus.as_ref().and_then(|focus| focus.until).is_some_and(|until| now > until);
+        // A wait is reported at the end of the run, but begins earlier.
+        if is_too_late && !matches!(event, TraceEvent::Wait { .. }) {
             return;
         }
         let ends = |operation, node, outcome| Event::Ends { operation, node, outcome };
@@ -298,13 +353,18 @@ impl Observer for Timeline {
                 let text = describe_stall(thread, call, lasts);
                 self.push_traffic(now, Event::Note(node, Note::Stalls(lasts)), Err(&text));
             }
+            TraceEvent::File(node, operation) => self.push_file(now, node, operation),
+            TraceEvent::Wait { node, waiter, awaited, since } => {
+                let (at, event) = (since.unwrap_or(now), Event::Note(node, Note::Waits));
+                let entry =
+                    Entry { at, event, body: describe_wait(waiter, awaited, since).into(), is_pinned: true };
+                self.entries.insert(self.entries.partition_point(|entry| entry.at <= at), entry);
+            }
             // A timer is known by its effects: they follow no input of their node.
             TraceEvent::Timer(..)
             | TraceEvent::PauseEnds(_)
             | TraceEvent::Late(..)
             | TraceEvent::Log(..)
-            | TraceEvent::File(..)
-            | TraceEvent::Wait { .. }
             | TraceEvent::Event(..) => {}
         }
     }

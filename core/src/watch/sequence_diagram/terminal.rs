@@ -1,7 +1,7 @@
 //! The diagram that fits the room which a report has for it.
 
 use super::draw;
-use crate::watch::selection::{Focus, Selector, Timeline};
+use crate::watch::selection::{Focus, Selection, Timeline};
 
 /// A diagram with fewer lines than this has no legend, and does not count what it leaves out.
 pub(super) const MIN_LINES_FOR_FOOTER: usize = 9;
@@ -34,12 +34,15 @@ impl Default for DiagramStyle {
 
 /// Draws the events that explain a failure. Returns "" if there are none.
 pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> String {
-    let selector = Selector::new(timeline, focus);
+    timeline.with_selector(focus, |select| fit_diagram(select, style))
+}
+
+fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> String {
     let has_footer = style.lines >= MIN_LINES_FOR_FOOTER;
     let mut max_rows = style.lines.saturating_sub(1 + usize::from(has_footer));
     // Rows that wrap take the room of others.
     loop {
-        let mut selection = selector.select(max_rows);
+        let mut selection = select(max_rows);
         if !has_footer {
             selection.omitted.clear();
         }

@@ -1,0 +1,64 @@
+//! Finds passing runs that are close to a failing one. Its diagram then shows what only the failing run has.
+
+use super::explicit::with_fired_faults;
+use super::panics::QuietThread;
+use super::shrink::without_faults;
+use super::{Protocol, Summary};
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::watch::selection::Timeline;
+use crate::workload::Verdict;
+
+/// A scenario that lists more requests than this probably fails without any one of them, so that is not tried.
+const MAX_LISTED_REQUESTS: usize = 32;
+/// How long a node is down in a harmless restart.
+const DOWNTIME: Span = Span::from_millis(1);
+
+/// Gives the timeline of a failing run those of its neighbours. This usually takes one run, and at most three.
+///
+/// The neighbour is the scenario without faults. If that fails, it also lacks the last cited request. If a server has logged much at a
+/// restart, one more run shows what it logs at a harmless one.
+pub fn add_neighbours(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+    timeline: &mut Timeline,
+) {
+    if summary.verdict != Verdict::Fail {
+        return;
+    }
+    let _quiet = QuietThread::begin();
+    let run_if_passing = |neighbour: Scenario| {
+        let mut events = Timeline::default();
+        let Summary { verdict, storm_end, .. } = protocol.run(&neighbour, None, Some(&mut events));
+        (verdict != Verdict::Fail).then_some((neighbour, storm_end, events))
+    };
+    // A system file draws its requests from the whole scenario, so they are written out first.
+    let failing = with_fired_faults(scenario, summary);
+    let failing = protocol.resolve(&failing).unwrap_or_else(|| failing.into_owned());
+    let calm = Scenario { nemesis: None, ..without_faults(&failing) };
+    let has_faults =
+        !summary.faults.is_empty() || !failing.deviations.is_empty() || calm.network != failing.network;
+    let shorter = without_last_cited(&calm, summary);
+    let mut neighbours = has_faults.then_some(calm).into_iter().chain(shorter);
+    let Some((passing, storm_end, events)) = neighbours.find_map(run_if_passing) else { return };
+    timeline.set_passing_run(events);
+
+    let nodes = timeline.find_talkative_restarts();
+    if !nodes.is_empty() {
+        let at = Time::from_nanos(storm_end.as_nanos().saturating_sub(DOWNTIME.as_nanos()));
+        let faults = vec![Fault { at, lasts: Some(DOWNTIME), fault: FaultKind::Kill(nodes) }];
+        if let Some((.., events)) = run_if_passing(Scenario { faults, ..passing }) {
+            timeline.set_harmless_restarts(events);
+        }
+    }
+}
+
+fn without_last_cited(scenario: &Scenario, summary: &Summary) -> Option<Scenario> {
+    let listed = scenario.operations.as_ref().filter(|listed| listed.len() <= MAX_LISTED_REQUESTS)?;
+    let last = summary.evidence()?.operations.iter().rfind(|cited| cited.index < listed.len())?;
+    let mut operations = listed.clone();
+    operations.remove(last.index);
+    Some(Scenario { operations: Some(operations), ..scenario.clone() })
+}

@@ -1,0 +1,64 @@
+//! The kind of an event: what is left of it without its numbers and ids. Diagrams compare the kinds of two runs, and `hunt` aims at rare ones.
+//!
+//! This module knows no protocol and no program.
+
+use std::collections::BTreeMap;
+
+use serde_json::value::RawValue;
+
+use crate::base::hash::hash_of;
+use crate::sim::FileOperation;
+
+/// Keys under which programs put the type of a message, in order of preference.
+pub(crate) const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "method"];
+
+/// A hash that is equal for events which say the same kind of thing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct EventKind(u64);
+
+impl EventKind {
+    /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class of sizes.
+    pub fn of_message(body: &str) -> EventKind {
+        let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
+        let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
+        // The type of a packet is its port.
+        let outer_type = string("type");
+        if !fields.contains_key("packet_header") {
+            return EventKind(hash_of(&outer_type.as_deref().or_else(|| find_type(body))));
+        }
+        let text = string("text").or_else(|| Some(fields.get("content")?.get().to_owned()));
+        match text.as_deref().and_then(find_type) {
+            Some(word) => EventKind(hash_of(word)),
+            None => {
+                let length = text.or_else(|| string("base64")).map_or(0, |data| data.len() as u64);
+                // Each class is half an octave.
+                EventKind(hash_of(&(outer_type, length.max(1).pow(2).ilog2())))
+            }
+        }
+    }
+
+    /// Returns the kind of a file operation: its call, and the pattern of its path.
+    pub fn of_file(operation: &FileOperation) -> EventKind {
+        EventKind(hash_of(&operation.to_kind()))
+    }
+
+    /// Returns the kind of a line of text: its words without those that have a digit.
+    pub fn of_line(line: &str) -> EventKind {
+        EventKind(words(line).filter(|word| !has_digit(word)).fold(0, |hash, word| hash_of(&(hash, word))))
+    }
+}
+
+/// Returns the word after a key such as "type", or else the first word.
+fn find_type(text: &str) -> Option<&str> {
+    let after_key = |key: &&str| words(text.split_once(&format!("\"{key}\":"))?.1).next();
+    TYPE_KEYS.iter().filter_map(after_key).chain(words(text)).find(|word| !has_digit(word))
+}
+
+/// Iterates over the runs of letters, digits and underscores in a text.
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}
+
+pub(crate) fn has_digit(word: &str) -> bool {
+    word.contains(|c: char| c.is_ascii_digit())
+}

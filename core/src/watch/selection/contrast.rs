@@ -1,0 +1,159 @@
+//! Compares a failing run with what is known to be harmless: its passing neighbour, and its own events before anything disturbs it.
+
+use super::labels::Labeller;
+use super::texts::Texts;
+use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
+use crate::base::hash::{IndexMap, IndexSet, hash_of};
+use crate::base::id::NodeId;
+use crate::base::time::Span;
+
+/// A kind is rare if a node has at most this many events of it, and a start is quiet if it logs at most this many lines.
+pub(super) const FEW: usize = 3;
+/// A start lasts this long, unless the node answers a request first.
+const START_TIME: Span = Span::from_secs(1);
+
+/// What an event has that no harmless one has, the most telling first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Novelty {
+    Kind,
+    /// Other words in a message of a known kind, such as "granted false".
+    Wording,
+    Duplicate,
+    Late,
+    Dropped,
+    /// Its node has the kind for the first time, as a new leader does, or more often than it should have a rare one.
+    Count,
+}
+
+pub(super) struct Contrast {
+    pub(super) novelties: Vec<Option<Novelty>>,
+    /// For each message that has been delivered before, the position of its first copy.
+    pub(super) originals: IndexMap<usize, usize>,
+    /// The positions of the lines that any start prints.
+    pub(super) banners: IndexSet<usize>,
+}
+
+impl Contrast {
+    /// Compares the first `entries` of a timeline. Those before `first_disturbance` are harmless.
+    pub(super) fn new(
+        timeline: &Timeline,
+        entries: &[Entry],
+        texts: &Texts,
+        first_disturbance: usize,
+        usual_latency: Span,
+    ) -> Contrast {
+        let [passing, restarted] = [&timeline.passing_run, &timeline.harmless_restarts]
+            .map(|entries| (&entries[..], Texts::new(entries, Labeller::default())));
+        let mut known = IndexSet::default();
+        for_each_feature(passing.0, &passing.1, usual_latency, |_, feature| _ = known.insert(feature));
+        let mut novelties = vec![None; entries.len()];
+        let originals = for_each_feature(entries, texts, usual_latency, |position, feature| {
+            if position < first_disturbance {
+                known.insert(feature);
+            } else if !known.contains(&feature) {
+                novelties[position].get_or_insert(feature.0);
+            }
+        });
+        let banners = find_banners(entries, texts, &[passing, restarted]);
+        Contrast { novelties, originals, banners }
+    }
+}
+
+/// Reports each way in which an event could be new, with a hash, the most telling first. Returns the first copies of duplicates.
+fn for_each_feature(
+    entries: &[Entry],
+    texts: &Texts,
+    usual_latency: Span,
+    mut report: impl FnMut(usize, (Novelty, u64)),
+) -> IndexMap<usize, usize> {
+    let (mut counts, mut delivered, mut originals) =
+        (IndexMap::default(), IndexMap::default(), IndexMap::default());
+    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
+        let text = texts.at(position);
+        let kind = hash_of(&text.kind);
+        match *event {
+            Event::Ends { outcome, .. } if outcome != Outcome::Ok => {
+                report(position, (Novelty::Kind, hash_of(&(outcome, kind))));
+                continue;
+            }
+            Event::Note(_, Note::File { syncs, .. }) => {
+                report(position, (Novelty::Kind, hash_of(&(syncs, kind))));
+                continue;
+            }
+            Event::Message(..) | Event::Note(..) => {}
+            _ => continue,
+        }
+        report(position, (Novelty::Kind, kind));
+        report(position, (Novelty::Wording, hash_of(&text.template)));
+        if let Event::Message(envelope, fate) = *event {
+            if fate != Fate::Delivered {
+                report(position, (Novelty::Dropped, kind));
+                continue;
+            }
+            let first = *delivered.entry((envelope.src, envelope.dst, text.hash)).or_insert(position);
+            if first != position && !text.numbers.is_empty() {
+                originals.insert(position, first);
+                report(position, (Novelty::Duplicate, kind));
+            }
+            if at.since(envelope.sent) > usual_latency {
+                report(position, (Novelty::Late, kind));
+            }
+        }
+        let count: &mut usize = counts.entry((event.actor(), kind)).or_default();
+        report(position, (Novelty::Count, hash_of(&(event.actor(), kind, *count))));
+        *count = FEW.min(*count + 1);
+    }
+    originals
+}
+
+/// A start of a node, with the positions of the lines that it logs.
+pub(super) struct Start {
+    pub(super) node: NodeId,
+    pub(super) is_restart: bool,
+    pub(super) lines: Vec<usize>,
+}
+
+pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
+    let (mut starts, mut starting) = (Vec::new(), IndexMap::default());
+    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
+        match *event {
+            Event::Life(node, life @ (Life::Starts | Life::Restarts)) => {
+                let is_restart = life == Life::Restarts;
+                // Servers have booted before the run begins, and report those lines at once.
+                starting.insert(node, (starts.len(), if is_restart { *at + START_TIME } else { *at }));
+                starts.push(Start { node, is_restart, lines: Vec::new() });
+            }
+            Event::Ends { node, outcome: Outcome::Ok, .. } => _ = starting.swap_remove(&node),
+            Event::Note(node, Note::Log) => {
+                if let Some((index, _)) = starting.get(&node).filter(|(_, end)| at <= end) {
+                    starts[*index].lines.push(position);
+                }
+            }
+            _ => {}
+        }
+    }
+    starts
+}
+
+/// Returns the lines of starts that a harmless start prints, too. A count in a quiet restart stays, because it says what was recovered.
+fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts)]) -> IndexSet<usize> {
+    let mut kinds = IndexSet::default();
+    for (entries, texts) in neighbours {
+        let lines = find_starts(entries).into_iter().flat_map(|start| start.lines);
+        kinds.extend(lines.map(|line| texts.at(line).kind));
+    }
+    let mut banners = IndexSet::default();
+    for Start { is_restart, lines, .. } in find_starts(entries) {
+        for line in &lines {
+            let text = texts.at(*line);
+            if !is_restart {
+                kinds.insert(text.kind);
+            }
+            let has_count = text.numbers.iter().any(|number| number.is_count);
+            if kinds.contains(&text.kind) && !(is_restart && lines.len() <= FEW && has_count) {
+                banners.insert(*line);
+            }
+        }
+    }
+    banners
+}

@@ -1,0 +1,237 @@
+//! Failures whose causes are known, each with the rows that its diagram must show. A change of the selection must keep them all.
+//!
+//! `scripted` has further cases, whose events are written by hand.
+
+use serde_json::{Value, json};
+
+use crate::program::{TRACING, Workspace, skip_without};
+use crate::support::root;
+
+/// Checks that the diagram of a command's report has rows with the `shown` texts in this order, and none with a `hidden` one.
+#[track_caller]
+fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) {
+    let output =
+        workspace.shell(&command.replace("FIXTURES", &root().join("tests/fixtures").to_string_lossy()));
+    let report = &output.stdout;
+    assert!(report.starts_with("FAIL") && report.lines().count() <= 35, "{output:?}");
+    let diagram = report.split("\n\n").nth(1).unwrap_or_default();
+    let text =
+        diagram.split_whitespace().filter(|word| !["│", "┊"].contains(word)).collect::<Vec<_>>().join(" ");
+    let mut rest = text.as_str();
+    for row in shown {
+        rest = rest.split_once(row).unwrap_or_else(|| panic!("`{row}` is missing or too early:\n{report}")).1;
+    }
+    for row in hidden {
+        assert!(!text.contains(row), "`{row}` is shown:\n{report}");
+    }
+}
+
+/// Runs a program on a scenario with these requests, each given by its time in milliseconds and its node.
+struct Case {
+    scenario: Value,
+    program: String,
+}
+
+impl Case {
+    fn new(workload: &str, nodes: u32, program: &str) -> Case {
+        let scenario = json!({
+            "name": "case", "nodes": nodes, "workload": { workload: { "time_limit": "3s" } }, "settle": "1s",
+            "network": { "latency": { "constant": "10ms" } }, "operations": [], "faults": [],
+        });
+        Case { scenario, program: program.to_owned() }
+    }
+
+    /// Runs a Python node from the fixtures.
+    fn of_node(workload: &str, nodes: u32, script: &str) -> Case {
+        let options = "--virtual --disk --env PYTHONPATH=FIXTURES --bin python3 -- -SB";
+        Case::new(workload, nodes, &format!("{options} FIXTURES/{script}"))
+    }
+
+    /// Runs store_server.py with these mistakes.
+    fn of_store(workload: &str, mistakes: &str) -> Case {
+        let script = "python3 -SB FIXTURES/store_server.py";
+        Case::new(workload, 1, &format!("--server '{script} server {mistakes}' --client '{script} client'"))
+    }
+
+    fn push(mut self, list: &str, item: Value) -> Case {
+        self.scenario[list].as_array_mut().unwrap().push(item);
+        self
+    }
+
+    fn request(self, millis: u32, node: &str, request: &Value) -> Case {
+        let client = self.scenario["operations"].as_array().unwrap().len() % 2;
+        self.push(
+            "operations",
+            json!({ "at": format!("{millis}ms"), "client": client, "node": node, "request": request }),
+        )
+    }
+
+    /// Adds the elements 11, 12 and so on through n0, at these times.
+    fn adds(self, times: &[u32]) -> Case {
+        let add = |case: Case, (millis, element): (&u32, u32)| {
+            case.request(*millis, "n0", &json!({ "type": "add", "element": element }))
+        };
+        times.iter().zip(11..).fold(self, add)
+    }
+
+    fn fault(self, millis: u32, lasts: &str, fault: &Value) -> Case {
+        self.push("faults", json!({ "at": format!("{millis}ms"), "for": lasts, "fault": fault }))
+    }
+
+    fn take_down(self, millis: u32, kind: &str) -> Case {
+        self.fault(millis, "100ms", &json!({ kind: ["n0"] }))
+    }
+
+    fn seed(mut self, seed: u32) -> Case {
+        self.scenario["seed"] = seed.into();
+        self
+    }
+
+    #[track_caller]
+    fn check(&self, shown: &[&str], hidden: &[&str]) {
+        if !skip_without(&["python3", "cc", TRACING]) {
+            let workspace = Workspace::with("case.json", self.scenario.to_string());
+            let build =
+                if self.program.contains("./set") { "cc -o set FIXTURES/disks/snapshot_set.c;" } else { "" };
+            check(
+                &workspace,
+                &format!("{build} \"$RUMORMILL\" run case.json {}", self.program),
+                shown,
+                hidden,
+            );
+        }
+    }
+}
+
+#[test]
+fn a_coordinator_answers_abort_for_a_commit_that_it_has_forgotten() {
+    let times: Vec<u32> = (1..=14).map(|index| 200 * index).collect();
+    Case::of_node("g-set", 2, "corpus/commits.py")
+        .adds(&times)
+        .fault(1_025, "10ms", &json!({ "cut": { "from": ["n0"], "to": ["n1"] } }))
+        .check(&["commit tx", "no decision on t0.4", "status tx", "abort tx"], &["beat"]);
+}
+
+#[test]
+fn a_retry_arrives_while_its_first_copy_is_being_stored() {
+    let add =
+        |case: Case, index: u32| case.request(300 * index, "n1", &json!({ "type": "add", "delta": index }));
+    (1..=8)
+        .fold(Case::of_node("g-counter", 2, "corpus/retries.py"), add)
+        .fault(1_190, "350ms", &json!({ "pause": ["n0"] }))
+        .check(&["n0 is paused", "attempt 2", "delta 4 (sent at", "delta 4 (again"], &[]);
+}
+
+#[test]
+fn a_journal_is_emptied_before_the_name_of_its_snapshot_is_durable() {
+    Case::of_node("g-set", 1, "corpus/journal.py truncates-first")
+        .adds(&[100, 200, 300])
+        .take_down(1_000, "crash")
+        .seed(2)
+        .check(
+            &[
+                "snapshot.new, and syncs it",
+                "truncates data/journal",
+                "renames data/snapshot.new",
+                "n0 crashes, loses",
+            ],
+            &[],
+        );
+}
+
+#[test]
+fn a_snapshot_is_renamed_without_a_sync() {
+    Case::of_node("g-set", 1, "corpus/journal.py unsynced-snapshot")
+        .adds(&[100, 200, 300])
+        .take_down(1_000, "crash")
+        .seed(2)
+        .check(
+            &["to data/snapshot.new", "renames", "syncs the folder", "truncates data/journal", "loses"],
+            &["new, and syncs"],
+        );
+}
+
+#[test]
+fn a_restart_prints_only_what_a_harmless_one_does_not() {
+    Case::of_node("g-set", 1, "corpus/journal.py skips-last")
+        .adds(&[100, 200, 2_000])
+        .take_down(1_000, "kill")
+        .check(&["n0 is killed", "the last record has no successor"], &["reading the", "journal 1.0"]);
+}
+
+#[test]
+fn a_log_is_truncated_before_its_snapshot_is_written() {
+    let aimed = json!({ "aimed": { "fault": "crash", "nodes": ["n0"], "during": "sync", "down": "100ms" } });
+    Case::new("g-set", 1, "--client './set early-truncation'")
+        .adds(&[100, 200, 300])
+        .fault(302, "1s", &aimed)
+        .check(&["truncates data/log", "the sync never finishes", "n0 crashes during a sync"], &["renames"]);
+}
+
+#[test]
+fn sync_file_range_protects_nothing() {
+    Case::new("g-set", 1, "--client './set range-sync'")
+        .adds(&[100, 200, 300])
+        .take_down(500, "crash")
+        .seed(1)
+        .check(
+            &["writes 4 bytes to data/log", "calls sync_file_range on data/log", "n0 crashes, loses"],
+            &[],
+        );
+}
+
+#[test]
+fn a_node_answers_before_its_sync_has_finished() {
+    let aimed = json!({ "aimed": { "fault": "crash", "nodes": ["n0"], "during": "sync", "down": "100ms" } });
+    Case::of_node("g-set", 1, "synced_set.py early")
+        .adds(&[100, 600])
+        .fault(500, "1s", &aimed)
+        .seed(1)
+        .check(&["add 12", "the sync never finishes", "n0 crashes during a sync"], &[]);
+}
+
+#[test]
+fn a_server_empties_its_log_at_a_restart() {
+    Case::of_store("g-set", "forgets")
+        .adds(&[100, 200])
+        .take_down(1_000, "kill")
+        .check(&["to data/log, and syncs it", "n0 is killed", "truncates data/log to 0 bytes"], &[]);
+}
+
+#[test]
+fn a_server_acknowledges_writes_after_a_restart_without_storing_them() {
+    Case::of_store("g-set", "drops")
+        .adds(&[100, 2_000])
+        .take_down(1_000, "kill")
+        .check(&["to data/log, and syncs it", "n0 is killed", "add 12 → ok", "lacks 12"], &[]);
+}
+
+#[test]
+fn a_follower_reads_a_copy_that_has_missed_a_write() {
+    Case::of_node("lin-kv", 3, "late_copies.py")
+        .request(1_000, "n1", &json!({ "type": "write", "key": 0, "value": 7 }))
+        .request(2_500, "n2", &json!({ "type": "read", "key": 0 }))
+        .fault(0, "2s", &json!({ "partition": [["n2"], ["rest"]] }))
+        .check(&["n2 is cut off", "copy key 0, value 7 (dropped", "reading the local copy", "✗"], &[]);
+}
+
+#[test]
+fn a_value_is_lost_among_many_that_are_not() {
+    let command = "\"$RUMORMILL\" run lossy-without-repair";
+    check(
+        &Workspace::new(),
+        command,
+        &["broadcast 0 → ok", "rumor message 0, hops 1 (lost", "lacks 0"],
+        &["message 13"],
+    );
+}
+
+#[test]
+fn both_copies_of_a_rumour_are_lost() {
+    check(
+        &Workspace::new(),
+        "\"$RUMORMILL\" run two-losses",
+        &["rumor message 1, hops 1 (lost)", "lacks 1"],
+        &[],
+    );
+}
