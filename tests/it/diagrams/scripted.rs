@@ -164,8 +164,8 @@ fn heartbeats_give_way_to_what_is_new() {
         .
                    n0     n1     n2  ● client's request  ▪ node's log
            5.00 s  │      │      │  n0 is cut off  (132 messages dropped)
-                   ├─────╳│─────╳│  append commit 0, round 25, term 1  (dropped, x46, until 14.00 s)
            6.45 s  │      ▪      │  WARN no leader, taking over in term 2
+                   │      ▪      │  heartbeat 32  (x39, until 14.05 s)
                    │╳─────┼─────▶│  append commit 0, round 32, term 2  (dropped to n0, x39, until 14.05 s)
                    ┆      ┆      ┆  3.65 s later
           10.10 s  │      │      ●  write key 0 = 4
@@ -177,7 +177,7 @@ fn heartbeats_give_way_to_what_is_new() {
           14.10 s  ●      │      │  read key 0
                    ▪      │      │  lease is valid, reading locally
                    ●      │      │  read key 0 → null  ✗
-                   not shown: 48 messages, 109 log lines
+                   not shown: 140 messages, 70 log lines
     "#]]
     .assert_eq(&script.draw(&focus, 100, 16));
 }
@@ -217,11 +217,12 @@ fn a_narrow_terminal_gets_a_list() {
                    n1 → n0, n2: append commit 0,
                      entries [{key 0, value 4}],
                      term 2  (dropped to n0)
+                   n2 → n1: ack term 2
                    n1 ● write key 0 = 4 → ok
           14.10 s  n0 ● read key 0
                    n0 ▪ lease is valid, reading locally
                    n0 ● read key 0 → null  ✗
-                   not shown: 219 messages, 109 log
+                   not shown: 218 messages, 109 log
                    lines
     "#]]
     .assert_eq(&script.draw(&focus, 48, 16));
@@ -270,12 +271,11 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
                     n0     n1     n2
            0.001 s  ●      │      │  write key 0 = 4 → ok
            1.000 s  ├─────▶│      │  GET /probe?at=1  (x59, until 59.000 s)
-                    │◀─────┤      │  GET /probe?at=1  (x59, until 59.000 s)
                     ┆      ┆      ┆  29.5 s later
           30.500 s  │◀─────┤      │  udp:7 9 bytes, "reset", 0x00ff
                     ┆      ┆      ┆  29.5 s later
           60.000 s  ●      │      │  read key 0 → null  ✗
-                    not shown: 590 messages
+                    not shown: 649 messages
     "#]]
     .assert_eq(&script.draw(&script.focus(), 100, 12));
 }
@@ -340,10 +340,10 @@ fn of_many_crashes_those_near_the_write_are_shown() {
         .
                    n0
            1.00 s  ●  write key 0 = 4 → ok
-           1.01 s  ┴  n0 is killed, and restarts at 1.02 s
            1.10 s  ┴  n0 crashes, loses 9 unsynced bytes of log, and restarts at 1.11 s
            1.60 s  ┴  n0 crashes, loses the creation of pid, and restarts at 1.61 s
-           1.90 s  ┴  n0 crashes, loses the creation of pid, and restarts at 1.91 s
+           3.40 s  ┴  n0 crashes, loses the creation of pid, and restarts at 3.41 s
+           4.00 s  ┴  n0 crashes, loses the creation of pid, and restarts at 4.01 s
           15.00 s  ●  read key 0 → null  ✗
     "#]]
     .assert_eq(&script.draw(&script.focus(), 100, 7));

@@ -76,7 +76,7 @@ pub(super) struct Analysis<'a> {
     pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
     pub(super) texts: Texts,
     pub(super) origins: Vec<Origin>,
-    /// The position of the first fault or cited request. What happens before it is harmless.
+    /// The position of the first fault, or of the first cited request of the load. What happens before it is harmless.
     pub(super) first_disturbance: usize,
     pub(super) contrast: Contrast,
     /// Whether each event carries a followed value, or what a cited request wrote.
@@ -119,7 +119,7 @@ impl<'a> Analysis<'a> {
             }
         }
         let is_disturbance = |entry: &Entry| match entry.event {
-            Event::Invoke { operation, .. } => focus.cited(operation).is_some(),
+            Event::Invoke { operation, .. } => focus.cited(operation).is_some_and(|cited| !cited.is_final),
             _ => matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_)),
         };
         let first_disturbance = entries.iter().position(is_disturbance).unwrap_or(0);

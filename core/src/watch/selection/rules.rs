@@ -19,6 +19,8 @@ use crate::sim::fault::FaultKind;
 
 /// This many faults are shown before anything else.
 const FIRST_FAULTS: usize = 4;
+/// A run with at most this many requests, or half as many series of messages, can show them all.
+const SMALL_RUN: usize = 8;
 /// Only this many events are searched for what happens during a stall, and this many reads for a value.
 const MAX_SEARCHED: usize = 200;
 
@@ -53,7 +55,7 @@ pub(super) fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate
             rules.last_words(),
             in_turns([rules.related_requests(), other_faults]),
         ]),
-        in_turns([rules.own_work(|_| true), rules.ends_of(&faults)]),
+        in_turns([rules.own_work(|_| true), rules.ends_of(&faults), rules.few_messages()]),
     ];
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
@@ -143,8 +145,18 @@ impl<'a> Rules<'a> {
         in_turns(group_by(list, |candidate| self.analysis.texts.at(candidate.position).kind))
     }
 
+    fn is_trigger(&self, candidate: &Candidate) -> bool {
+        candidate.series().iter().any(|series| self.analysis.triggers.contains(&series.position))
+    }
+
+    /// Returns what is new about a candidate. The cause of a rare line counts as new, too.
     fn novelty(&self, candidate: &Candidate) -> Option<Novelty> {
-        candidate.series().iter().filter_map(|series| self.analysis.contrast.novelties[series.position]).min()
+        let Analysis { contrast, first_disturbance, .. } = self.analysis;
+        let novelty =
+            candidate.series().iter().filter_map(|series| contrast.novelties[series.position]).min();
+        novelty
+            .or((self.is_trigger(candidate) && candidate.position > *first_disturbance)
+                .then_some(Novelty::Count))
     }
 
     /// Returns the role of the request that a candidate serves. A heartbeat serves none, even if it is sent in the same instant.
@@ -254,7 +266,7 @@ impl<'a> Rules<'a> {
 
     /// Returns what the neighbour lacks: one example of each novelty, and then further ones.
     fn new_kinds(&self, is_wanted: impl Fn(&Candidate) -> bool) -> (List<'a>, List<'a>) {
-        let Analysis { texts, entries, triggers, .. } = self.analysis;
+        let Analysis { texts, entries, .. } = self.analysis;
         let mut list = self.filter(|candidate| {
             is_wanted(candidate) && self.novelty(candidate).is_some() && self.is_telling(candidate)
         });
@@ -264,8 +276,7 @@ impl<'a> Rules<'a> {
             // What names only other requests belongs to another story, however alarming it sounds.
             let is_foreign = !is_tied(candidate) && self.analysis.named_request(candidate.position).is_some();
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
-            let is_trigger = triggers.contains(&candidate.position);
-            (is_foreign, !is_loud, !is_tied(candidate), !is_trigger, self.novelty(candidate))
+            (is_foreign, !is_loud, !is_tied(candidate), !self.is_trigger(candidate), self.novelty(candidate))
         });
         let mut groups =
             group_by(list, |candidate| (texts.at(candidate.position).template, self.novelty(candidate)));
@@ -456,7 +467,7 @@ impl<'a> Rules<'a> {
                 && key(request).is_some_and(|key| keys.contains(&key))
                 && !request.end.is_some_and(has_no_effect)
         };
-        let is_small = requests.len() <= 2 * FIRST_FAULTS;
+        let is_small = requests.len() <= SMALL_RUN;
         let mut failed =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
         failed.truncate(1);
@@ -466,6 +477,13 @@ impl<'a> Rules<'a> {
                 && (is_small || focus.cited.is_empty() || is_related(request))
         });
         [failed, others].concat()
+    }
+
+    fn few_messages(&self) -> List<'a> {
+        let messages = self.filter(|candidate| {
+            matches!(candidate.subject, Subject::Messages(_)) && self.is_telling(candidate)
+        });
+        if messages.len() <= SMALL_RUN / 2 { messages } else { Vec::new() }
     }
 
     /// Returns the ends of these faults. The row of a beginning says when the fault ends, so they only need spare rows.
