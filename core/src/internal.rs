@@ -23,6 +23,7 @@ pub use crate::run::neighbours::add_neighbours;
 pub use crate::run::recovery::{
     EndedCluster, HeldEvents, Ordeal, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
 };
+pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::summary::programs::{

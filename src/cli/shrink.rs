@@ -3,6 +3,8 @@
 use std::io::Write;
 use std::path::PathBuf;
 
+use rumormill_core::internal::SearchPosition;
+
 use super::interrupt::Interrupt;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
@@ -12,7 +14,6 @@ use super::tested_program::RunArgs;
 use super::{CliResult, Exit, Failure, format_row, print, regress};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable};
-use crate::base::time::Span;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -20,8 +21,10 @@ use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics};
 
+mod budget;
 mod search;
 
+pub(super) use budget::{Budget, DEFAULT_BUDGET};
 use search::{ScenarioRun, SearchEnd};
 pub(super) use search::{SearchLimits, ShrinkResult, search};
 
@@ -35,9 +38,12 @@ Examples:
 pub(super) struct Args {
     #[command(flatten)]
     run: RunArgs,
-    /// Stop after this time, and write the smallest scenario found so far.
+    /// Stop after this time, or after a number of runs such as 200runs, and write the smallest scenario found so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = super::EFFORT)]
-    budget: Span,
+    budget: Budget,
+    /// Go on where a search has stopped. Its row `continue` has the position.
+    #[arg(long, value_name = "POSITION", help_heading = super::EFFORT, hide_short_help = true)]
+    resume: Option<SearchPosition>,
     /// Number of threads (default: number of cores). The output does not depend on it.
     #[arg(long, value_name = "N", value_parser = super::load::parse_jobs, help_heading = super::EFFORT)]
     jobs: Option<usize>,
@@ -47,9 +53,6 @@ pub(super) struct Args {
     #[command(flatten)]
     html: Html,
 }
-
-/// Default time limit of a search.
-pub(super) const DEFAULT_BUDGET: &str = "60s";
 
 pub(super) fn shrink(
     built_in: &Protocols,
@@ -74,7 +77,7 @@ pub(super) fn shrink(
     let (protocol, logs) = (loaded.protocol(), args.run.logs.to_settings()?);
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(protocol, &loaded.scenario);
-    let limits = SearchLimits { budget: args.budget, jobs: args.jobs };
+    let limits = SearchLimits { budget: args.budget, jobs: args.jobs, start: args.resume };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
     let text = if terminal.is_verbose() {

@@ -16,10 +16,9 @@ use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::program::ExternalProgramArgs;
 use super::progress::now;
-use super::shrink::DEFAULT_BUDGET;
+use super::shrink::{Budget, DEFAULT_BUDGET};
 use super::{CliResult, Failure, fault_tolerance, print_note, save};
 use crate::base::id::NodeId;
-use crate::base::time::Span;
 use crate::registry::Protocols;
 use crate::report::Report;
 use crate::report::node_logs::LoggedRuns;
@@ -82,9 +81,9 @@ pub(super) struct Args {
     /// Shrink the first failure. This writes the smallest scenario that fails for the same reason next to the failing one.
     #[arg(long, help_heading = FAILURES)]
     shrink: bool,
-    /// Stop shrinking after this time, and keep the smallest scenario found so far.
+    /// Stop shrinking after this time, or after a number of runs such as 200runs, and keep the smallest scenario found so far.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, requires = "shrink", help_heading = FAILURES)]
-    budget: Span,
+    budget: Budget,
     /// Names of the nodes of --bin, separated by commas (default: n1,n2,n3,n4,n5; from n0 if --node-count is given).
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = nodes::parse_name, conflicts_with = "node_count", alias = "node", help_heading = super::PROGRAM)]
     nodes: Vec<NodeId>,
@@ -156,7 +155,7 @@ impl Args {
             stop: StopArgs::default(),
             jobs: None,
             shrink: false,
-            budget: Span::ZERO,
+            budget: Budget::NONE,
             nodes: Vec::new(),
             logs: LogArgs::default(),
             trace: None,

@@ -76,6 +76,9 @@ pub(crate) struct Finding {
     pub(crate) file: Option<PathBuf>,
     /// The command that runs `file`, or else the seed.
     pub(crate) rerun: String,
+    /// The command that shrinks `file` further, if a search has stopped.
+    #[serde(rename = "continue", default)]
+    pub(crate) continue_command: Option<String>,
 }
 
 impl HuntResult {

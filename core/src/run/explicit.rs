@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::shrink::fates::RequestFates;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
@@ -31,6 +32,8 @@ pub struct ExplicitScenario {
     pub scenario: Scenario,
     /// For each of its operations, the index that it had in the observed run.
     pub run_indices: Vec<usize>,
+    /// What became of the operations in that run.
+    pub(super) fates: RequestFates,
 }
 
 /// Makes a scenario explicit while it observes a run that is needed anyway. [`explicit`] makes a run of its own.
@@ -40,8 +43,7 @@ pub struct ExplicitRecorder {
     resolved: Option<Scenario>,
     schedule: DrawnSchedule,
     reacts: bool,
-    /// For each scheduled operation, whether it has been sent. Final reads have higher indices and are not recorded.
-    is_sent: Vec<bool>,
+    fates: RequestFates,
     /// The requests as they were sent, each with the index of its operation.
     sent: Vec<(usize, ExplicitOperation)>,
 }
@@ -54,7 +56,7 @@ impl ExplicitRecorder {
         ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
-            is_sent: vec![false; schedule.operations.len()],
+            fates: RequestFates::default(),
             schedule,
             sent: Vec::new(),
         }
@@ -90,7 +92,7 @@ impl ExplicitRecorder {
             groups: groups::with_explicit_nodes(scenario),
             ..scenario.clone()
         };
-        ExplicitScenario { scenario, run_indices }
+        ExplicitScenario { scenario, run_indices, fates: self.fates }
     }
 }
 
@@ -102,9 +104,10 @@ impl Observer for ExplicitRecorder {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
             && self.moves_requests()
-            && let Some(is_sent @ false) = self.is_sent.get_mut(index)
+            // Final reads have higher indices.
+            && index < self.schedule.operations.len()
+            && self.fates.get(index).is_none()
         {
-            *is_sent = true;
             // A stateless client is recorded as the one that it replaced, with the scheduled form of its request: the sent form may be
             // padded for an external program.
             let (client, request) = match self.schedule.turns {
@@ -113,5 +116,6 @@ impl Observer for ExplicitRecorder {
             };
             self.sent.push((index, ExplicitOperation { at: now, client, node, request }));
         }
+        self.fates.see(now, event);
     }
 }

@@ -19,7 +19,10 @@ use crate::sim::network::NetworkConfig;
 mod clues;
 mod controls;
 mod cuts;
+pub(super) mod fates;
 mod lists;
+mod plan;
+pub(crate) mod position;
 mod reason;
 pub(crate) mod search;
 mod sites;
@@ -33,22 +36,8 @@ pub(super) use solvable::dead_links;
 
 use clues::Clues;
 use cuts::Cut;
-use lists::{Entries, Grain, List};
+use plan::{ListPass, Step, plan_for};
 use sites::Setting;
-
-/// The passes over lists. Long ranges go from all lists before short ones go from any, because those take many runs.
-const LIST_PASSES: [(List, Entries, Grain); 10] = [
-    (List::Operations, Entries::Uncited, Grain::Coarse),
-    (List::Faults, Entries::Uncited, Grain::Coarse),
-    (List::Deviations, Entries::Uncited, Grain::Coarse),
-    (List::Nodes, Entries::Uncited, Grain::Coarse),
-    (List::Faults, Entries::Uncited, Grain::Fine),
-    (List::Deviations, Entries::Uncited, Grain::Fine),
-    (List::Operations, Entries::Uncited, Grain::Fine),
-    (List::Nodes, Entries::Uncited, Grain::Fine),
-    (List::Operations, Entries::Cited, Grain::Fine),
-    (List::Nodes, Entries::Cited, Grain::Fine),
-];
 
 /// Up to this number of operations, faults, deviations and nodes, a scenario is simplified again after any change.
 const TINY_SCENARIO: usize = 5;
@@ -76,10 +65,10 @@ pub struct Shrinker {
 /// Position of the search within a round.
 #[derive(Clone, Debug)]
 enum ShrinkPass {
-    /// Tries the entry of [`Cut::ALL`] with this index.
-    Cut(usize),
-    /// Tries to remove `chunk_len` entries from position `start`, in the entry of [`LIST_PASSES`] with this index.
-    List { index: usize, chunk_len: usize, start: usize },
+    /// Tries the cut that is the step with this index in the [plan](plan_for).
+    Cut(usize, Cut),
+    /// Tries to remove `chunk_len` entries from position `start`, in the step with this index.
+    List { index: usize, pass: ListPass, chunk_len: usize, start: usize },
     /// Tries to simplify one setting. `candidates` holds the untried scenarios, the simplest first.
     Setting { setting: Setting, candidates: std::vec::IntoIter<Scenario> },
     /// The fixed point is reached.
@@ -87,7 +76,7 @@ enum ShrinkPass {
 }
 
 /// How much a reader of a scenario has to follow.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Size {
     /// Number of operations, faults, deviations and nodes.
     entries: usize,
@@ -127,13 +116,14 @@ impl Shrinker {
         let mut shrinker = Shrinker {
             smallest: failing,
             clues,
-            pass: ShrinkPass::Cut(0),
+            pass: ShrinkPass::Done,
             polished: None,
             has_progressed: false,
             candidate: None,
             is_trimming: false,
             decided_count: 0,
         };
+        shrinker.pass = shrinker.pass_from(0);
         shrinker.propose();
         shrinker
     }
@@ -171,12 +161,17 @@ impl Shrinker {
         self.has_progressed = true;
         match &mut self.pass {
             // Stay in place: the cut may apply again, and the entries after a removed range have moved here.
-            ShrinkPass::Cut(_) | ShrinkPass::List { .. } => {}
+            ShrinkPass::Cut(..) | ShrinkPass::List { .. } => {}
             ShrinkPass::Setting { setting, candidates } => {
                 *candidates = setting.candidates(&self.smallest).into_iter();
             }
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
+        self.propose_after_change();
+    }
+
+    /// Proposes the first candidate for a new smallest scenario.
+    fn propose_after_change(&mut self) {
         // The violation may now come earlier. Then all later candidates are shorter if the rest goes at once.
         self.candidate = Cut::AtViolation.apply(&self.smallest, &self.clues);
         self.is_trimming = self.candidate.is_some();
@@ -199,7 +194,7 @@ impl Shrinker {
     /// Moves past the current cut or range.
     fn skip(&mut self) {
         match &mut self.pass {
-            ShrinkPass::Cut(index) => *index += 1,
+            ShrinkPass::Cut(..) => self.next_pass(),
             ShrinkPass::List { chunk_len, start, .. } => *start += *chunk_len,
             ShrinkPass::Setting { .. } | ShrinkPass::Done => {}
         }
@@ -209,16 +204,12 @@ impl Shrinker {
     fn propose(&mut self) {
         while self.candidate.is_none() {
             match &mut self.pass {
-                ShrinkPass::Cut(index) => match Cut::ALL.get(*index) {
-                    Some(cut) if cut.is_guess() && self.polished.is_some() => self.skip(),
-                    Some(cut) => self.propose_or_skip(cut.apply(&self.smallest, &self.clues)),
-                    None => self.next_pass(),
-                },
-                ShrinkPass::List { index, chunk_len, start } => {
-                    let (list, entries, grain) = LIST_PASSES[*index];
+                &mut ShrinkPass::Cut(_, cut) => self.propose_or_skip(cut.apply(&self.smallest, &self.clues)),
+                ShrinkPass::List { pass, chunk_len, start, .. } => {
+                    let ListPass { list, entries, grain } = *pass;
                     let positions = list.positions(&self.smallest, &self.clues, entries);
                     if *start < positions.len() {
-                        let chunk = &positions[*start..(*start + *chunk_len).min(positions.len())];
+                        let chunk = &positions[*start..start.saturating_add(*chunk_len).min(positions.len())];
                         self.propose_or_skip(list.without(&self.smallest, chunk));
                     } else if let Some(shorter) = grain.next_chunk_len(*chunk_len, positions.len()) {
                         (*chunk_len, *start) = (shorter, 0);
@@ -242,30 +233,30 @@ impl Shrinker {
         self.candidate = candidate;
     }
 
-    /// Advances from the cuts to the lists, and from those to the settings. Then starts another round if this one made progress.
+    /// Advances through the plan, and then through the settings. Then starts another round if this one made progress.
     fn next_pass(&mut self) {
         self.pass = match self.pass {
-            ShrinkPass::Cut(_) => self.list_pass(0),
-            ShrinkPass::List { index, .. } => self.list_pass(index + 1),
+            ShrinkPass::Cut(index, _) | ShrinkPass::List { index, .. } => self.pass_from(index + 1),
             ShrinkPass::Setting { setting, .. } => match self.setting_after(setting) {
                 Some(next) => self.setting_pass(next),
-                None if std::mem::take(&mut self.has_progressed) => ShrinkPass::Cut(0),
+                None if std::mem::take(&mut self.has_progressed) => self.pass_from(0),
                 None => ShrinkPass::Done,
             },
             ShrinkPass::Done => ShrinkPass::Done,
         };
     }
 
-    /// Returns the first pass of [`LIST_PASSES`] from this index on that is due, or else the first over a setting.
-    fn list_pass(&self, first_index: usize) -> ShrinkPass {
-        // After the first round, each entry has been found to be needed, so few go together.
-        let is_due = |index: &usize| self.polished.is_none() || LIST_PASSES[*index].2 == Grain::Fine;
-        let Some(index) = (first_index..LIST_PASSES.len()).find(is_due) else {
-            return self.setting_pass(Setting::FIRST);
-        };
-        let (list, entries, grain) = LIST_PASSES[index];
-        let chunk_len = grain.first_chunk_len(list.positions(&self.smallest, &self.clues, entries).len());
-        ShrinkPass::List { index, chunk_len, start: 0 }
+    /// Returns the first step of the plan from this index on that is due, or else the first pass over a setting.
+    fn pass_from(&self, first_index: usize) -> ShrinkPass {
+        let mut steps = plan_for(&self.smallest).iter().copied().enumerate().skip(first_index);
+        match steps.find(|(_, step)| self.polished.is_none() || step.is_in_every_round()) {
+            Some((index, Step::Cut(cut))) => ShrinkPass::Cut(index, cut),
+            Some((index, Step::List(pass))) => {
+                let length = pass.list.positions(&self.smallest, &self.clues, pass.entries).len();
+                ShrinkPass::List { index, pass, chunk_len: pass.grain.first_chunk_len(length), start: 0 }
+            }
+            None => self.setting_pass(Setting::FIRST),
+        }
     }
 
     fn setting_pass(&self, setting: Setting) -> ShrinkPass {

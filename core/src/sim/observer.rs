@@ -31,6 +31,12 @@ pub trait Observer {
     /// Called when a node sends a message, a response or a request to a service. The events of a run show them only when they arrive.
     #[doc(hidden)]
     fn see_send(&mut self, _now: Time, _src: NodeId, _dst: &dyn fmt::Display, _body: &str) {}
+
+    /// Forgets all events, so that the run can be made again. Returns whether it can.
+    #[doc(hidden)]
+    fn reset(&mut self) -> bool {
+        false
+    }
 }
 
 /// An observer that gets no log lines and no other annotations. Runs are compared without them, because they may contain real process ids or addresses.

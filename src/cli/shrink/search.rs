@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rumormill_core::internal::{Fingerprint, Search, SearchError, Shrunk, Timeline, add_neighbours};
+use rumormill_core::internal::{
+    Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
+};
 
+use super::Budget;
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
-use crate::base::time::Span;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{program_path, run_command};
 use crate::cli::progress::{StatusLine, now};
@@ -22,11 +24,12 @@ use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
 
-/// The options `--budget` and `--jobs`.
+/// The options `--budget`, `--jobs` and `--resume`.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cli) struct SearchLimits {
-    pub(in crate::cli) budget: Span,
+    pub(in crate::cli) budget: Budget,
     pub(in crate::cli) jobs: Option<usize>,
+    pub(in crate::cli) start: Option<SearchPosition>,
 }
 
 /// An explicit scenario with the summary of its run.
@@ -119,23 +122,27 @@ pub(in crate::cli) fn search(
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
-    let budget = Duration::from_nanos(limits.budget.as_nanos());
+    let (max_time, max_candidates) = match limits.budget {
+        Budget::Time(span) => (Duration::from_nanos(span.as_nanos()), u64::MAX),
+        Budget::Runs(count) => (Duration::MAX, count),
+    };
     let (started_at, status) = (now(), StatusLine::new());
     let mut keep_going = |smallest: &Scenario| {
         let elapsed = now() - started_at;
         status.show(&format!(
-            "{} faults, {} operations, {} nodes; {} of {} s",
+            "{} faults, {} operations, {} nodes; {}s; the budget is {}",
             smallest.faults.len(),
             smallest.operations.as_ref().map_or(0, Vec::len),
             smallest.members().present_count(),
             elapsed.as_secs(),
-            budget.as_secs()
+            limits.budget
         ));
-        elapsed < budget && !interrupt.is_set()
+        elapsed < max_time && !interrupt.is_set()
     };
-    let shrunk = Search { protocol, reference, is_repeatable, jobs }.run(explicit, before, &mut keep_going);
+    let shrunk = Search { protocol, reference, is_repeatable, jobs, max_candidates, start: limits.start }
+        .run(explicit, before, &mut keep_going);
     drop(status);
-    let Shrunk { scenario, summary: after, mut timeline, fingerprint, end, candidate_count } =
+    let Shrunk { scenario, summary: after, mut timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
     let end = match end {
         End::FixedPoint => SearchEnd::Finished,
@@ -160,7 +167,7 @@ pub(in crate::cli) fn search(
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)
-            .then(|| continue_command(protocol, &file, limits.budget)),
+            .then(|| continue_command(protocol, &file, limits.budget, position)),
         before: ScenarioRun { scenario: failing.clone(), summary: before.clone() },
         after: ScenarioRun { scenario: smallest, summary: after },
         timeline,
@@ -176,10 +183,19 @@ pub(in crate::cli) fn search(
 }
 
 /// Returns the command that shrinks a file further, with five times the budget. `file` is quoted for a shell.
-fn continue_command(protocol: &dyn Protocol, file: &str, budget: Span) -> String {
-    let seconds = (budget.as_millis() / 200).max(60);
-    let command =
-        format!("{} shrink {file} --budget {seconds}s {}", program_path(), protocol.arguments().trim());
+fn continue_command(
+    protocol: &dyn Protocol,
+    file: &str,
+    budget: Budget,
+    position: Option<SearchPosition>,
+) -> String {
+    let resume = position.map(|position| format!(" --resume {position}")).unwrap_or_default();
+    let command = format!(
+        "{} shrink {file} --budget {}{resume} {}",
+        program_path(),
+        budget.enlarge(),
+        protocol.arguments().trim()
+    );
     command.trim_end().to_owned()
 }
 
@@ -267,7 +283,7 @@ mod tests {
             Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
         let text = include_str!("../../../scenarios/lossy-without-repair.json");
         let mut failing = FailingRun::new(protocol, &read(protocol, "lossy", text).unwrap());
-        let limits = SearchLimits { budget: Span::from_secs(60), jobs: Some(1) };
+        let limits = SearchLimits { budget: Budget::Runs(1_000), jobs: Some(1), start: None };
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("small.json");
         let result = search(&crate::registry::all(), &mut failing, &path, limits, &signal).unwrap();

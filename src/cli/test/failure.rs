@@ -150,7 +150,7 @@ impl VirtualTest<'_> {
 
     /// Shrinks a failure. The result goes next to `saved_path`, with the extension `.small.json`.
     fn shrink(&self, failing: &mut FailingRun, saved_path: &Path) -> Result<ShrinkResult, Failure> {
-        let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs };
+        let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs, start: None };
         let result = shrink::search(
             self.built_in,
             failing,

@@ -13,7 +13,6 @@ use super::options::ScenarioArgs;
 use super::{FAILURES, SEEDS};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
-use crate::base::time::Span;
 use crate::cli::ci::{CiArgs, Suite};
 use crate::cli::early_stop::{Batch, StopArgs, seeds_from};
 use crate::cli::experiment::command_for_part;
@@ -21,7 +20,7 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario, Overrides};
 use crate::cli::program::{ExternalProgramArgs, require_start};
 use crate::cli::progress::now;
-use crate::cli::shrink::{DEFAULT_BUDGET, SearchLimits};
+use crate::cli::shrink::{Budget, DEFAULT_BUDGET, SearchLimits};
 use crate::cli::{CliResult, Failure, OUTPUT};
 use crate::hunt::reach::{Reach, ReachCounter};
 use crate::hunt::result::HuntResult;
@@ -76,9 +75,9 @@ pub(in crate::cli) struct Args {
     /// Number of threads (default: number of cores).
     #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = SEEDS)]
     jobs: Option<usize>,
-    /// Time for shrinking each different failure, in addition to --for. With 0s none is shrunk.
+    /// Time, or number of runs such as 200runs, for shrinking each different failure, in addition to --for. With 0s none is shrunk.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = FAILURES)]
-    budget: Span,
+    budget: Budget,
     /// Also write the result and the failures to this folder.
     #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
@@ -98,7 +97,7 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
         "nemesis_interval" => arg.help("The unit of time of the faults (default: about three times a failover, as measured)"),
         "nemesis_delay" => arg.requires(clap::builder::Resettable::Reset).help("Time before the first fault (default: half a unit)"),
         "time_limit" => arg.help("How long clients send requests in each run (default: five to ten units)"),
-        "rate" => arg.help("Requests per second (default: what the system file says, or about 300 in a run)"),
+        "rate" => arg.help("Requests per second (default: what the system file says, or 150 to 600 in a run)"),
         "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
@@ -174,7 +173,7 @@ fn run_hunt(
     let status = failed_runs.examine(
         built_in,
         loaded.protocol(),
-        SearchLimits { budget, jobs },
+        SearchLimits { budget, jobs, start: None },
         interrupt,
         &mut result,
     );

@@ -293,14 +293,15 @@ impl ExternalProtocol {
             _ => (SpawnMode::New, limit),
         };
         let permit = pool.file_semaphore.acquire(run_files, available_files);
-        let can_retry = observer.is_none();
-        let (mut result, shortage) = self.run_once(scenario, reseed, observer, extras, spawn_mode);
+        let mut observer = observer;
+        let borrowed = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
+        let (mut result, shortage) = self.run_once(scenario, reseed, borrowed, extras, spawn_mode);
         drop(permit);
         let Some(mut shortage) = shortage else { return result };
-        if can_retry && spawn_mode != SpawnMode::None {
+        if spawn_mode != SpawnMode::None && observer.as_mut().is_none_or(|observer| observer.reset()) {
             // Repeat the run while no other run is active: processes, files and memory may suffice for a single run.
             let _permit = pool.file_semaphore.acquire(open_file_limit::ALL_FILES, available_files);
-            match self.run_once(scenario, reseed, None, extras, spawn_mode) {
+            match self.run_once(scenario, reseed, observer, extras, spawn_mode) {
                 (result, None) => return result,
                 (retry_result, Some(error)) => (result, shortage) = (retry_result, error),
             }

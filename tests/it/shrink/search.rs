@@ -150,3 +150,37 @@ fn a_stopped_search_prints_the_command_that_continues_it() {
     assert!(continued.code == 0 && !continued.contains("continue"), "{continued:?}");
     assert_eq!(workspace.read("a.small.json").matches("\"request\"").count(), 1);
 }
+
+#[test]
+fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
+    let (flood, failing) = (of::<Flood>(), lossy_flood());
+    let whole = shrink(Search::new(flood), &failing, usize::MAX);
+    let (mut scenario, mut start, mut tried) = (failing, None, 0);
+    loop {
+        let part = shrink(Search { max_candidates: 4, start, ..Search::new(flood) }, &scenario, usize::MAX);
+        (scenario, tried) = (part.scenario, tried + part.candidate_count);
+        assert!(tried < 2 * whole.candidate_count, "it tries the same candidates again and again");
+        let Some(position) = part.position else { break };
+        start = Some(position.to_string().parse().unwrap());
+    }
+    assert_eq!(scenario.to_concise_json(), whole.scenario.to_concise_json());
+}
+
+#[test]
+fn a_budget_of_runs_gives_one_result_with_any_number_of_jobs() {
+    let workspace = Workspace::new();
+    let shrink = |options: &str| {
+        workspace.shell(&format!("\"$RUMORMILL\" shrink lossy-without-repair --out a.json {options}"))
+    };
+    let [one, many] = [1, 7]
+        .map(|jobs| (shrink(&format!("--budget 5runs --jobs {jobs}")).stdout, workspace.read("a.json")));
+    assert!(
+        one == many && one.0.contains("after 5 scenarios") && one.0.contains("--resume"),
+        "{one:?}\n{many:?}"
+    );
+    assert_eq!(
+        ["--budget 5", "--budget 1.5runs", "--resume 1.2"].map(|options| shrink(options).code),
+        [64; 3]
+    );
+    assert_eq!(shrink("--resume 4000000000.4000000000.4000000000.1.0.0").code, 0);
+}

@@ -1,5 +1,6 @@
 //! What the evidence of a failing run says about the parts of its scenario that matter.
 
+use super::fates::RequestFates;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -24,6 +25,8 @@ pub(super) struct Clues {
     pub(super) has_citations: bool,
     /// Where the aimed faults have hit.
     pub(super) aimed_hits: Vec<AimedHit>,
+    /// What became of each operation in the scenario. It is known only for external programs.
+    pub(super) fates: RequestFates,
 }
 
 impl Clues {
@@ -53,7 +56,16 @@ impl Clues {
             certain_at: (!needs_final_requests).then_some(evidence.certain_at),
             has_citations: !cited.is_empty(),
             aimed_hits,
+            fates: RequestFates::default(),
         }
+    }
+
+    pub(super) fn is_cited(&self, operation: usize) -> bool {
+        self.operations.binary_search(&operation).is_ok()
+    }
+
+    pub(super) fn with_fates(self, fates: RequestFates) -> Clues {
+        Clues { fates, ..self }
     }
 
     /// Looks up the operations that use the keys of the evidence.
@@ -61,7 +73,7 @@ impl Clues {
         if !self.keys.is_empty() {
             for (index, operation) in scenario.operations.iter().flatten().enumerate() {
                 let uses_key = || protocol.keys_of(operation).iter().any(|key| self.keys.contains(key));
-                if self.operations.binary_search(&index).is_ok() || uses_key() {
+                if self.is_cited(index) || uses_key() {
                     self.operations_of_keys.push(index);
                 }
             }
@@ -79,13 +91,14 @@ impl Clues {
             (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
         };
         // Both lists have the same order, so one pass finds all that remain.
-        let (mut operations, mut position) = (Vec::new(), 0);
+        let (mut operations, mut kept) = (Vec::new(), Vec::new());
         for (index, operation) in before.iter().enumerate() {
-            if after.get(position).is_some_and(|kept| is_same(kept, operation)) {
-                operations.extend(self.operations.binary_search(&index).is_ok().then_some(position));
-                position += 1;
+            if after.get(kept.len()).is_some_and(|next| is_same(next, operation)) {
+                operations.extend(self.is_cited(index).then_some(kept.len()));
+                kept.push(index);
             }
         }
-        Clues { operations, operations_of_keys: Vec::new(), ..self.clone() }
+        let fates = self.fates.select(kept.into_iter());
+        Clues { operations, operations_of_keys: Vec::new(), fates, ..self.clone() }
     }
 }

@@ -1,5 +1,7 @@
 //! The first candidates of a search. Each removes most of a scenario at once, so it is cheap to run and gains much if it fails.
 
+use std::collections::BTreeSet;
+
 use super::clues::Clues;
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
 use crate::base::time::{Span, Time};
@@ -29,26 +31,16 @@ pub(super) enum Cut {
     AtViolation,
     /// Keeps only the last `1 / n` of the storm, and moves it to the beginning.
     End(u64),
+    /// Keeps only the cited requests, and the writes that have not failed.
+    Effective,
+    /// Keeps only the cited requests, and this many before and after each beginning and end of a fault. Ends the storm after them.
+    NearFaults(usize),
 }
 
 impl Cut {
-    /// All cuts, in the order in which they are tried.
-    pub(super) const ALL: [Cut; 10] = [
-        Cut::Aims,
-        Cut::CitedAndShort,
-        Cut::Beginning(16),
-        Cut::Cited,
-        Cut::Keys,
-        Cut::Beginning(4),
-        Cut::AtViolation,
-        Cut::End(8),
-        Cut::End(4),
-        Cut::End(2),
-    ];
-
     /// Returns whether the cut rests on no evidence.
     pub(super) fn is_guess(self) -> bool {
-        matches!(self, Cut::Beginning(_) | Cut::End(_))
+        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
@@ -57,12 +49,15 @@ impl Cut {
             Some(time) => cut_at(&scenario, round_up(time, 1)),
             None => scenario,
         };
-        let start = load_start(scenario);
+        // Where many requests remain, new times would change the order of those that are sent at one instant.
+        let keeps_few = matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_));
+        let retimed = keeps_few.then(|| as_sent(scenario, clues));
+        let (start, scenario) = (load_start(scenario), retimed.as_ref().unwrap_or(scenario));
         let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
         let cut = match self {
             Cut::Aims => return with_exact_aims(scenario, clues),
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
-            Cut::Beginning(_) | Cut::End(_) if step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
+            _ if self.is_guess() && step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
             Cut::CitedAndShort if clues.certain_at.is_none() => {
                 let cited = with_only(scenario, &clues.operations);
                 let last = cited.operations.iter().flatten().map(|operation| operation.at).max()?;
@@ -71,6 +66,16 @@ impl Cut {
             Cut::CitedAndShort | Cut::Cited => until_violation(with_only(scenario, &clues.operations)),
             Cut::Keys if clues.operations_of_keys.is_empty() => return None,
             Cut::Keys => until_violation(with_only(scenario, &clues.operations_of_keys)),
+            Cut::Effective => {
+                let is_kept = |index: &usize| {
+                    clues.is_cited(*index) || clues.fates.get(*index).is_none_or(|fate| fate.may_have_effect)
+                };
+                until_violation(with_only(
+                    scenario,
+                    &Vec::from_iter((0..request_count(scenario)).filter(is_kept)),
+                ))
+            }
+            Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
             Cut::AtViolation => until_violation(scenario.clone()),
             Cut::Beginning(n) => {
                 let end = start + part(storm_end(scenario)?, n);
@@ -91,8 +96,39 @@ impl Cut {
     }
 }
 
+fn request_count(scenario: &Scenario) -> usize {
+    scenario.operations.as_ref().map_or(0, Vec::len)
+}
+
 fn step_count(scenario: &Scenario) -> usize {
-    scenario.operations.as_ref().map_or(0, Vec::len) + scenario.faults.len() + scenario.deviations.len()
+    request_count(scenario) + scenario.faults.len() + scenario.deviations.len()
+}
+
+/// Returns the scenario with each request at the time when it was sent. It then stays there when the one that it waited for is removed.
+fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
+    let (mut copy, end) = (scenario.clone(), storm_end(scenario).unwrap_or(Time::MAX));
+    for (index, operation) in copy.operations.iter_mut().flatten().enumerate() {
+        operation.at =
+            clues.fates.get(index).map(|fate| fate.sent).filter(|sent| *sent < end).unwrap_or(operation.at);
+    }
+    copy
+}
+
+/// Returns `None` if that would keep more than half of the requests.
+fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
+    let operations = scenario.operations.as_deref()?;
+    let mut by_time = Vec::from_iter(0..operations.len());
+    by_time.sort_by_key(|index| operations[*index].at);
+    let mut kept = BTreeSet::from_iter(clues.operations.iter().copied());
+    let edges =
+        Vec::from_iter(scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten());
+    for edge in &edges {
+        let next = by_time.partition_point(|index| operations[*index].at < *edge);
+        kept.extend(&by_time[next.saturating_sub(count)..by_time.len().min(next + count)]);
+    }
+    let last = kept.iter().map(|index| operations[*index].at).chain(edges).max()?;
+    let cut = with_only(scenario, &Vec::from_iter(kept));
+    (2 * request_count(&cut) <= operations.len()).then(|| cut_at(&cut, round_up(last, 1)))
 }
 
 /// Returns the same run with aimed faults that wait for the first sync or stall, and without those that waited in vain. `None` if all do so

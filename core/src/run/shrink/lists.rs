@@ -63,7 +63,7 @@ impl List {
             List::Deviations => vec![false; scenario.deviations.len()],
             List::Operations => {
                 let indices = 0..scenario.operations.as_ref().map_or(0, Vec::len);
-                indices.map(|index| clues.operations.binary_search(&index).is_ok()).collect()
+                indices.map(|index| clues.is_cited(index)).collect()
             }
             List::Nodes => {
                 scenario.members().iter().map(|node| clues.nodes.binary_search(&node).is_ok()).collect()

@@ -1,5 +1,6 @@
 //! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as the original.
 
+use super::fates::RequestFates;
 use super::solvable::{dead_links, is_connected};
 use super::without_faults;
 use crate::base::value::Value;
@@ -50,6 +51,20 @@ impl Symptom {
     pub(super) fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
         let max_events = scenario.max_events.min(self.max_events);
         protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
+    }
+
+    /// Like [`run`](Symptom::run). A run of an external program is observed, which costs it little.
+    pub(super) fn run_with_fates(
+        &self,
+        protocol: &dyn Protocol,
+        scenario: &Scenario,
+    ) -> (Summary, RequestFates) {
+        let mut fates = RequestFates::default();
+        if scenario.program.is_none() {
+            return (self.run(protocol, scenario), fates);
+        }
+        let scenario = Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() };
+        (protocol.run(&scenario, None, Some(&mut fates)), fates)
     }
 }
 

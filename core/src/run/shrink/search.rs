@@ -8,6 +8,8 @@ use std::ops::ControlFlow;
 
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
+use super::fates::RequestFates;
+use super::position::SearchPosition;
 use super::reason::{Symptom, lost_after_wipes};
 use super::solvable::Reference;
 use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted, key_of};
@@ -33,6 +35,10 @@ pub struct Search<'a> {
     pub is_repeatable: bool,
     /// Maximum number of runs at a time. Unless the search is stopped, its result does not depend on it.
     pub jobs: usize,
+    /// The search stops when it has accepted or rejected this many different candidates.
+    pub max_candidates: u64,
+    /// Where an earlier search has stopped, which has found the failing scenario.
+    pub start: Option<SearchPosition>,
 }
 
 /// The result of a search.
@@ -48,6 +54,8 @@ pub struct Shrunk {
     pub fingerprint: String,
     /// How the search ended.
     pub end: End,
+    /// Where it has stopped. `None` at the fixed point.
+    pub position: Option<SearchPosition>,
     /// Number of different candidates that were accepted or rejected.
     pub candidate_count: u64,
 }
@@ -66,7 +74,14 @@ pub enum SearchError {
 impl<'a> Search<'a> {
     /// Returns the settings for one thread and no reference.
     pub fn new(protocol: &'a dyn Protocol) -> Search<'a> {
-        Search { protocol, reference: None, is_repeatable: true, jobs: 1 }
+        Search {
+            protocol,
+            reference: None,
+            is_repeatable: true,
+            jobs: 1,
+            max_candidates: u64::MAX,
+            start: None,
+        }
     }
 
     /// Shrinks a scenario whose run has the given summary.
@@ -81,11 +96,13 @@ impl<'a> Search<'a> {
         summary: &Summary,
         keep_going: &mut dyn FnMut(&Scenario) -> bool,
     ) -> Result<Shrunk, SearchError> {
-        let ExplicitScenario { scenario, run_indices } = failing;
+        let ExplicitScenario { scenario, run_indices, fates } = failing;
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
-        let clues = Clues::from_run(summary, |index| positions.get(&index).copied());
-        let shrinker = Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario));
+        let fates = fates.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
+        let clues = Clues::from_run(summary, |index| positions.get(&index).copied()).with_fates(fates);
+        let mut shrinker = Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario));
+        self.start.into_iter().for_each(|position| shrinker.move_to(position));
         let lost = lost_after_wipes(summary);
         let original = Subject { scenario, lost_after_wipes: lost.as_deref() };
         let reference =
@@ -107,6 +124,7 @@ impl<'a> Search<'a> {
         loop {
             let end = state.advance(keep_going);
             if let Some((summary, timeline)) = state.check_result()? {
+                let position = state.shrinker.position();
                 let (scenario, fingerprint) = (state.shrinker.smallest, symptom.fingerprint.clone());
                 return Ok(Shrunk {
                     scenario,
@@ -114,6 +132,7 @@ impl<'a> Search<'a> {
                     timeline,
                     fingerprint,
                     end,
+                    position,
                     candidate_count: state.decided.len() as u64,
                 });
             }
@@ -129,9 +148,8 @@ pub(in crate::run) fn shrink_in_test(
 ) -> Option<Shrunk> {
     let summary = protocol.run_without_digest(&failing);
     let run_indices = (0..failing.operations.as_ref().map_or(0, Vec::len)).collect();
-    let mut budget = 0..max_candidates;
-    let failing = ExplicitScenario { scenario: failing, run_indices };
-    Search::new(protocol).run(&failing, &summary, &mut |_| budget.next().is_some()).ok()
+    let failing = ExplicitScenario { scenario: failing, run_indices, fates: RequestFates::default() };
+    Search { max_candidates, ..Search::new(protocol) }.run(&failing, &summary, &mut |_| true).ok()
 }
 
 /// The state of the shrinker when it had just accepted a scenario.
@@ -190,8 +208,10 @@ impl SearchState<'_> {
         while let Some(candidate) = self.shrinker.candidate() {
             let key = key_of(candidate);
             let outcome = self.trials.outcome(key);
+            let is_spent =
+                self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
             // Only a known rejection is certain to take no run.
-            if !matches!(outcome, Some(None)) && !keep_going(self.shrinker.smallest()) {
+            if is_spent || (!matches!(outcome, Some(None)) && !keep_going(self.shrinker.smallest())) {
                 return End::Stopped;
             }
             let Some(outcome) = outcome else {
@@ -236,7 +256,10 @@ impl SearchState<'_> {
     ///
     /// A batch looks no further ahead than the streak is long. Filling all threads would waste most runs, since a wrong prediction voids the rest.
     fn predict_candidates(&self) -> Vec<(u64, Scenario)> {
-        let size = self.search.jobs.clamp(1, self.streak.length + 1);
+        // The budget of a program is short of time, and most of its candidates are rejected.
+        let head_start = usize::from(self.shrinker.smallest().program.is_some());
+        let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
+        let expects_acceptance = self.streak.is_accepting && self.streak.length >= 2 * head_start;
         let (mut lookahead, mut batch) = (self.shrinker.clone(), Vec::new());
         while let Some(candidate) = lookahead.candidate() {
             let key = key_of(candidate);
@@ -246,7 +269,7 @@ impl SearchState<'_> {
                     if batch.iter().all(|(other, _)| *other != key) {
                         batch.push((key, candidate.clone()));
                     }
-                    self.streak.is_accepting
+                    expects_acceptance
                 }
             };
             if batch.len() == size {

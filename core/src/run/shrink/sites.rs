@@ -40,6 +40,8 @@ pub(super) enum Setting {
     FaultStart(usize),
     /// The time of the operation with this index.
     Operation(usize),
+    /// The fault with this index, removed together with a change that may keep the timing of the failure.
+    FaultRemoval(usize),
     /// The end of the storm.
     TimeLimit,
 }
@@ -50,6 +52,9 @@ const MAX_STEPS_TO_POLISH: usize = 24;
 /// A gap, a fault or a latency is halved only if it is longer than this. Each try takes a run, and gains little for a reader.
 const SHORT_GAP: Span = Span::from_millis(100);
 
+/// Number of other seeds, and of shorter gaps, with which the removal of a fault is tried. Failures of Raft then keep a third fewer faults.
+const REMOVAL_TRIES: u64 = 32;
+
 impl Setting {
     pub(super) const FIRST: Setting = Setting::TimeLimit;
     /// The settings up to this one take few runs, and often follow from the removal of a single entry.
@@ -59,7 +64,11 @@ impl Setting {
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
         let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
         let is_small = operation_count + scenario.faults.len() <= MAX_STEPS_TO_POLISH;
-        let operation = |i| (is_small && i < operation_count).then_some(Setting::Operation(i));
+        // These many candidates would cost a program more time than all others.
+        let has_removals = is_small && scenario.faults.len() > 1 && scenario.program.is_none();
+        let removal = |i| (has_removals && i < scenario.faults.len()).then_some(Setting::FaultRemoval(i));
+        let operation =
+            |i| if is_small && i < operation_count { Some(Setting::Operation(i)) } else { removal(0) };
         let fault = |i| {
             if is_small && i < scenario.faults.len() { Some(Setting::FaultDuration(i)) } else { operation(0) }
         };
@@ -76,6 +85,7 @@ impl Setting {
             Setting::FaultTargets(i) => Setting::FaultStart(i),
             Setting::FaultStart(i) => fault(i + 1)?,
             Setting::Operation(i) => operation(i + 1)?,
+            Setting::FaultRemoval(i) => removal(i + 1)?,
         })
     }
 
@@ -137,8 +147,12 @@ impl Setting {
                 return UNITS_MS.iter().filter_map(|millis| round_all(scenario, *millis)).collect();
             }
             // An entry is gone if the scenario was cut at an earlier violation.
-            Setting::FaultDuration(index) | Setting::FaultTargets(index) | Setting::FaultStart(index)
+            Setting::FaultDuration(index)
+            | Setting::FaultTargets(index)
+            | Setting::FaultStart(index)
+            | Setting::FaultRemoval(index)
                 if index >= scenario.faults.len() => {}
+            Setting::FaultRemoval(index) => return list_removals(scenario, index),
             Setting::FaultDuration(index) => {
                 if let Some(duration) = scenario.faults[index].lasts.filter(|span| *span != Span::FOREVER) {
                     for shorter in shorter_spans(duration, MILLISECOND) {
@@ -315,6 +329,29 @@ fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let min = min_gap(scenario, index);
     let with_length = |new| with_gaps(scenario, |gap, old| if gap == index { new } else { old });
     [min, round_fraction(length, 8), round_fraction(length, 2)].into_iter().filter_map(with_length).collect()
+}
+
+/// Returns copies of the scenario without a fault that cannot go alone. Often it only decides which node wins an election, or when.
+fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
+    let mut without = scenario.clone();
+    let at = without.faults.remove(index).at;
+    let without_other = |other| {
+        let mut copy = without.clone();
+        copy.faults.remove(other);
+        copy
+    };
+    let with_seed = |step| Scenario { seed: scenario.seed.wrapping_add(step), ..without.clone() };
+    let gap = instants(&without).partition_point(|time| *time <= at).saturating_sub(1);
+    let with_shorter_gap = |step| {
+        let shorten =
+            |old: Span| Span::from_nanos(old.as_nanos() / REMOVAL_TRIES * step).max(MILLISECOND).min(old);
+        with_gaps(&without, |index, old| if index == gap { shorten(old) } else { old })
+    };
+    let pairs = (index..without.faults.len()).map(without_other);
+    pairs
+        .chain((1..=REMOVAL_TRIES).map(with_seed))
+        .chain((0..REMOVAL_TRIES).filter_map(with_shorter_gap))
+        .collect()
 }
 
 /// Returns copies of the fault, each with one node less.

@@ -73,6 +73,7 @@ impl FailedRun {
                 None => command_for_part(&(seed..seed + 1)),
             },
             file,
+            continue_command: None,
         }
     }
 }
@@ -148,6 +149,7 @@ fn shrink_finding(
             finding.faults = scenario.faults.iter().map(|fault| FaultGroup::of(&fault.fault)).collect();
             (finding.is_minimal, finding.file, finding.rerun) =
                 (shrunk.continue_command.is_none(), Some(path), shrunk.rerun_command);
+            finding.continue_command = shrunk.continue_command;
         }
         Err(_) if interrupt.is_set() => {}
         Err(failure) => print_note(&format!("{} was not shrunk: {}", file.display(), failure.text)),

@@ -35,6 +35,8 @@ pub(super) fn print_result(
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     commands.extend(result.failures.first().map(|finding| Row::command("next", &finding.rerun)));
+    let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
+    commands.extend(unfinished.map(|command| Row::command("continue", command)));
     print(out, &if is_json { to_json(result)? } else { format_hunt(result, terminal, cost, commands) })
 }
 
@@ -101,12 +103,16 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
     Ok(result)
 }
 
-/// Lets a failure and its command name a copy of its file.
+/// Lets a failure and its commands name a copy of its file.
 fn point_to(finding: &mut Finding, copy: PathBuf) {
-    let to_words = |path: &Path| format!(" run {}", shell_word(&from_os(path.as_os_str())));
-    if let Some(file) = finding.file.replace(copy.clone()) {
-        finding.rerun = finding.rerun.replacen(&to_words(&file), &to_words(&copy), 1);
-    }
+    let Some(file) = finding.file.replace(copy.clone()) else { return };
+    let redirect = |command: &mut String, name: &str| {
+        let [old, new] =
+            [&file, &copy].map(|path| format!(" {name} {}", shell_word(&from_os(path.as_os_str()))));
+        *command = command.replacen(&old, &new, 1);
+    };
+    redirect(&mut finding.rerun, "run");
+    finding.continue_command.iter_mut().for_each(|command| redirect(command, "shrink"));
 }
 
 /// Returns whether two hunts have run the same seed.

@@ -1,0 +1,98 @@
+//! Where a stopped search was, so that another one can go on there with the smallest scenario, and tries no candidate again.
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::plan::plan_for;
+use super::sites::Setting;
+use super::{ShrinkPass, Shrinker, Size};
+use crate::base::time::Time;
+use crate::scenario::Scenario;
+
+/// The state of a [`Shrinker`] without its scenario. Its text is a few numbers with dots between them.
+///
+/// Any position is valid for any scenario. One from another search may skip candidates that it never tried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SearchPosition {
+    /// The index of the step in the plan. The settings are counted after its last step.
+    pass: usize,
+    /// For a list, the length and the start of the range. For a setting, the number of candidates that are left, and 0.
+    place: [usize; 2],
+    has_progressed: bool,
+    polished: Option<Size>,
+}
+
+fn list_settings(scenario: &Scenario) -> impl Iterator<Item = Setting> {
+    std::iter::successors(Some(Setting::FIRST), |setting| setting.next(scenario))
+}
+
+impl Shrinker {
+    /// Returns `None` at the fixed point.
+    pub(super) fn position(&self) -> Option<SearchPosition> {
+        let (pass, place) = match &self.pass {
+            ShrinkPass::Cut(index, _) => (*index, [0, 0]),
+            ShrinkPass::List { index, chunk_len, start, .. } => (*index, [*chunk_len, *start]),
+            ShrinkPass::Setting { setting, candidates } => {
+                // The entry of a setting may have been removed.
+                let index = list_settings(&self.smallest).position(|other| other == *setting).unwrap_or(0);
+                (
+                    plan_for(&self.smallest).len() + index,
+                    [candidates.len() + usize::from(!self.is_trimming), 0],
+                )
+            }
+            ShrinkPass::Done => return None,
+        };
+        Some(SearchPosition { pass, place, has_progressed: self.has_progressed, polished: self.polished })
+    }
+
+    /// Moves a new search to a position.
+    pub(super) fn move_to(&mut self, position: SearchPosition) {
+        let SearchPosition { pass, place: [length, start], has_progressed, polished } = position;
+        (self.has_progressed, self.polished) = (has_progressed, polished);
+        let settings = pass.checked_sub(plan_for(&self.smallest).len());
+        self.pass =
+            match (settings.and_then(|index| list_settings(&self.smallest).nth(index)), self.pass_from(pass))
+            {
+                (Some(setting), _) => {
+                    let mut candidates = setting.candidates(&self.smallest);
+                    candidates.drain(..candidates.len().saturating_sub(length));
+                    ShrinkPass::Setting { setting, candidates: candidates.into_iter() }
+                }
+                (None, ShrinkPass::List { index, pass, .. }) => {
+                    ShrinkPass::List { index, pass, chunk_len: length.max(1), start }
+                }
+                (None, other) => other,
+            };
+        self.propose_after_change();
+    }
+}
+
+impl fmt::Display for SearchPosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [length, start] = self.place;
+        write!(f, "{}.{length}.{start}.{}", self.pass, u8::from(self.has_progressed))?;
+        self.polished
+            .map_or(Ok(()), |size| write!(f, ".{}.{}", size.entries, size.storm_end.as_nanos() / 1_000_000))
+    }
+}
+
+impl FromStr for SearchPosition {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<SearchPosition, Self::Err> {
+        const ADVICE: &str = "copy the position from the row `continue` of a search that has stopped";
+        let numbers: Vec<u32> =
+            text.split('.').map(str::parse).collect::<Result<_, _>>().map_err(|_| ADVICE)?;
+        let (&[pass, length, start, progress], rest) = numbers.split_first_chunk().ok_or(ADVICE)?;
+        let polished = match *rest {
+            [] => None,
+            [entries, millis] => Some(Size {
+                entries: entries as usize,
+                storm_end: Time::from_nanos(u64::from(millis) * 1_000_000),
+            }),
+            _ => return Err(ADVICE),
+        };
+        let place = [length as usize, start as usize];
+        Ok(SearchPosition { pass: pass as usize, place, has_progressed: progress > 0, polished })
+    }
+}
