@@ -1,6 +1,6 @@
 //! Derives the time scale of a hunt from a run in which one node is away for a while.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use rumormill_core::internal::describes_state;
 use serde::{Deserialize, Serialize};
@@ -13,8 +13,11 @@ use crate::sim::{Observer, TraceEvent};
 /// The least unit of time. Systems that recover at once still have timeouts and retries.
 const MIN_UNIT: Span = Span::from_secs(1);
 
-/// Number of requests in a run. More cost time, and make a failure harder to shrink.
-const REQUESTS_PER_RUN: f64 = 300.0;
+/// Number of requests in a run. More are harder to shrink.
+const REQUESTS_PER_RUN: RangeInclusive<f64> = 150.0..=600.0;
+
+/// About how many events cost as much time as the starts and restarts of a run.
+const EVENTS_OF_STARTS: f64 = 6_000.0;
 
 /// The least number of requests per second. With fewer, a recovery is noticed late.
 const MIN_RATE: f64 = 2.0;
@@ -43,9 +46,28 @@ pub(crate) fn to_time_limit(unit: Span) -> f64 {
     (10.0 * unit).min(60.0).max(5.0 * unit).ceil()
 }
 
-/// Returns the requests per second for a run of this many seconds.
-pub(crate) fn to_rate(time_limit: f64) -> f64 {
-    (REQUESTS_PER_RUN / time_limit.max(1.0)).round().max(MIN_RATE)
+/// What the load costs, in events. Unlike CPU time, they are the same on every machine.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Cost {
+    per_request: f64,
+    per_idle_second: f64,
+}
+
+impl Cost {
+    /// Returns the requests per second for a run of this many seconds. They then cost about as much as the rest of the run.
+    pub(crate) fn to_rate(self, time_limit: f64) -> f64 {
+        let count = (EVENTS_OF_STARTS + self.per_idle_second * time_limit) / self.per_request.max(1.0);
+        (count.clamp(*REQUESTS_PER_RUN.start(), *REQUESTS_PER_RUN.end()) / time_limit.max(1.0))
+            .round()
+            .max(MIN_RATE)
+    }
+}
+
+/// A sum of periods, with the number of their events.
+#[derive(Clone, Copy, Debug, Default)]
+struct Activity {
+    seconds: f64,
+    events: f64,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -58,20 +80,36 @@ struct Request {
 
 /// The requests of a run.
 #[derive(Debug, Default)]
-pub(crate) struct RequestLog(IndexMap<usize, Request>);
+pub(crate) struct RequestLog {
+    requests: IndexMap<usize, Request>,
+    open_count: usize,
+    latest_event: Time,
+    /// While no request is open, and while any is.
+    idle: Activity,
+    busy: Activity,
+}
 
 impl RequestLog {
+    pub(crate) fn measure_cost(&self) -> Cost {
+        let per_idle_second = self.idle.events / self.idle.seconds.max(1.0);
+        let of_requests = self.busy.events - per_idle_second * self.busy.seconds;
+        Cost { per_request: of_requests / self.requests.len().max(1) as f64, per_idle_second }
+    }
+
     /// Returns how the system has dealt with the outage of a node.
     pub(crate) fn measure(&self, absent: NodeId, outage: &Range<Time>) -> Pace {
         let failover = self.find_failover(absent, outage);
-        let served = self.0.values().filter_map(|request| request.served).filter(|at| *at >= outage.end);
+        let served =
+            self.requests.values().filter_map(|request| request.served).filter(|at| *at >= outage.end);
         Pace { failover, restart: served.min().filter(|_| failover.is_none()).map(|at| at.since(outage.end)) }
     }
 
     /// A failover is over when each other node that serves at all has begun to serve several requests in a row.
     fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Span> {
         let mut by_node: IndexMap<NodeId, Vec<Request>> = IndexMap::default();
-        for request in self.0.values().filter(|request| request.node != absent && request.sent < outage.end) {
+        for request in
+            self.requests.values().filter(|request| request.node != absent && request.sent < outage.end)
+        {
             let served = request.served.filter(|at| *at < outage.end);
             by_node.entry(request.node).or_default().push(Request { served, ..*request });
         }
@@ -101,14 +139,20 @@ impl Observer for RequestLog {
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let activity = if self.open_count == 0 { &mut self.idle } else { &mut self.busy };
+        activity.seconds += now.since(std::mem::replace(&mut self.latest_event, now)).as_secs_f64();
+        activity.events += 1.0;
+        let has_ended = matches!(event, TraceEvent::Response(..) | TraceEvent::TimedOut(..));
+        self.open_count = self.open_count.saturating_sub(usize::from(has_ended));
         match *event {
             TraceEvent::Invoke(operation, _, node, ..) => {
-                self.0.entry(operation).or_insert(Request { node, sent: now, served: None });
+                self.open_count += 1;
+                self.requests.entry(operation).or_insert(Request { node, sent: now, served: None });
             }
             TraceEvent::Response(operation, _, _, response)
                 if response.err().is_none_or(|error| describes_state(error.code)) =>
             {
-                self.0.entry(operation).and_modify(|request| request.served = Some(now));
+                self.requests.entry(operation).and_modify(|request| request.served = Some(now));
             }
             _ => {}
         }
@@ -130,8 +174,18 @@ mod tests {
             };
             text.chars().enumerate().map(to_request)
         });
-        let pace = RequestLog(requests.enumerate().collect()).measure(NodeId(0), &(at(2)..at(11)));
+        let pace = RequestLog { requests: requests.enumerate().collect(), ..RequestLog::default() }
+            .measure(NodeId(0), &(at(2)..at(11)));
         (pace.failover.map(Span::as_secs_f64), pace.restart.map(Span::as_secs_f64))
+    }
+
+    #[test]
+    fn costly_requests_are_fewer_unless_idling_costs_as_much() {
+        let rate = |per_request, per_idle_second| Cost { per_request, per_idle_second }.to_rate(10.0);
+        assert_eq!(
+            [rate(5.0, 0.0), rate(20.0, 0.0), rate(80.0, 0.0), rate(80.0, 2_600.0)],
+            [60.0, 30.0, 15.0, 40.0]
+        );
     }
 
     #[test]

@@ -2,17 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_core::internal::{CueFinder, CueKind, FaultEffect, describes_state, fault_effects};
+use rumormill_core::internal::{CueFinder, FaultEffect, describes_state, fault_effects};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sim::fault::{FaultKind, Outage};
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
+
+/// Time for which a node must be the busiest before that counts. Among equal nodes another one leads at almost every message.
+const MIN_LEAD: Span = Span::from_millis(500);
 
 /// Faults that are alike for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -81,7 +84,7 @@ pub(crate) struct Reach {
     pub(crate) faults: BTreeMap<FaultGroup, u64>,
     /// How often, after all faults so far had ended, a further write was sent and succeeded.
     pub(crate) recoveries: u64,
-    /// How often another node became the busiest, after the first fault of a run.
+    /// How often another node became the busiest and stayed so for [`MIN_LEAD`], after the first fault of a run.
     pub(crate) busiest_changes: u64,
     pub(crate) requests: u64,
     /// The requests that succeeded, or got an error that tells the state.
@@ -110,6 +113,9 @@ impl Reach {
 pub(crate) struct ReachCounter {
     reach: Reach,
     finder: CueFinder,
+    /// The latest node that was the busiest for long enough, and since when the present one is.
+    leader: NodeId,
+    leads_since: Time,
     active_faults: usize,
     has_had_fault: bool,
     /// The writes that were sent since all faults have ended. `None` if no recovery is awaited.
@@ -123,6 +129,8 @@ impl ReachCounter {
         ReachCounter {
             reach: Reach::default(),
             finder,
+            leader: first,
+            leads_since: Time::ZERO,
             active_faults: 0,
             has_had_fault: false,
             later_writes: None,
@@ -149,10 +157,16 @@ impl Observer for ReachCounter {
         false
     }
 
-    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
-        let is_change =
-            self.finder.find(event).into_iter().flatten().any(|cue| cue.kind == CueKind::NewBusiest);
-        self.reach.busiest_changes += u64::from(is_change && self.has_had_fault);
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        let busiest = self.finder.busiest();
+        if busiest != self.leader && now.since(self.leads_since) >= MIN_LEAD {
+            self.leader = busiest;
+            self.reach.busiest_changes += u64::from(self.has_had_fault);
+        }
+        self.finder.find(event);
+        if self.finder.busiest() != busiest {
+            self.leads_since = now;
+        }
         match *event {
             TraceEvent::FaultBegins(..) => {
                 (self.active_faults, self.has_had_fault, self.later_writes) =

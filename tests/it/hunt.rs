@@ -1,7 +1,12 @@
 //! `hunt`, and the nemesis "reactive" behind it.
 
+use proptest::strategy::{Strategy as _, ValueTree as _};
+use proptest::test_runner::TestRunner;
+use rumormill::cluster::Cluster;
 use rumormill::protocol;
-use rumormill::run::{explicit, read};
+use rumormill::protocol::caspaxos::CasPaxos;
+use rumormill::run::{explicit, of, read};
+use rumormill::strategy::storms;
 use serde_json::{Value, json};
 
 use crate::client_programs::assert_says;
@@ -52,6 +57,70 @@ fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
     }
     let error = read(caspaxos, "s", &reactive_scenario(0, &json!(["reactive", "slow"]))).unwrap_err();
     assert!(error.to_string().contains("no fault to react with"), "{error}");
+}
+
+#[test]
+fn with_a_limit_on_faults_most_seeds_have_far_fewer() {
+    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    let text = |seed| reactive_scenario(seed, &json!(["reactive"]));
+    let median_count = |text: &dyn Fn(u64) -> String| {
+        let mut counts = Vec::from_iter((0..15).map(|seed| {
+            let scenario = read(caspaxos, "s", &text(seed)).unwrap();
+            let summary = caspaxos.run(&scenario, None, None);
+            assert_eq!(caspaxos.run(&explicit(caspaxos, &scenario), None, None).digest, summary.digest);
+            summary.faults.len()
+        }));
+        counts.sort_unstable();
+        counts[7]
+    };
+    let chains = median_count(&|seed| text(seed).replace(r#""delay""#, r#""max_faults":16,"delay""#));
+    assert!(chains >= 4 && 2 * chains < median_count(&text), "{chains}");
+}
+
+#[test]
+fn requests_of_a_batch_are_sent_almost_at_once() {
+    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    let text = reactive_scenario(0, &json!(["pause"])).replacen('{', r#"{"load_ranges":{"batch":[4,4]},"#, 1);
+    let operations = explicit(caspaxos, &read(caspaxos, "s", &text).unwrap()).operations.unwrap();
+    assert!(operations.len() > 80 && operations.is_sorted_by_key(|operation| operation.at));
+    assert!(operations.chunks_exact(4).all(|batch| batch[3].at.since(batch[0].at).as_nanos() < 1_500_000));
+    assert!(operations.last().unwrap().at.as_nanos() > 6_000_000_000);
+}
+
+#[test]
+fn clusters_and_storms_get_the_faults_that_react() {
+    let (text, caspaxos) = (reactive_scenario(3, &json!(["reactive", "kill"])), of::<CasPaxos>());
+    let summary = caspaxos.run(&read(caspaxos, "s", &text).unwrap(), None, None);
+    let mut cluster = Cluster::<CasPaxos>::from_scenario(&text).start();
+    cluster.run_for(summary.faults[0].at.since(cluster.now()));
+    assert!((0..3).any(|node| !cluster.is_up(node)), "{:?}", summary.faults[0]);
+    let storm = storms::<CasPaxos>(&text).new_tree(&mut TestRunner::deterministic()).unwrap().current();
+    assert!(storm.scenario().nemesis.is_none() && !storm.scenario().faults.is_empty());
+}
+
+#[test]
+fn other_commands_take_a_scenario_with_faults_that_react() {
+    let scenario = json!({
+        "name": "s", "nodes": 3, "protocol": { "gossip": { "anti_entropy": null } }, "settle": "1s", "seed": 1,
+        "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } },
+        "nemesis": { "kinds": ["reactive", "partition"], "interval": "500ms" }
+    });
+    let workspace = Workspace::with("s.json", scenario.to_string());
+    for (command, code) in
+        [("run", 1), ("why", 0), ("shrink", 0), ("regress", 1), ("explore", 1), ("sweep --seeds 0..4", 1)]
+    {
+        let output = run(&workspace, &format!("{command} s.json"));
+        assert!(output.code == code && !output.contains("panicked"), "{command}: {output:?}");
+    }
+}
+
+#[test]
+fn a_hunt_prints_the_command_that_shrinks_its_stored_failure_further() {
+    let workspace = Workspace::new();
+    run(&workspace, &format!("{FLOOD} --nemesis partition --seeds 0..3 --budget 2runs --out part"));
+    assert_eq!(workspace.shell("rm -r failures").code, 0);
+    let merged = run(&workspace, "merge part --out all");
+    assert_says(&workspace.shell(merged.row("continue")), 0, &["value lost", "all/failures"]);
 }
 
 #[test]

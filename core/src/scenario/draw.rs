@@ -99,6 +99,7 @@ impl Scenario {
         } else {
             operations =
                 W::draw(&load, &Members::all(self.nodes), self.client_count(), Key::new(self.seed, "ops"));
+            self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
             let weights = groups::ClientWeights::for_scenario(self);
             for (index, operation) in operations.iter_mut().enumerate() {
                 operation.at = operation.at + self.warmup;

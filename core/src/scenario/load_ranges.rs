@@ -11,12 +11,20 @@ use super::document::{Document, Raw, ScenarioError};
 use super::draw::parse_config;
 use super::{Choice, MAX_CLIENTS, MAX_DRAWN_OPERATIONS, Scenario};
 use crate::base::rng::Key;
+use crate::base::time::{Span, Time};
 use crate::workload::Workload;
 
 /// The least and the greatest value of a setting.
 type Bounds = [u32; 2];
 
 const CONCURRENCY: &str = "concurrency";
+const BATCH: &str = "batch";
+
+/// The keys that are no settings of the workload.
+const OWN_KEYS: [&str; 2] = [CONCURRENCY, BATCH];
+
+/// Maximum time between two requests of a batch, in nanoseconds.
+const MAX_BATCH_GAP_NANOS: u64 = 500_000;
 
 /// Settings that each seed draws between two whole numbers, such as [1, 8]. Each doubling is equally likely.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -26,6 +34,9 @@ pub struct LoadRanges {
     /// Replaces the number of clients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<Bounds>,
+    /// The number of consecutive requests that are sent almost at once, so that they overlap even at a low rate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch: Option<Bounds>,
     /// Replaces the workload's operations per second.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate: Option<Bounds>,
@@ -45,6 +56,7 @@ impl LoadRanges {
     fn settings(self) -> impl Iterator<Item = (&'static str, Bounds)> {
         let all = [
             (CONCURRENCY, self.concurrency),
+            (BATCH, self.batch),
             ("rate", self.rate),
             ("key_count", self.key_count),
             ("max_txn_length", self.max_txn_length),
@@ -103,6 +115,19 @@ impl Scenario {
         bounds.map(|bounds| draw(self.seed, CONCURRENCY, bounds)).or(self.concurrency)
     }
 
+    /// Moves each of these ascending times of requests close to the first one of its batch. Their order stays.
+    #[doc(hidden)]
+    pub fn gather_batches<'a>(&self, times: impl Iterator<Item = &'a mut Time>) {
+        let Some(bounds) = self.load_ranges.and_then(|ranges| ranges.batch) else { return };
+        let (size, mut previous) = (draw(self.seed, BATCH, bounds) as usize, Time::ZERO);
+        for (index, time) in times.enumerate() {
+            if index % size > 0 {
+                *time = (*time).min(previous + Span::from_nanos(time.as_nanos() % MAX_BATCH_GAP_NANOS));
+            }
+            previous = *time;
+        }
+    }
+
     /// Returns the workload with the settings that this seed has drawn.
     #[doc(hidden)]
     pub fn drawn_workload(&self) -> Cow<'_, Choice> {
@@ -111,13 +136,13 @@ impl Scenario {
         }
         Cow::Owned(with_settings(
             &self.workload,
-            self.varied_settings().filter(|(key, _)| *key != CONCURRENCY),
+            self.varied_settings().filter(|(key, _)| !OWN_KEYS.contains(key)),
         ))
     }
 
     /// Checks that the workload has each varied setting, and accepts its bounds. The workload's defaults must be filled in.
     pub(super) fn load_ranges_error<W: Workload>(&self) -> Option<ScenarioError> {
-        let mut settings = self.load_ranges?.settings().filter(|(key, _)| *key != CONCURRENCY);
+        let mut settings = self.load_ranges?.settings().filter(|(key, _)| !OWN_KEYS.contains(key));
         let check = |key, value| {
             if parse_settings(&self.workload).root().child(key).is_none() {
                 return Some(format!("the workload {} has no such setting; remove this key", W::NAME));

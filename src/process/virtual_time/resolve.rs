@@ -127,6 +127,7 @@ fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<Ex
         .map(|_| start + Span::from_nanos(stream.below(time_limit.as_nanos().max(1))))
         .collect();
     times.sort_unstable();
+    scenario.gather_batches(times.iter_mut());
     let (clients, node) = ((0..scenario.client_count()).cycle(), crate::base::id::NodeId(0));
     times
         .into_iter()

@@ -84,7 +84,7 @@ const OTHERS: [&str; 19] = [
                      "indeterminate": 0, "silent": 0, "unacceptable": 0,
                      "storm": { "final_values": 1, "indeterminate": 0, "silent": 0, "unacceptable": 0 } } }"#,
     r#"{ "protocol": { "txn-list-append": { "patience": "1s" } },
-         "load_ranges": { "key_count": [1, 4], "max_txn_length": [2, 8], "max_writes_per_key": [2, 8] },
+         "load_ranges": { "batch": [1, 2], "key_count": [1, 4], "max_txn_length": [2, 8], "max_writes_per_key": [2, 8] },
          "workload": { "txn-list-append": { "rate": 10.0, "time_limit": "10s", "workers": "in_turn", "key_count": 10,
              "max_txn_length": 4, "max_writes_per_key": 16, "consistency_models": [
              "read-uncommitted", "read-committed", "monotonic-atomic-view", "monotonic-view",

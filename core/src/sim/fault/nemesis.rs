@@ -33,6 +33,7 @@ pub struct Nemesis {
     #[serde(default, skip_serializing_if = "Span::is_zero")]
     pub delay: Span,
     /// For the kind "swarm": about how many faults of one kind a run has at most. Without this key, 512.
+    /// With this key, "reactive" spends its faults sparingly, too: most seeds have chains of at most four.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub max_faults: Option<u32>,

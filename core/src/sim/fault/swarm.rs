@@ -48,11 +48,15 @@ impl Nemesis {
         effects.into_iter().collect()
     }
 
-    /// Draws the faults that accompany reactive ones in a third of the seeds: a swarm of the kinds that no rule stands for.
+    /// Draws the faults that accompany reactive ones. A third of the seeds have a swarm of the kinds that no rule stands for, and another
+    /// third only actions, which give the rules their cues.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let mut kinds = self.kinds_to_mix();
-        kinds.retain(|kind| Effect::of(*kind).is_none());
-        if kinds.is_empty() || Key::new(seed, "backdrop").stream().below(3) > 0 {
+        let third = Key::new(seed, "backdrop").stream().below(3);
+        kinds.retain(|kind| {
+            Effect::of(*kind).is_none() && (third == 0 || (third == 1 && *kind == NemesisKind::Action))
+        });
+        if kinds.is_empty() {
             return Vec::new();
         }
         Nemesis { kinds, ..*self }.draw_swarm(seed, storm_length, members)

@@ -1,12 +1,13 @@
 //! Finds the moments of a run at which a fault is most likely to matter. It sees only what any server shows: who sends how much to whom,
-//! syncs, starts, and the responses that clients get.
+//! syncs, changes of files, starts, and the responses that clients get.
 
 use std::collections::VecDeque;
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::node::wire::Payload;
-use crate::sim::{Envelope, TraceEvent};
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Envelope, FileOperation, TraceEvent};
 
 /// Number of messages per peer among which the busiest node is found.
 const RECENT_MESSAGES: usize = 4;
@@ -14,11 +15,16 @@ const RECENT_MESSAGES: usize = 4;
 /// Number of messages per peer after which a kind of message counts as rare again.
 const MEMORY: u64 = 8;
 
+/// Number of successful requests after which a kind of file operation counts as rare again.
+const FILE_MEMORY: u64 = 8;
+
 /// A kind of moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum CueKind {
     /// A random time.
     Clock,
+    /// A message arrives.
+    Message,
     /// A message arrives whose link and size have not been seen lately, such as a request for votes.
     RareMessage,
     /// Another node takes part in most messages, as a new leader does.
@@ -29,6 +35,10 @@ pub enum CueKind {
     Restart,
     /// A request succeeds.
     Success,
+    /// A node creates, truncates, renames or removes a file, and has not done the like lately.
+    RareFileChange,
+    /// An action begins on a node.
+    Action,
 }
 
 /// A moment, with the node that has acted and the one that it has dealt with.
@@ -54,6 +64,9 @@ pub struct CueFinder {
     /// For each link and class of sizes, the number of its latest message.
     latest: IndexMap<(NodeId, NodeId, u32), u64>,
     buffer: Vec<u8>,
+    success_count: u64,
+    /// For each recent kind of file operation of a node, the number of successes before the latest one.
+    file_changes: IndexMap<(NodeId, FileOperation), u64>,
 }
 
 impl CueFinder {
@@ -67,6 +80,8 @@ impl CueFinder {
             message_count: 0,
             latest: IndexMap::default(),
             buffer: Vec::new(),
+            success_count: 0,
+            file_changes: IndexMap::default(),
         }
     }
 
@@ -76,22 +91,36 @@ impl CueFinder {
     }
 
     /// Returns the cues of an event.
-    pub fn find(&mut self, event: &TraceEvent<'_>) -> [Option<Cue>; 2] {
-        let at = |kind, node| [Some(Cue { kind, node, peer: node }), None];
+    pub fn find(&mut self, event: &TraceEvent<'_>) -> [Option<Cue>; 3] {
+        let at = |kind, node| [Some(Cue { kind, node, peer: node }), None, None];
         match *event {
             TraceEvent::Deliver(envelope, body) => self.add_message(envelope, body),
-            TraceEvent::Drop(envelope, _, body) => [self.add_message(envelope, body)[0], None],
+            TraceEvent::Drop(envelope, _, body) => [self.add_message(envelope, body)[0], None, None],
             TraceEvent::Sync { node, .. } => at(CueKind::Sync, node),
             TraceEvent::Start(node, 1..) => at(CueKind::Restart, node),
-            TraceEvent::Response(_, _, node, Ok(_)) => at(CueKind::Success, node),
-            _ => [None, None],
+            TraceEvent::Response(_, _, node, Ok(_)) => {
+                self.success_count += 1;
+                at(CueKind::Success, node)
+            }
+            TraceEvent::File(node, operation) if operation.call.is_structural() => {
+                let count = self.success_count;
+                self.file_changes.retain(|_, latest| count - *latest <= FILE_MEMORY);
+                match self.file_changes.insert((node, operation.to_kind()), count) {
+                    None => at(CueKind::RareFileChange, node),
+                    Some(_) => [None; 3],
+                }
+            }
+            TraceEvent::FaultBegins(_, Fault { fault: FaultKind::Action(action), .. }) => {
+                action.nodes.iter().next().map_or([None; 3], |node| at(CueKind::Action, node))
+            }
+            _ => [None; 3],
         }
     }
 
-    /// Returns a cue if the sender is the new busiest node, and one if the message is rare.
-    fn add_message(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> [Option<Cue>; 2] {
+    /// Returns a cue if the sender is the new busiest node, one if the message is rare, and one in any case.
+    fn add_message(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> [Option<Cue>; 3] {
         if src.index().max(dst.index()) >= self.shares.len() {
-            return [None, None];
+            return [None; 3];
         }
         self.recent.push_back([src, dst]);
         [src, dst].iter().for_each(|node| self.shares[node.index()] += 1);
@@ -115,6 +144,7 @@ impl CueFinder {
         [
             former.map(|peer| Cue { kind: CueKind::NewBusiest, node: src, peer }),
             is_rare.then_some(Cue { kind: CueKind::RareMessage, node: src, peer: dst }),
+            Some(Cue { kind: CueKind::Message, node: src, peer: dst }),
         ]
     }
 }

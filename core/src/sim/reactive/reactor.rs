@@ -1,5 +1,8 @@
 //! Runs rules in rounds: a burst of faults, their end, and a wait until a write succeeds again.
 //!
+//! A burst is a storm or a chain. In a storm a few rules fire over and over, which finds failures that need many faults. In a chain each
+//! rule fires once, after the one before, so a run tries many more rules on a healthy cluster, with few restarts.
+//!
 //! A cluster that does not get there has no further faults, so the check of recovery finds it as it was.
 
 use super::cues::{Cue, CueFinder, CueKind};
@@ -16,9 +19,9 @@ use crate::workload::{Phase, ReadOrWrite};
 
 const TICK: Span = Span::from_nanos(1);
 
-/// Maximum length of a burst, in units, and its maximum number of faults.
-const BURST_UNITS: u64 = 6;
-const MAX_BURST_FAULTS: u64 = 48;
+/// Maximum length of a storm, in units, and its maximum number of faults.
+const STORM_UNITS: u64 = 6;
+const MAX_STORM_FAULTS: u64 = 48;
 
 /// Maximum number of faults in a run.
 const MAX_FAULTS: u32 = 2_000;
@@ -37,6 +40,10 @@ pub struct Reactor {
     /// Whether clients write, so that they can show a recovery.
     has_writes: bool,
     faults_left: u32,
+    /// Whether the bursts of this run are chains.
+    has_chains: bool,
+    /// The kinds of cues so far. A chain waits only for these.
+    known_cues: IndexSet<CueKind>,
     stage: Stage,
 }
 
@@ -57,6 +64,8 @@ struct Burst {
     gap: Span,
     end: Time,
     faults_left: u64,
+    /// The index of the only rule that may fire, if this is a chain.
+    turn: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -106,7 +115,11 @@ impl Reactor {
         let calm =
             (storm_end.since(start.min(storm_end)).as_nanos() / 4).min(unit.as_nanos().saturating_mul(2));
         let first = members.iter().next().filter(|_| !effects.is_empty())?;
+        // A limit on faults means that they are costly. Otherwise storms find more in a run.
+        let has_chains = nemesis.max_faults.is_some() && Key::new(seed, "chains").stream().below(4) > 0;
         Some(Reactor {
+            has_chains,
+            known_cues: IndexSet::from_iter([CueKind::Clock, CueKind::Success]),
             stage: Stage::Waiting(start + TICK),
             stream,
             finder: CueFinder::new(members.id_count(), first),
@@ -137,6 +150,7 @@ impl Reactor {
             return;
         }
         for cue in self.finder.find(event).into_iter().flatten() {
+            self.known_cues.insert(cue.kind);
             self.respond(now, cue);
         }
         let Stage::Recovering(writes) = &mut self.stage else { return };
@@ -152,9 +166,10 @@ impl Reactor {
     /// Lets each rule for this cue choose a fault.
     fn respond(&mut self, now: Time, cue: Cue) {
         let Stage::Burst(burst) = &mut self.stage else { return };
-        for RuleState { rule, pending, latest } in
-            burst.rules.iter_mut().filter(|state| state.rule.cue == cue.kind)
-        {
+        for (index, RuleState { rule, pending, latest }) in burst.rules.iter_mut().enumerate() {
+            if rule.cue != cue.kind || burst.turn.is_some_and(|turn| turn != index) {
+                continue;
+            }
             let is_busy = pending.is_some() || (!rule.moves && latest.is_some_and(|(_, end)| now < end));
             if !is_busy && burst.faults_left > 0 && self.stream.below(rule.one_in) == 0 {
                 let at = now + draw_around(rule.delay, &mut self.stream);
@@ -167,7 +182,8 @@ impl Reactor {
     /// Does what is due.
     pub(super) fn act(&mut self, now: Time, schedule: &mut FaultSchedule) {
         let Stage::Burst(burst) = &mut self.stage else {
-            self.stage = Stage::Burst(self.draw_burst(now));
+            self.stage =
+                Stage::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
             return;
         };
         if now >= burst.end {
@@ -177,17 +193,29 @@ impl Reactor {
             };
             return;
         }
+        let rule_count = burst.rules.len();
         for RuleState { rule, pending, latest } in &mut burst.rules {
             let Some((_, fault)) = pending.take_if(|(at, _)| *at == now).filter(|_| self.faults_left > 0)
             else {
                 continue;
             };
-            let lasts = draw_around(rule.lasts, &mut self.stream).min(burst.end.since(now));
+            let limit = if burst.turn.is_some() { self.end } else { burst.end };
+            let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
             let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
                 schedule.end_reaction(earlier, now);
             }
             self.faults_left -= 1;
+            if let Some(turn) = &mut burst.turn {
+                // The next rule waits for its cue during this fault, and a while after it.
+                let patience = Span::from_nanos(self.unit.as_nanos() / 4);
+                let end = (now + lasts + patience).min(self.end);
+                burst.end = if *turn == 0 { end } else { burst.end.max(end) };
+                *turn += 1;
+                let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
+                burst.tick =
+                    if *turn < rule_count { now + draw_around(gap, &mut self.stream) } else { Time::MAX };
+            }
         }
         if burst.faults_left == 0 && burst.rules.iter().all(|state| state.pending.is_none()) {
             let last_end = burst.rules.iter().filter_map(|state| Some(state.latest?.1)).max();
@@ -201,7 +229,7 @@ impl Reactor {
     }
 
     /// Draws two to four rules. The first follows the clock, so that something happens that the others can respond to.
-    fn draw_burst(&mut self, now: Time) -> Burst {
+    fn draw_storm(&mut self, now: Time) -> Burst {
         use CueKind::{Clock, NewBusiest, RareMessage, Restart, Success, Sync};
         let cues: &[CueKind] = if self.members.len() > 1 {
             &[Sync, Success, Restart, RareMessage, NewBusiest]
@@ -216,14 +244,42 @@ impl Reactor {
         };
         let rules = (0..count).map(draw_rule).collect();
         let gap = draw_share(self.unit, 0, 3, stream);
-        let length = Span::from_nanos(self.unit.as_nanos().saturating_mul(BURST_UNITS));
+        let length = Span::from_nanos(self.unit.as_nanos().saturating_mul(STORM_UNITS));
         let first = draw_around(Span::from_nanos(gap.as_nanos() / 4), stream);
         Burst {
             rules,
             tick: now + first,
             gap,
             end: (now + length).min(self.end),
-            faults_left: MAX_BURST_FAULTS,
+            faults_left: MAX_STORM_FAULTS,
+            turn: None,
+        }
+    }
+
+    /// Draws one to four rules. Most failures need at most three events, and one of them at a bad moment (Yuan et al., OSDI 2014).
+    fn draw_chain(&mut self, now: Time) -> Burst {
+        use CueKind::{NewBusiest, Restart};
+        let (stream, mut rules) = (&mut self.stream, Vec::<RuleState>::new());
+        for _ in 0..stream.pick_one(&[1, 2, 2, 3, 3, 4]) {
+            // These two follow from earlier faults.
+            let mut cues = Vec::from_iter(
+                self.known_cues.iter().copied().filter(|cue| ![Restart, NewBusiest].contains(cue)),
+            );
+            if let Some(latest) = rules.last() {
+                cues.extend((self.members.len() > 1).then_some(NewBusiest));
+                cues.extend(latest.rule.is_outage().then_some([Restart; 2]).into_iter().flatten());
+            }
+            let rule = Rule::draw_step(stream.pick_one(&cues), &self.effects, self.unit, stream);
+            rules.push(RuleState { rule, pending: None, latest: None });
+        }
+        let gap = Span::from_nanos(self.unit.as_nanos() / 16);
+        Burst {
+            faults_left: rules.len() as u64,
+            rules,
+            tick: now + draw_around(gap, stream),
+            gap,
+            end: (now + self.unit).min(self.end),
+            turn: Some(0),
         }
     }
 }

@@ -78,6 +78,8 @@ enum CutKind {
     BothWays,
     LosesOutgoing,
     HoldsOutgoing,
+    /// Both ways, but only to one peer.
+    OneLink,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -113,7 +115,11 @@ impl Rule {
         let one_in = match cue {
             CueKind::Clock => 1,
             CueKind::Sync | CueKind::Success => 1 << stream.below(5),
-            CueKind::RareMessage | CueKind::NewBusiest | CueKind::Restart => 1 << stream.below(2),
+            CueKind::Message => 4 << stream.below(3),
+            CueKind::RareMessage | CueKind::NewBusiest | CueKind::Restart | CueKind::Action => {
+                1 << stream.below(2)
+            }
+            CueKind::RareFileChange => 1 << stream.below(3),
         };
         let has_delay = stream.below(2) == 0;
         // Even the shortest outage loses what was not synced, and the node is back before the others have moved on.
@@ -140,6 +146,34 @@ impl Rule {
         }
     }
 
+    /// Draws a rule that fires once. It cannot move, so its delay and its duration matter more than those of [`draw`](Rule::draw).
+    pub(super) fn draw_step(cue: CueKind, effects: &[Effect], unit: Span, stream: &mut Stream) -> Rule {
+        let is_about_disk = matches!(cue, CueKind::RareFileChange | CueKind::Action | CueKind::Sync);
+        let (outages, others): (Vec<Effect>, Vec<Effect>) =
+            effects.iter().partition(|effect| effect.is_outage());
+        let needs_outage = is_about_disk && !outages.is_empty() && stream.below(4) > 0;
+        // Pauses and cuts cost no restart, so a cluster gets twice as many.
+        let cheap = if others.contains(&Effect::Cut) { others } else { Vec::new() };
+        let effects = if needs_outage { outages } else { [effects, &cheap].concat() };
+        let rule = Rule::draw(cue, &effects, unit, stream);
+        let is_quick = rule.effect.is_outage() && stream.below(2) == 0;
+        use CutKind::{BothWays, HoldsOutgoing, LosesOutgoing, OneLink};
+        Rule {
+            lasts: if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 2, stream) },
+            moves: false,
+            target: match rule.target {
+                Target::Peer | Target::Busiest if is_about_disk && stream.below(2) == 0 => Target::Node,
+                target => target,
+            },
+            cut: stream.pick_one(&[BothWays, BothWays, BothWays, OneLink, LosesOutgoing, HoldsOutgoing]),
+            ..rule
+        }
+    }
+
+    pub(super) fn is_outage(self) -> bool {
+        self.effect.is_outage()
+    }
+
     /// Returns the fault with which the rule responds to a cue, or `None` if its node is outside the scope.
     pub(super) fn to_fault(self, cue: Cue, busiest: NodeId, scope: &FaultScope) -> Option<FaultKind> {
         let node = match self.target {
@@ -161,6 +195,11 @@ impl Rule {
                 Some(scope.peers_of(node)).filter(|peers| !peers.is_empty()).map(|peers| match self.cut {
                     CutKind::BothWays => {
                         FaultKind::Partition(Partition::Groups(vec![Group::Nodes(own), Group::Nodes(peers)]))
+                    }
+                    CutKind::OneLink => {
+                        let other = [cue.node, cue.peer].into_iter().find(|other| peers.contains(*other));
+                        let others = other.map_or(peers, |other| NodeSet::from_nodes([other]));
+                        FaultKind::Partition(Partition::Groups(vec![Group::Nodes(own), Group::Nodes(others)]))
                     }
                     CutKind::LosesOutgoing => FaultKind::Cut { from: own, to: peers },
                     CutKind::HoldsOutgoing => FaultKind::Hold { from: own, to: peers },

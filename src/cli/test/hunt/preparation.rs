@@ -11,7 +11,7 @@ use crate::cli::Failure;
 use crate::cli::load::LoadedScenario;
 use crate::cli::program::system_file;
 use crate::cli::progress::StatusLine;
-use crate::hunt::calibration::{Pace, RequestLog, to_rate, to_time_limit};
+use crate::hunt::calibration::{Pace, RequestLog, to_time_limit};
 use crate::hunt::result::Settings;
 use crate::registry::command;
 use crate::scenario::Scenario;
@@ -21,11 +21,17 @@ use crate::workload::FaultClass;
 /// Seconds of requests without faults: in the first run, and before and after the outage in the second.
 const CALM_SECONDS: u64 = 3;
 
+/// Maximum number of requests in each of these runs.
+const TRIAL_REQUESTS: f64 = 250.0;
+
 /// Seconds of the outage. The second one is tried if there is no failover in the first, although the node has peers.
 const OUTAGE_SECONDS: [u64; 2] = [12, 72];
 
 /// Seconds of the outage of a node without peers.
 const SHORT_OUTAGE_SECONDS: [u64; 1] = [1];
+
+/// Lets requests overlap in most runs, whatever their rate.
+const BATCHES: &str = "load_ranges.batch=[1,8]";
 
 impl Hunt<'_> {
     /// Completes the options. Returns whether the hunt goes on. `loaded` is the scenario of the options as they were given.
@@ -52,7 +58,7 @@ impl Hunt<'_> {
         }
 
         status.show("running without faults");
-        let Some((run, _)) = self.run_trial(CALM_SECONDS, given_rate, None)? else { return Ok(false) };
+        let Some((run, calm)) = self.run_trial(CALM_SECONDS, given_rate, None)? else { return Ok(false) };
         if run.failure.is_some() || run.unknown.is_some() {
             self.add(run);
             return Ok(false);
@@ -91,11 +97,13 @@ impl Hunt<'_> {
             given_unit.map_or_else(|| pace.to_unit(), |seconds| Span::from_nanos((seconds * 1e9) as u64));
         let of_file = system_file().and_then(|file| file.time_limit).unwrap_or_default().as_secs_f64();
         let time_limit = given_limit.unwrap_or_else(|| to_time_limit(unit).max(of_file));
-        let rate = given_rate.unwrap_or_else(|| to_rate(time_limit));
+        let rate = given_rate.unwrap_or_else(|| calm.measure_cost().to_rate(time_limit));
         let (faults, clients) = (&mut self.test.scenario.faults, &mut self.test.scenario.clients);
         (clients.time_limit, clients.rate) = (Some(time_limit), Some(rate));
         (faults.nemesis, faults.nemesis_interval) = (kinds, Some(unit.as_secs_f64()));
         faults.nemesis_delay.get_or_insert((unit.as_secs_f64() / 2.0).min(time_limit / 8.0));
+        // The user's own `--set` comes later, and so replaces this.
+        self.test.overrides.set.insert(0, BATCHES.to_owned());
         self.result.settings = Some(Settings { pace, unit, time_limit, rate });
         Ok(true)
     }
@@ -129,7 +137,8 @@ impl Hunt<'_> {
         fault: Option<Fault>,
     ) -> Result<Option<(HuntedRun, RequestLog)>, Failure> {
         let (clients, seconds) = (&mut self.test.scenario.clients, seconds as f64);
-        (clients.time_limit, clients.rate) = (Some(seconds), rate.or(Some(to_rate(seconds).min(20.0))));
+        (clients.time_limit, clients.rate) =
+            (Some(seconds), rate.or(Some((TRIAL_REQUESTS / seconds).round().min(20.0))));
         let loaded = self.load()?;
         let (protocol, mut scenario) = (loaded.protocol(), loaded.scenario);
         // An upgrade or a fault of --set would be measured, too, and a drawn count may leave out the node.
