@@ -89,6 +89,7 @@ pub(super) fn run_with_requests(
     let RecordOptions { trace, final_report, page_window, wants_timeline, will_shrink } = options;
     let mut draft = trace.map(open_draft).transpose()?;
     let (original, scenario, is_traced) = (scenario, scenario.clone(), draft.is_some());
+    let may_be_repeated = requests.is_some() && first.is_none() && page_window.is_none();
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(Recorder::for_page);
@@ -138,7 +139,9 @@ pub(super) fn run_with_requests(
     };
     super::program::require_start(&summary)?;
     let mut run = TracedRun { summary, trace_result, recording, timeline };
-    if !will_shrink {
+    let will_repeat =
+        may_be_repeated && run.timeline.as_ref().is_some_and(|timeline| !timeline.is_complete());
+    if !will_shrink && !will_repeat {
         run.add_neighbours(protocol, original, interrupt)?;
     }
     Ok((run, explicit))
@@ -182,7 +185,11 @@ pub(super) fn record_timeline(
 }
 
 /// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
-fn record_events(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> Option<Timeline> {
+pub(super) fn record_events(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> Option<Timeline> {
     let mut timeline = Timeline::focused(&Focus::new(summary.evidence(), &summary.problems));
     (protocol.run(&with_fired_faults(scenario, summary), None, Some(&mut timeline)).digest == summary.digest)
         .then_some(timeline)

@@ -7,7 +7,7 @@ use super::{Protocol, Summary};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
-use crate::watch::selection::Timeline;
+use crate::watch::selection::{Focus, Timeline};
 use crate::workload::Verdict;
 
 /// A scenario that lists more requests than this probably fails without any one of them, so that is not tried.
@@ -30,9 +30,10 @@ pub fn add_neighbours(
     }
     let _quiet = QuietThread::begin();
     let run_if_passing = |neighbour: Scenario| {
-        let mut events = Timeline::default();
+        // Of a long run it keeps the end, as the timeline of the failure does.
+        let mut events = Timeline::focused(&Focus::default());
         let Summary { verdict, storm_end, .. } = protocol.run(&neighbour, None, Some(&mut events));
-        (verdict != Verdict::Fail).then_some((neighbour, storm_end, events))
+        (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
     };
     // A system file draws its requests from the whole scenario, so they are written out first.
     let failing = with_fired_faults(scenario, summary);

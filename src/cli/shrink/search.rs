@@ -15,7 +15,7 @@ use crate::cli::load::{program_path, run_command};
 use crate::cli::progress::{StatusLine, now};
 use crate::cli::save::{FailingRun, ObservedRun};
 use crate::cli::tested_program::with_running_program;
-use crate::cli::tracing::record_timeline;
+use crate::cli::tracing::record_events;
 use crate::cli::{Failure, shell_word};
 use crate::registry::Protocols;
 use crate::run::shrink::End;
@@ -142,7 +142,7 @@ pub(in crate::cli) fn search(
     let shrunk = Search { protocol, reference, is_repeatable, jobs, max_candidates, start: limits.start }
         .run(explicit, before, &mut keep_going);
     drop(status);
-    let Shrunk { scenario, summary: after, mut timeline, fingerprint, end, position, candidate_count } =
+    let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
     let end = match end {
         End::FixedPoint => SearchEnd::Finished,
@@ -155,13 +155,11 @@ pub(in crate::cli) fn search(
         smallest.expect.pin(after.digest.to_string());
     }
     // A long run, which a stopped search may leave, is recorded again near its failure.
-    let focused = (!timeline.is_complete()).then(|| record_timeline(protocol, &smallest, &after));
-    let timeline = focused.flatten().unwrap_or_else(|| {
-        if !interrupt.is_set() {
-            add_neighbours(protocol, &smallest, &after, &mut timeline);
-        }
-        timeline
-    });
+    let focused = (!timeline.is_complete()).then(|| record_events(protocol, &smallest, &after));
+    let mut timeline = focused.flatten().unwrap_or(timeline);
+    if !interrupt.is_set() {
+        add_neighbours(protocol, &smallest, &after, &mut timeline);
+    }
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         rerun_command: run_command(protocol, &smallest, &file),

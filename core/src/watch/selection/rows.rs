@@ -515,10 +515,15 @@ impl<'a> RowWriter<'a> {
         let mut later =
             (position..entries.len()).filter(|later| entries[*later].event.actor() == begin.event.actor());
         let end = later.find(|later| {
-            matches!(entries[*later].event, Event::Note(_, Note::HasSynced) | Event::Life(_, Life::Crashes))
+            matches!(
+                entries[*later].event,
+                Event::Note(_, Note::HasSynced | Note::File { syncs: true, fails: true, .. })
+                    | Event::Life(_, Life::Crashes)
+            )
         })?;
         match entries[end].event {
             Event::Life(..) => Some("the sync never finishes".to_owned()),
+            Event::Note(_, Note::File { .. }) => None,
             _ => (entries[end].at.since(begin.at) > *usual_latency)
                 .then(|| format!("until {}", self.time(end))),
         }

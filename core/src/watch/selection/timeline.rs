@@ -145,6 +145,7 @@ pub(super) enum Note {
     File {
         kind: EventKind,
         syncs: bool,
+        fails: bool,
     },
     /// Threads wait from now until the end of the run.
     Waits,
@@ -254,7 +255,8 @@ impl Timeline {
             return;
         }
         let syncs = matches!(operation.call, FileCall::Sync | FileCall::SyncFolder | FileCall::SyncAll);
-        let note = Note::File { kind: EventKind::of_file(operation), syncs };
+        let note =
+            Note::File { kind: EventKind::of_file(operation), syncs, fails: operation.error.is_some() };
         self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
     }
 
