@@ -254,7 +254,9 @@ pub mod sim {
     #[doc(hidden)]
     pub use rumormill_core::sim::*;
     #[doc(inline)]
-    pub use rumormill_core::sim::{Cause, Counters, Digest, Envelope, Observer, TraceEvent};
+    pub use rumormill_core::sim::{
+        Cause, Counters, Digest, Envelope, FileCall, FileOperation, Observer, TraceEvent,
+    };
 
     /// The faults of a scenario. [`cluster`](crate::cluster) has their kinds.
     pub mod fault {

@@ -10,6 +10,7 @@ mod incarnation;
 mod stall_pace;
 mod stop_counts;
 mod subnet;
+mod waiter;
 
 pub use caveat::Caveat;
 pub use child_exit::ChildExit;
@@ -19,6 +20,7 @@ pub use incarnation::{FIRST_CLIENT_HOST, Incarnation, node_address};
 pub use stall_pace::StallPace;
 pub use stop_counts::{STOP_COUNTS, StopCounts};
 pub use subnet::Subnet;
+pub use waiter::{Blocker, Peer, Place, Runtime, Waiter, WaiterKind};
 
 /// Maximum number of bytes in messages that have not reached their receivers, including those that wait for a paused node.
 pub const MAX_BYTES_IN_FLIGHT: usize = 256 << 20;

@@ -5,6 +5,7 @@
 pub(crate) mod clocks;
 pub(crate) mod elf;
 pub(crate) mod file_names;
+pub(crate) mod goroutines;
 pub(crate) mod ids;
 pub(crate) mod proc_files;
 pub(crate) mod process;
@@ -12,4 +13,5 @@ pub(crate) mod python_random;
 pub(crate) mod queries;
 pub(crate) mod random;
 pub(crate) mod resources;
+pub(crate) mod symbols;
 pub(crate) mod timers;

@@ -31,6 +31,7 @@ mod option_names;
 mod options;
 mod orphans;
 mod packet;
+mod peers;
 mod ports;
 mod socket;
 mod streams;

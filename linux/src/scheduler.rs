@@ -34,6 +34,7 @@ mod real_ids;
 pub(crate) mod signals;
 pub(crate) mod stalls;
 pub(crate) mod timerfds;
+mod wait_start;
 mod watches;
 
 pub(crate) use attempts::{end_call, time_out};

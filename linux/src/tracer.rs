@@ -28,6 +28,7 @@ mod open_file;
 mod read_files;
 mod template;
 mod turns;
+mod waiters;
 
 pub use fork_point::ForkPoint;
 pub use template::{Fork, Template};

@@ -40,7 +40,7 @@ const MAIN_OPTIONS: [(&str, &str); 12] = [
         "system nemesis seeds for shrink time-limit log-stderr html workload bin virtual sockets disk verbose",
     ),
     ("regress", "system bin virtual sockets fail-fast jobs log-stderr junit json verbose"),
-    ("run", "bin virtual sockets seed set log-stderr trace html json verbose"),
+    ("run", "bin virtual sockets seed set log-stderr exec trace html json verbose"),
     ("replay", "bin virtual sockets seed set from until node against"),
     ("view", "bin virtual sockets seed set out live svg format from until"),
     ("shrink", "bin virtual sockets seed set budget out html log-stderr verbose"),

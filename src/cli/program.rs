@@ -28,6 +28,8 @@ pub(super) mod start_errors;
 use disk::DiskArgs;
 pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
+#[cfg(unix)]
+pub(super) use running::running_pool;
 pub(super) use running::{
     StartDate, in_virtual_time, inherited_names, is_restricted, require_start, resource_failure, start_date,
     system_file,

@@ -25,6 +25,9 @@ use crate::run::{QuietPanics, Summary};
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
+#[cfg(unix)]
+mod exec;
+
 const EXAMPLES: &str = "\
 Examples:
   rumormill run quickstart
@@ -46,6 +49,12 @@ pub(super) struct Args {
     /// Repeat the run, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
     #[arg(long)]
     check_determinism: bool,
+    /// Run a shell command on a node at a moment, and stop. The run up to that moment, such as n1@4.2s, is the same. What the node
+    /// logs meanwhile goes to stderr. If the node is down or paused, or runs --bin --disk, the command sees only its files. Exit with 1 if it fails.
+    #[cfg(unix)]
+    #[arg(long, num_args = 2, action = clap::ArgAction::Set, value_names = ["NODE@TIME", "COMMAND"])]
+    #[arg(conflicts_with_all = ["trace", "html", "check_determinism", "json"])]
+    exec: Vec<String>,
     /// Print the report as JSON.
     #[arg(long, help_heading = super::OUTPUT)]
     json: bool,
@@ -61,6 +70,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let started_at = now();
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
+    #[cfg(unix)]
+    if let [moment, command] = &args.exec[..] {
+        return exec::run(&loaded, moment, command, terminal, out);
+    }
     let html = args.html.html.as_deref();
     check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
     let interrupt = Interrupt::install()?;

@@ -18,6 +18,7 @@ mod failures;
 mod guard;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod history_lines;
+pub(crate) mod inspection;
 mod java;
 mod line;
 mod open_file_limit;

@@ -134,6 +134,8 @@ enum Event {
     Start(NodeId, u32),
     /// The action that is the fault with this index begins.
     Action(usize),
+    /// A node takes a step, in which the command of `--exec` begins.
+    Inspect(NodeId),
     /// The host of checks begins the present one.
     BeginCheck,
     /// The clock of that host advances.
@@ -302,6 +304,7 @@ impl Servers {
                 | Event::Task(node, _)
                 | Event::Probe(node, _)
                 | Event::Listened(node)
+                | Event::Inspect(node)
                 | Event::Start(node, _),
             ) => *node,
             (None, _) => NodeId(0),
@@ -337,6 +340,7 @@ impl Servers {
             (Event::RoleDeadline(role, stage), _) => self.miss_role_deadline(role, stage, now),
             (Event::Start(_, count), _) => return Some(HostedInput::Timer(Timer::Start(count))),
             (Event::Action(index), _) => self.begin_action(index, now),
+            (Event::Inspect(_), _) => return Some(HostedInput::Timer(Timer::Tick)),
             (Event::BeginCheck, _) => self.begin_check_on_host(ctx),
             (Event::WakeCheck, _) => self.step_check_host(StepInput::Time, ctx),
             (Event::Settled, _) => {
@@ -430,12 +434,8 @@ fn new_links(setup: &Setup<ExternalNode>, reseed: Option<Reseed>) -> Network {
 }
 
 impl Nodes for Servers {
-    fn run(&mut self) -> &mut RunState {
-        &mut self.run
-    }
-
-    fn machines(&mut self) -> &mut dyn Machines {
-        &mut self.machines
+    fn parts(&mut self) -> (&mut RunState, &mut dyn Machines) {
+        (&mut self.run, &mut self.machines)
     }
 
     /// Starts the shell of a node and its server, or continues with those that have booted.

@@ -21,6 +21,7 @@ use rumormill_core::internal::LogQuote;
 
 use super::erased_workload::ErasedWorkload;
 use super::external_node::ExternalNode;
+use super::inspection::Inspection;
 use super::semaphore::Semaphore;
 use super::system::System;
 use super::{Logs, Program, lock, open_file_limit};
@@ -33,6 +34,8 @@ use crate::sim::Setup;
 use crate::workload::Problem;
 
 mod checks;
+mod hung_requests;
+mod inspected_run;
 mod lockstep;
 mod message_nodes;
 pub(super) mod node_clock;
@@ -139,6 +142,8 @@ pub struct ProgramPool {
     shortage: OnceLock<io::Error>,
     /// Hashes of the scenarios that have run with an observer.
     observed_scenarios: Mutex<IndexSet<u64>>,
+    /// The command of `--exec`. A run puts it back with its results.
+    inspection: Mutex<Option<Inspection>>,
 }
 
 /// Provides the processes of all runs of a system: in lockstep, or traced.
@@ -242,6 +247,7 @@ impl ProgramPool {
             file_semaphore: Semaphore::default(),
             shortage: OnceLock::new(),
             observed_scenarios: Mutex::default(),
+            inspection: Mutex::default(),
             system,
         };
         match probe {
@@ -275,6 +281,11 @@ impl ProgramPool {
 
     pub(crate) fn system(&self) -> &System {
         &self.system
+    }
+
+    /// Sets the command for the next run, and returns that of the last one.
+    pub(crate) fn replace_inspection(&self, inspection: Option<Inspection>) -> Option<Inspection> {
+        std::mem::replace(&mut lock(&self.inspection), inspection)
     }
 
     /// Returns whether the program answers `init` only with the user's PYTHONUNBUFFERED. It then needs a pool with that variable.

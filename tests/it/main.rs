@@ -42,6 +42,8 @@ mod foreign_texts;
 mod forked;
 #[cfg(unix)]
 mod growth;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod hangs;
 mod histories;
 mod host;
 mod hunt;

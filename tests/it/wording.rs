@@ -15,8 +15,9 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
         &[" at line ", "key must be", "unknown field `type`", "a sequence", "a map", "struct "],
     ),
     ("formats of stored files and released fields", &["unknown, ", "write, state ", "error "]),
-    ("names that Linux gives to open files", &["socket:", "cwd"]),
+    ("names that Linux gives to open files", &["socket:", "pipe:", "cwd"]),
     ("names of keys, figures and programs", &["size", "protocol", "nemesis", "stable", "ruby", "python"]),
+    ("the prefix of temporary files", &["tmp"]),
     ("layout of a text that is only shown", &["large"]),
 ];
 

@@ -57,6 +57,11 @@ pub(super) struct Connection {
     pub(super) simulator_end: Option<SimulatorEnd>,
     /// Whether the connection is an orphan: the program has closed its socket, or has shut down both directions.
     pub(super) is_orphan: bool,
+    /// Whether this side has called connect(2).
+    pub(super) has_opened: bool,
+    /// When the program last sent data, unless data has arrived since.
+    pub(super) last_sent_at: Option<u64>,
+    pub(super) has_received_data: bool,
     timers: Timers,
     /// When [`exchange`](Connection::exchange) has to be called at the latest.
     pub(super) deadline: Option<u64>,
@@ -101,6 +106,9 @@ impl Connection {
             socket: None,
             simulator_end: None,
             is_orphan: false,
+            has_opened: peer_open.is_none(),
+            last_sent_at: None,
+            has_received_data: false,
             timers: Timers::default(),
             deadline: None,
             initial_seq,
@@ -180,6 +188,7 @@ impl Connection {
                 self.acknowledge(packet.ack, now, outbox);
                 self.is_ack_pending |= kind != PacketType::Ack;
                 if is_in_window && matches!(kind, PacketType::Data | PacketType::Close) {
+                    (self.last_sent_at, self.has_received_data) = (None, true);
                     self.reorder_buffer.entry(packet.seq).or_insert(packet);
                 }
             }
@@ -213,7 +222,7 @@ impl Connection {
             has_changed |= self.deliver(outbox);
         }
         if self.phase == Phase::Established {
-            has_changed |= self.send_new_data(outbox);
+            has_changed |= self.send_new_data(now, outbox);
             if self.has_sent_close && self.unacked.is_empty() && (self.is_orphan || self.has_delivered_close)
             {
                 self.phase = Phase::Finished;
@@ -313,7 +322,7 @@ impl Connection {
     }
 
     /// Sends what the program has written, until the window is full. Returns whether that has made room in the program's socket.
-    fn send_new_data(&mut self, outbox: &mut VecDeque<Packet>) -> bool {
+    fn send_new_data(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_read = false;
         while !self.has_sent_close && !self.is_window_full() {
             let written = match &mut self.simulator_end {
@@ -324,7 +333,7 @@ impl Connection {
             match written {
                 Written::Bytes(data) => {
                     self.send(PacketType::Data, data, outbox);
-                    has_read = !self.is_orphan;
+                    (has_read, self.last_sent_at) = (!self.is_orphan, Some(now));
                 }
                 Written::End => {
                     (self.has_sent_close, self.has_closed_first) = (true, !self.has_received_close);
@@ -349,6 +358,7 @@ impl Connection {
     /// Restarts the timers, after virtual time has been reset to 0.
     pub(super) fn reset_time(&mut self) {
         self.timers = Timers::default();
+        self.last_sent_at = self.last_sent_at.map(|_| 0);
         self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, 0);
     }
 

@@ -127,10 +127,13 @@ pub(super) fn end_empty_poll(node: &mut Node, id: ThreadId, call: &Syscall) -> A
 
 /// Clears a thread's pending call. After a transfer in several parts, the program gets its original arguments and the total byte count.
 pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
-    let thread = node.scheduler.thread(id);
+    let (now, thread) = (node.scheduler.now, node.scheduler.thread(id));
     (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
     thread.fifo_end = None;
     let Some(pending) = thread.pending.take() else { return };
+    if pending.has_waited {
+        thread.wait_start.note_end(pending.deadline, now);
+    }
     if pending.bytes_done > 0 || pending.moved_fd.is_some() {
         thread.tracee.replace_arguments(&pending.call);
     }

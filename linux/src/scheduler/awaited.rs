@@ -30,9 +30,9 @@ const SELECT_EVENTS: [PollFlags; 3] = [
 
 /// A descriptor, and the events on it that end a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Interest {
-    pub(super) fd: i32,
-    pub(super) events: PollFlags,
+pub(crate) struct Interest {
+    pub(crate) fd: i32,
+    pub(crate) events: PollFlags,
 }
 
 impl Syscall {
@@ -79,7 +79,7 @@ impl Syscall {
     }
 
     /// Returns the files that the call waits for, or `None` if they are unknown. A call that only waits for a signal has none.
-    pub(super) fn interests(&self, memory: &Memory) -> Option<Vec<Interest>> {
+    pub(crate) fn interests(&self, memory: &Memory) -> Option<Vec<Interest>> {
         let first_file = |events| Some(vec![Interest { fd: self.arguments[0] as i32, events }]);
         match self.awaited() {
             Awaited::Data | Awaited::Connection | Awaited::Epoll => first_file(PollFlags::IN),

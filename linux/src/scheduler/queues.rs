@@ -10,6 +10,7 @@ use rumormill_core::base::hash::IndexMap;
 
 use super::futex::Futexes;
 use super::polling::PollHistory;
+use super::wait_start::WaitStart;
 use super::watches::Watches;
 use crate::ptrace::tracee::{TraceStop, Tracee};
 use crate::table::Syscall;
@@ -66,6 +67,7 @@ pub(crate) struct Thread {
     pub(crate) robust_list: u64,
     /// The kind of the current wait, and its deadline in nanoseconds of virtual time.
     pub(crate) wait: Option<(WaitKind, Option<u64>)>,
+    pub(crate) wait_start: WaitStart,
 }
 
 /// A system call that has not returned yet.
@@ -156,6 +158,7 @@ impl Scheduler {
             polls,
             robust_list: 0,
             wait: None,
+            wait_start: WaitStart::default(),
         };
         self.threads.insert(self.next_id, thread);
         self.ready.push_back((self.next_id, Action::Continue));
@@ -297,7 +300,9 @@ impl Scheduler {
         } else if kind == WaitKind::Throttled {
             self.throttled.push(id);
         }
-        self.thread(id).wait = Some((kind, deadline));
+        let (now, thread) = (self.now, self.thread(id));
+        thread.wait = Some((kind, deadline));
+        thread.wait_start.note_wait(thread.pending.map(|pending| pending.call), now);
         Action::Switch
     }
 
@@ -384,6 +389,7 @@ impl Scheduler {
         self.last_input_at = 0;
         self.deadlines.clear();
         for (id, thread) in &mut self.threads {
+            thread.wait_start.time = 0;
             if let Some((_, Some(deadline))) = &mut thread.wait {
                 *deadline = deadline.saturating_sub(elapsed);
                 self.deadlines.insert((*deadline, *id));

@@ -41,6 +41,12 @@ pub(in crate::cli) fn in_virtual_time() -> Option<&'static SavedProgram> {
     RUNNING.get().map(|running| &running.options)
 }
 
+/// Returns the processes of the program that this command runs in virtual time, if any.
+#[cfg(unix)]
+pub(in crate::cli) fn running_pool() -> Option<&'static ProgramPool> {
+    RUNNING.get().map(|running| running.pool)
+}
+
 /// Returns the system file that this command runs, if any.
 pub(in crate::cli) fn system_file() -> Option<&'static Deployment> {
     #[cfg(unix)]

@@ -74,7 +74,8 @@ function showActivity() {
   const { at, node, text } = run.activity;
   const rows = rowsWith(node, view.node).filter((row) => at[row] <= view.at).slice(-6);
   const item = (row) => element("li", {}, element("span", { class: "quiet" }, `${seconds(at[row])} `), text[row]);
-  byId("activity").replaceChildren(...(rows.length === 0 ? [] : [element("h3", {}, "Its last file operations and waits"), element("ul", {}, rows.map(item))]));
+  const list = [element("h3", {}, "Its last file operations and waits"), element("ul", {}, rows.map(item))];
+  byId("activity").replaceChildren(...(rows.length === 0 ? [] : list));
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.

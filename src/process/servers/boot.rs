@@ -82,6 +82,9 @@ impl Servers {
         self.agenda.move_earlier(boot_time);
         self.links = new_links(&setup, setup.reseed);
         self.schedule_faults();
+        if let Some(inspection) = &self.run.inspection {
+            self.agenda.add(inspection.at, Event::Inspect(inspection.node));
+        }
         if setup.operations.iter().any(|operation| operation.phase == Phase::Final) {
             self.agenda.add(setup.end, Event::Settled);
         }

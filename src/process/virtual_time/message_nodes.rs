@@ -69,16 +69,12 @@ struct MessageNode {
 }
 
 impl Nodes for MessageNodes {
-    fn run(&mut self) -> &mut RunState {
-        &mut self.run
+    fn parts(&mut self) -> (&mut RunState, &mut dyn Machines) {
+        (&mut self.run, &mut *self.machines)
     }
 
     fn note_fault(&mut self, fault: &Fault) {
         self.kills.extend(matches!(fault.fault, FaultKind::Kill(_)).then(|| fault.clone()));
-    }
-
-    fn machines(&mut self) -> &mut dyn Machines {
-        &mut *self.machines
     }
 
     fn start(&mut self, ctx: &mut NodeContext<'_>) {

@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::internal::{ClientHosts, ProgramDisks, ProgramIncidents, Recovery, WarningKind};
+use rumormill_core::internal::{ClientHosts, Hang, ProgramDisks, ProgramIncidents, Recovery, WarningKind};
 use serde::{Deserialize, Serialize};
 
 use super::StartError;
@@ -43,9 +43,15 @@ pub(crate) struct CheckFailure {
 
 /// All nodes of a run: programs that speak JSON (`message_nodes`), or servers with their clients (`servers`).
 pub(crate) trait Nodes: Send {
-    fn run(&mut self) -> &mut RunState;
+    fn parts(&mut self) -> (&mut RunState, &mut dyn Machines);
 
-    fn machines(&mut self) -> &mut dyn Machines;
+    fn run(&mut self) -> &mut RunState {
+        self.parts().0
+    }
+
+    fn machines(&mut self) -> &mut dyn Machines {
+        self.parts().1
+    }
 
     /// Starts the node of the context.
     fn start(&mut self, ctx: &mut NodeContext<'_>);
@@ -158,6 +164,14 @@ pub(crate) trait Machines: Send {
         Vec::new()
     }
 
+    /// Runs the command of `--exec` with only the files of its node, unless it has begun.
+    fn inspect_alone(&self, _: &mut RunState, _now: Time) {}
+
+    /// Returns the node that has stopped answering the requests of this history, with what its threads wait for.
+    fn find_hang(&self, _: &RunState, _history: &[Entry<Body, Body>], _now: Time) -> Option<Hang> {
+        None
+    }
+
     /// Names the children of nodes whose end may explain a run that does not pass.
     fn explain_exits(&mut self, _: &mut Summary, _: &mut Warnings, _: &mut ProgramIncidents) {}
 
@@ -220,6 +234,13 @@ impl SharedRunState {
     /// Locks the nodes. The lock is never contended, because one thread drives the run.
     pub(crate) fn lock(&self) -> MutexGuard<'_, dyn Nodes + 'static> {
         lock(self.nodes.as_ref().expect("this state is set whenever programs run in virtual time"))
+    }
+
+    /// See [`Machines::find_hang`].
+    pub(super) fn find_hang(&self, history: &[Entry<Body, Body>], now: Time) -> Option<Hang> {
+        let mut nodes = self.lock();
+        let (run, machines) = nodes.parts();
+        machines.find_hang(run, history, now)
     }
 
     /// Returns the first violation that fails the run.

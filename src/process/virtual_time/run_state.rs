@@ -15,6 +15,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
+use crate::process::inspection::Inspection;
 use crate::process::startup::StartupStage;
 use crate::process::stderr::{Destination, log_message};
 use crate::process::system::System;
@@ -51,6 +52,7 @@ pub(crate) struct RunState {
     pub(super) sent_bytes: usize,
     /// The processor that the simulator and its programs share until the end of the run.
     pub(crate) processor: Option<PinnedCpu>,
+    pub(crate) inspection: Option<Inspection>,
 }
 
 /// How often a node has started, and how far its latest startup has progressed.
@@ -106,6 +108,7 @@ impl RunState {
             log_sink,
             sent_bytes: 0,
             processor: PinnedCpu::pin(),
+            inspection: None,
         }
     }
 
@@ -131,9 +134,11 @@ impl RunState {
 
     /// Returns where the stderr of a node goes while this handler runs.
     pub(crate) fn stderr_destination(&self, ctx: &NodeContext<'_>) -> Destination {
-        let queue = match self.boot_time {
-            Some(_) => log_queue(ctx),
-            None => Some(self.boot_logs[ctx.me().index()].clone()),
+        let inspection = self.inspection.as_ref().filter(|inspection| inspection.is_running_on(ctx.me()));
+        let queue = match (inspection, self.boot_time) {
+            (Some(inspection), _) => Some(inspection.log.clone()),
+            (None, Some(_)) => log_queue(ctx),
+            (None, None) => Some(self.boot_logs[ctx.me().index()].clone()),
         };
         let now = self.to_scenario_time(ctx.host_time());
         Destination { node: ctx.me(), now, queue, sink: self.log_sink.clone() }

@@ -12,6 +12,8 @@ use rumormill_core::internal::{
 use rumormill_linux::system::shortage;
 
 use super::checks::{aim_final_requests, may_stay_unready, run_checks};
+use super::hung_requests::fails_by_silence;
+use super::inspected_run::{self, InspectionFeed};
 use super::message_nodes::MessageNodes;
 use super::nodes::FaultFeed;
 use super::nodes::{ProgramDiagnostics, SharedRunState};
@@ -330,6 +332,8 @@ impl ExternalProtocol {
             setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
         }
         let mut run = RunState::new(system, self.judge, &setup, spawn_mode, log.cloned());
+        run.inspection = self.pool.replace_inspection(None);
+        let is_inspected = run.inspection.is_some();
         let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
         let reactor = Reactor::new(scenario.nemesis.as_ref(), &setup, scope);
         if reactor.is_some() {
@@ -359,6 +363,8 @@ impl ExternalProtocol {
         let mut observers = MultiObserver(vec![&mut recorder]);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
         observers.0.extend(feed.iter_mut().map(|feed| feed as &mut dyn Observer));
+        let mut inspection_feed = is_inspected.then_some(InspectionFeed(&state));
+        observers.0.extend(inspection_feed.iter_mut().map(|feed| feed as &mut dyn Observer));
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
         observers.0.extend(observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer));
@@ -370,6 +376,7 @@ impl ExternalProtocol {
             problem
                 .or_else(|| storm_limit.check(sim, sent_bytes))
                 .or_else(|| state.lock().find_reason_to_stop(sim.now()))
+                .or_else(|| inspected_run::find_end(&state, sim.now()))
         };
         let FinishedRun { sim, problem: abort_reason, .. } =
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut check_abort));
@@ -420,6 +427,12 @@ impl ExternalProtocol {
             client_warnings = state.lock().explain_clients(sim.history(), sim.now());
         }
         client_warnings.extend(recovery.warning.take());
+        let may_hang = fails_by_silence(&summary) || recovery.has_failed();
+        let hang = may_hang.then(|| state.find_hang(sim.history(), sim.now())).flatten();
+        if is_inspected {
+            let mut find_stop = |sim: &Sim<'_, _>| abort_reason.clone().or_else(|| check_abort(sim));
+            self.pool.replace_inspection(inspected_run::finish(&mut sim, &state, &mut find_stop));
+        }
         let ProgramDiagnostics { mut problems, warnings, mut incidents, shortage } = state.finish();
         evidence.problems.splice(..0, state.lock().run().violations.evidence());
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
@@ -448,6 +461,7 @@ impl ExternalProtocol {
         let newer_warnings = later_warnings.len() as u64;
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         state.lock().machines().explain_exits(&mut summary, &mut later_warnings, &mut incidents);
+        incidents.hang = hang.filter(|_| fails_by_silence(&summary));
         summary.set_programs(incidents);
         summary.reached = std::mem::take(&mut state.lock().run().reached);
         set_disk_counters(&mut summary, disk_counters);
@@ -460,7 +474,14 @@ impl ExternalProtocol {
         if summary.fingerprint(scenario).is_some() {
             state.lock().machines().explain_failure(&mut summary, scenario.seed);
         }
-        recovery.extend_run(&mut summary, held, observer);
+        recovery.extend_run(
+            &mut summary,
+            held,
+            observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer),
+        );
+        if let Some(hang) = &summary.programs.hang {
+            hang.waits.iter().for_each(|wait| observer.see(hang.observed_at, &wait.as_event()));
+        }
         ((summary, injection_points), shortage::take().or(shortage))
     }
 

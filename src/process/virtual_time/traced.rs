@@ -13,7 +13,7 @@ use super::stepped_process::{
     MAX_STEP_BYTES, MAX_STEP_LINES, Process, ProcessFailure, STARTUP_TIMEOUT, StepInput,
 };
 use crate::base::id::NodeId;
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::process::process_tree::ProcessTimeout;
 
@@ -21,6 +21,8 @@ mod buffering;
 mod child_exit;
 mod client_templates;
 mod fork_server;
+mod hangs;
+mod inspections;
 mod machines;
 mod pool;
 mod probe;
@@ -61,7 +63,11 @@ pub(crate) struct TracedProcess {
     step_timeout: Duration,
     /// See [`retry_waits`](TracedProcess::retry_waits).
     has_waits_to_retry: bool,
+    /// Whether `pending_input` has a script that is not the input of a step.
+    has_queued_script: bool,
     may_stall: bool,
+    /// When its node has started it, in the time of the scenario.
+    started_at: Time,
     /// If this process was forked from a template process, a handle that keeps the template running.
     keep_alive: Option<KeepAlive>,
 }
@@ -142,8 +148,8 @@ impl TracedProcess {
             StepInput::Script(script) => self.pending_input.extend_from_slice(script.as_bytes()),
             StepInput::Packet(body) => self.tracer.receive_packet(body),
         }
-        let has_new_input =
-            input != StepInput::Time && (self.write_pending_input()? | self.exchange_packets()?);
+        let has_input = input != StepInput::Time || std::mem::take(&mut self.has_queued_script);
+        let has_new_input = has_input && (self.write_pending_input()? | self.exchange_packets()?);
         if has_new_input {
             self.wakeups_in_window = 0;
             self.tracer.on_input();

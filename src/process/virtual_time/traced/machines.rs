@@ -4,7 +4,7 @@ use std::io;
 use std::sync::atomic::Ordering;
 
 use rumormill_core::internal::{
-    ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation, report_stall,
+    Hang, ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation, report_stall,
 };
 use rumormill_linux::{Caveat, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps};
 
@@ -14,7 +14,8 @@ use super::stalls::NodeStalls;
 use super::{TracedOutput, TracedProcess};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::process::external_node::{ExternalNode, NodeContext, Timer};
+use crate::base::time::Time;
+use crate::process::external_node::{Body, ExternalNode, NodeContext, Timer};
 use crate::process::virtual_time::nodes::{Machines, Warnings};
 use crate::process::virtual_time::run_state::RunState;
 use crate::process::virtual_time::stepped_process::{
@@ -24,7 +25,7 @@ use crate::process::virtual_time::{SpawnMode, StartError};
 use crate::run::Summary;
 use crate::scenario::{Date, Scenario};
 use crate::sim::Setup;
-use crate::workload::Verdict;
+use crate::workload::{Entry, Verdict};
 
 pub(crate) struct TracedMachines {
     pub(crate) pool: &'static TracedPool,
@@ -106,12 +107,19 @@ impl TracedMachines {
         input: StepInput<'_>,
         ctx: &mut NodeContext<'_>,
     ) -> Option<Result<TracedOutput, ProcessFailure>> {
-        let (me, now, traced) = (ctx.me(), ctx.host_time(), self.processes.get_mut(&ctx.me())?);
+        let (me, now) = (ctx.me(), ctx.host_time());
+        self.begin_inspection(run, me, now);
+        let traced = self.processes.get_mut(&me)?;
         if let Some(processor) = run.begin_step(&mut traced.process, input, ctx) {
             traced.tracer.pin_to(processor);
         }
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
-        let result = traced.step(run.read_clocks(me, now), input);
+        let mut result = traced.step(run.read_clocks(me, now), input);
+        if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
+            && let Ok(output) = &mut result
+        {
+            inspection.take_lines(&mut output.lines, now);
+        }
         add_new(&mut self.gaps, me, traced.tracer.take_gaps());
         self.report_disk_use(ctx);
         Some(result)
@@ -173,6 +181,7 @@ impl TracedMachines {
 
 impl Machines for TracedMachines {
     fn start(&mut self, run: &mut RunState, ctx: &NodeContext<'_>) -> Result<(), StartError> {
+        self.inspect_alone_before(run, ctx.host_time());
         let (me, log) = (ctx.me(), run.stderr_destination(ctx));
         let incarnation = self.incarnation(me, run.count_start(me)?);
         let fork_server = self.pool.fork_server.as_ref().filter(|_| run.spawn_mode == SpawnMode::Fork);
@@ -181,6 +190,7 @@ impl Machines for TracedMachines {
             None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
         };
         let clocks = run.read_clocks(me, log.now);
+        traced.started_at = log.now;
         traced.join_run(self.host.clone(), clocks);
         traced.process.stderr_log.assign_to(log);
         match self.disks {
@@ -249,6 +259,14 @@ impl Machines for TracedMachines {
         };
         let outside = Concern::ChangeOutsideDisk.with(self.host.describe_change_outside_disk());
         self.caveats.iter().map(describe).chain(outside).collect()
+    }
+
+    fn inspect_alone(&self, run: &mut RunState, now: Time) {
+        self.run_inspection_alone(run, now);
+    }
+
+    fn find_hang(&self, run: &RunState, history: &[Entry<Body, Body>], now: Time) -> Option<Hang> {
+        self.explain_silence(run, history, now)
     }
 
     fn explain_exits(

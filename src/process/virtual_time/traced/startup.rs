@@ -13,6 +13,7 @@ use super::TracedProcess;
 use super::fork_server::ForkedProcess;
 use crate::base::id::NodeId;
 use crate::base::text::file_names::from_os;
+use crate::base::time::Time;
 use crate::process::ChosenVariables;
 use crate::process::Program;
 use crate::process::guard::{CURRENT_EXE, file_limit_option};
@@ -209,7 +210,9 @@ impl TracedProcess {
             input_count: 0,
             step_timeout: STEP_TIMEOUT,
             has_waits_to_retry: false,
+            has_queued_script: false,
             may_stall: false,
+            started_at: Time::ZERO,
             keep_alive: None,
         })
     }
