@@ -16,6 +16,7 @@ use crate::workload::Verdict;
 pub(crate) mod ci_log;
 pub(crate) mod difference;
 mod edn;
+pub(crate) mod error_lines;
 mod expectations;
 mod json;
 mod load;

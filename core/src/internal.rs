@@ -6,6 +6,9 @@ pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
 use crate::base::time::Span;
+use crate::base::topology::Adjacency;
+use crate::epidemic::Setting;
+use crate::epidemic::monte_carlo::{Trials, run_trials};
 pub use crate::node::client_hosts::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedRequest,
 };
@@ -27,8 +30,8 @@ pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::summary::programs::{
-    LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
-    format_stderr_tail, looks_like_error,
+    Forwarding, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
+    format_stderr_tail,
 };
 pub use crate::run::summary::{describes_state, excuse_refusals, resolve_citation, synopsis};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
@@ -96,6 +99,19 @@ pub fn to_links(links: impl IntoIterator<Item = ([NodeId; 2], Option<Span>)>) ->
 /// Returns the latency of each link, if it has one.
 pub fn link_latencies(links: &Links) -> Vec<Option<Span>> {
     links.0.iter().map(|link| link.latency).collect()
+}
+
+/// Returns the neighbours of each node, by index. `None` if all nodes are neighbours, or if some are absent.
+pub fn neighbour_lists(scenario: &crate::scenario::Scenario) -> Option<Vec<Vec<NodeId>>> {
+    let members = Some(scenario.members()).filter(|members| members.present_count() == members.id_count())?;
+    let adjacency =
+        scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
+    members.iter().map(|node| Some(adjacency.neighbours_of(node)?.to_vec())).collect()
+}
+
+/// Simulates a rumour among nodes with these neighbours, on one thread.
+pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
+    run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()
 }
 
 /// Returns the round-trip times between regions that are estimated from a distance.

@@ -5,8 +5,6 @@
 
 use serde::Serialize;
 
-use rumormill_core::internal::describe_fault;
-
 use super::columns::ColumnHeader;
 use super::initial_view::{InitialView, Opening};
 use super::log_excerpt::{LogExcerpt, select_activity};
@@ -16,6 +14,7 @@ use super::report_data::ReportData;
 use super::run::RunDescription;
 use super::tables::{add_activity, add_logs, body_columns, event_columns};
 use super::thinned::ThinnedRun;
+use super::words::describe_fault;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};

@@ -40,7 +40,10 @@ impl Failure {
         let at = offending.and_then(|cited| cited.completed).unwrap_or(evidence.certain_at).min(run.ended);
         let operation =
             offending.and_then(|cited| run.operations.iter().rposition(|op| op.index == cited.index));
-        let responder = operation.and_then(|index| run.operations[index].responder);
+        let offender = evidence.nodes.first().copied();
+        // Evidence names another node than that of the request only if it knows better, as for a command.
+        let request =
+            operation.map(|index| &run.operations[index]).filter(|request| Some(request.node) == offender);
         let text = match offending {
             Some(cited) => format!("{} → {}", cited.request_text, cited.outcome_text),
             None => report.problems.first()?.text.clone(),
@@ -48,7 +51,7 @@ impl Failure {
         Some(Failure {
             at,
             since: evidence.operations.first().map_or(at, |cited| cited.invoked.min(at)),
-            node: responder.or(evidence.nodes.first().copied()),
+            node: request.and_then(|request| request.responder).or(offender),
             operation,
             text: truncate_chars(&text, MAX_TEXT_CHARS).into_owned(),
         })
@@ -74,7 +77,10 @@ pub(super) fn explain(run: &Recording, report: Option<&ReportSummary>) -> Vec<Ex
     let kind = report.problems.first().map_or("", |problem| &problem.kind);
     let sequence =
         draw_sequence(&run.timeline, &Focus::with_values(report.evidence(), value).with_kind(kind));
-    let proof = report.evidence().and_then(|evidence| draw_proof(evidence, run));
+    // The picture of a single operation would only repeat the last row of the diagram.
+    let argument =
+        report.evidence().filter(|evidence| evidence.proof.is_some() || evidence.operations.len() > 1);
+    let proof = argument.and_then(|evidence| draw_proof(evidence, run));
     let proof = proof.map(|drawing| Explanation { id: "proof", title: "Why it is wrong", drawing });
     let sequence = sequence.map(|drawing| Explanation { id: "sequence", title: "How it happened", drawing });
     proof.into_iter().chain(sequence).collect()

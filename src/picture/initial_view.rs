@@ -62,9 +62,14 @@ impl InitialView {
     ) -> InitialView {
         let (is_full_run, value, failure) = (view.shows_full_run(), opening.value, opening.wanted_failure());
         let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
+        // A check may cite a request long after it, and the evidence would then be a sliver.
+        let is_early = |failure: &Failure| {
+            subject == Subject::Requests
+                && failure.at + MIN_LEAD < Time::from_nanos(view.run.ended.as_nanos() / 4)
+        };
         let TimeRange { from, until } = match failure {
             _ if !is_full_run => view.stretch,
-            Some(failure) if is_crowded => around_evidence(failure, view.run.ended),
+            Some(failure) if is_crowded || is_early(failure) => around_evidence(failure, view.run.ended),
             Some(failure) if failure.at >= busy_until(view, subject) => view.stretch,
             Some(_) | None => TimeRange::new(Time::ZERO, busy_until(view, subject)),
         };

@@ -2,12 +2,10 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::describe_fault;
-
 use super::RunView;
 use super::data::Subject;
 use super::periods::{Period, PeriodKind, group_by_node, stale_counts};
-use super::words::format_duration;
+use super::words::{describe_fault, format_duration};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{Operation, Outcome, RecordedFault};
@@ -36,7 +34,7 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
     faults.sort_by_key(|(_, from, until)| Reverse(until.since(*from)));
     for (index, from, until) in faults.into_iter().take(MAX_FAULT_MOMENTS) {
         let fault = describe_fault(&view.run.faults[&index].fault);
-        let text = format!("At the end of {}", truncate_chars(&fault, 44));
+        let text = format!("A fault ends: {}", truncate_chars(&fault, 44));
         moments.push(Moment { time: just_before(until, from), text, is_worst: false });
     }
     moments.truncate(MAX_MOMENTS);

@@ -352,7 +352,7 @@ fn add_report(body: &mut String, report: &ReportSummary) {
     );
     if !report.stories.is_empty() {
         let stories: Vec<String> = report.stories.iter().map(|story| text_lines(story)).collect();
-        body.push_str("<details><summary>History of the lost values</summary>\n");
+        body.push_str("<details><summary>Logs, lost writes and lost values</summary>\n");
         _ = writeln!(body, "<pre>{}</pre></details>", stories.join("\n"));
     }
 }

@@ -3,6 +3,16 @@
 use std::borrow::Cow;
 
 pub(super) use crate::report::sentence::format_duration;
+use crate::sim::fault::{Fault, FaultKind};
+
+/// Describes a fault by its kind and its targets. The text of a cut of clients is a sentence, and needs no kind.
+pub(super) fn describe_fault(fault: &Fault) -> String {
+    let text = rumormill_core::internal::describe_fault(fault);
+    match fault.fault {
+        FaultKind::CutClients(_) => text.trim_start_matches(fault.fault.name()).trim_start().to_owned(),
+        _ => text,
+    }
+}
 
 /// Returns a description of a figure, or its name if there is no description.
 pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {

@@ -15,6 +15,7 @@ use crate::base::thread_pool::lock;
 mod erased_workload;
 mod external_node;
 mod failures;
+pub(crate) mod forwarding;
 mod guard;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod history_lines;

@@ -227,10 +227,7 @@ impl Servers {
         }
         let output = match self.find_end_of_server(me).map(|_| Err(ProcessFailure::Ended)).or(result) {
             Some(Ok(mut output)) => {
-                // The failures of tasks say nothing about the server.
-                if is_booting || self.nodes[me.index()].running_task_count > 0 {
-                    output.child_exits.clear();
-                }
+                output.child_exits.retain(|exit| !is_booting && self.is_telling_exit(exit, me));
                 let output = self.machines.end_step(output, ctx);
                 self.observe_server(&output.lines, ctx);
                 output

@@ -7,12 +7,13 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, clean_log_line, decode_log_line,
-    describe_left_out, looks_like_error,
+    describe_left_out,
 };
 
 use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
 /// Maximum number of bytes of a stderr line that are handled at once. Longer lines are handled in parts.
 const MAX_CHUNK_BYTES: usize = 1 << 13;
@@ -95,6 +96,8 @@ pub(crate) struct StderrLog {
     tail: Tail,
     /// Number of lines at the end of `tail` that [`take_error`](StderrLog::take_error) has not checked yet.
     unchecked_lines: usize,
+    /// Number of lines at the end of `tail` that the process has written in the present step.
+    step_lines: usize,
     /// Whether the last line of `tail` is incomplete.
     is_mid_line: bool,
 }
@@ -128,8 +131,9 @@ impl StderrLog {
         &self.unassigned_text
     }
 
-    /// Removes and returns what the process has written, if it is not assigned to a node.
+    /// Removes and returns what the process has written in a step, if it is not assigned to a node.
     pub(super) fn take_unassigned_text(&mut self) -> Vec<u8> {
+        self.step_lines = 0;
         std::mem::take(&mut self.unassigned_text)
     }
 
@@ -153,6 +157,7 @@ impl StderrLog {
     /// Ends the handling of an input in virtual time. A line without its newline is passed on, because its rest would have a later time.
     pub(super) fn end_step(&mut self) {
         self.end_line();
+        self.step_lines = 0;
         if let Some(destination) = &mut self.destination {
             // Observers get no line between two inputs, because its time would be in the past.
             destination.queue = None;
@@ -220,7 +225,11 @@ impl StderrLog {
             _ => {
                 tail.push(chunk);
                 self.unchecked_lines += 1;
-                tail.drain(..tail.len().saturating_sub(TAIL_LINES));
+                self.step_lines += 1;
+                if tail.len() > TAIL_LINES {
+                    // An error of an earlier step has been survived.
+                    tail.remove(if self.step_lines < tail.len() { 0 } else { find_dispensable_line(tail) });
+                }
             }
         }
     }
@@ -229,7 +238,15 @@ impl StderrLog {
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
         let count = std::mem::take(&mut self.unchecked_lines);
         let lines = &self.tail.0[self.tail.0.len().saturating_sub(count)..];
-        lines.iter().any(|line| looks_like_error(&String::from_utf8_lossy(line))).then(|| to_texts(lines))
+        lines
+            .iter()
+            .any(|line| looks_like_error(String::from_utf8_lossy(line).trim_end()))
+            .then(|| to_texts(lines))
+    }
+
+    /// Returns the last lines that the process has written in the present step.
+    pub(super) fn lines_of_step(&self) -> Vec<String> {
+        to_texts(&self.tail.0[self.tail.0.len().saturating_sub(self.step_lines)..])
     }
 
     /// Returns the last non-empty lines of stderr.
@@ -242,18 +259,18 @@ impl StderrLog {
     }
 }
 
-fn to_texts(lines: &[Vec<u8>]) -> Vec<String> {
-    lines.iter().map(|line| clean_log_line(&decode_log_line(line))).collect()
+/// Returns the index of the line that a full tail gives up: the oldest, unless that is an error and a long stack trace can be shortened.
+fn find_dispensable_line(tail: &[Vec<u8>]) -> usize {
+    if !looks_like_error(String::from_utf8_lossy(&tail[0]).trim_end()) {
+        return 0;
+    }
+    let texts = to_texts(tail);
+    let trace = texts.windows(NEAR_FRAMES + 1).position(|lines| lines.iter().all(|line| is_frame(line)));
+    trace.map_or(0, |start| start + NEAR_FRAMES)
 }
 
-/// Returns the line of a log that names the cause of a program's exit.
-///
-/// Most languages print a stack trace after the cause. So the last line is used only if no line looks like an error.
-pub(super) fn exit_cause(lines: &[String]) -> Option<String> {
-    let index = lines.iter().rposition(|line| looks_like_error(line)).or(lines.len().checked_sub(1))?;
-    // Rust prints the panic message on the line after the location.
-    let next_line = lines.get(index + 1).filter(|_| lines[index].ends_with(':'));
-    Some(next_line.map_or(lines[index].clone(), |next_line| format!("{} {}", lines[index], next_line.trim())))
+fn to_texts(lines: &[Vec<u8>]) -> Vec<String> {
+    lines.iter().map(|line| clean_log_line(&decode_log_line(line))).collect()
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The workload `requests`: a command of the system file prints the requests, and its checks judge the responses.
 //!
-//! So this module draws no request, and knows what none of them means. It only demands that final requests succeed.
+//! So this module draws no request, and knows what none of them means. It only demands that the final requests succeed,
+//! and some of the others.
 
 use std::fmt;
 
@@ -12,6 +13,7 @@ use super::placeholder::Stub;
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::text::format_count;
+use crate::base::time::Time;
 use crate::deployment::REQUESTS;
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
@@ -24,6 +26,9 @@ use crate::workload::{
 
 /// Maximum length of a response in a diagram, in characters.
 const MAX_TEXT_CHARS: usize = 160;
+
+/// Minimum number of failed requests that leave a run without a verdict. A fixed server may be right to refuse the few of a shrunk failure.
+const MIN_FAILED_REQUESTS: usize = 3;
 
 /// The workload.
 #[derive(Clone, Copy, Debug)]
@@ -112,11 +117,25 @@ impl Workload for Requests {
         });
         let (mut judged, ok_count) =
             (Judged::new(Vec::from_iter(problem)), history.iter().filter(is_ok).count());
-        if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
+        if judged.problems.is_empty() && has_only_failed(history, run_context) {
+            let text = "every request of the load failed, also while there was no fault";
+            judged.problems.push(Problem::new(ProblemKind::NothingWasAnswered, text));
+            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+        } else if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
         judged
             .with("attempts", Metric::Count(history.len() as u64))
             .with("acknowledged", Metric::Count(ok_count as u64))
     }
+}
+
+/// Returns whether no request of the load has succeeded, although several ended before the first fault.
+fn has_only_failed(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> bool {
+    let first_fault =
+        run_context.fault_log.periods().iter().map(|fault| fault.from).min().unwrap_or(Time::MAX);
+    let load = || history.iter().filter(|entry| entry.phase == Phase::Storm);
+    let undisturbed =
+        load().filter(|entry| entry.outcome != Outcome::Open && entry.completed.at < first_fault);
+    undisturbed.count() >= MIN_FAILED_REQUESTS && !load().any(|entry| matches!(entry.outcome, Outcome::Ok(_)))
 }

@@ -1,9 +1,12 @@
 //! The sentence that summarizes a run: the first words of its report, of its page and of its drawing.
 
-use rumormill_core::internal::{FaultCoverage, FaultEffect, Remark, fault_coverage, fault_effects, synopsis};
+use rumormill_core::internal::{
+    FaultCoverage, FaultEffect, ProblemKind, Remark, fault_coverage, fault_effects, synopsis,
+};
 
 use super::Report;
 use super::storm::{count_by_name, count_faults};
+use crate::base::id::abbreviate_nodes;
 use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
 use crate::sim::fault::{Fault, FaultKind};
@@ -30,6 +33,11 @@ impl Report<'_> {
             }
         }
         durations
+    }
+
+    /// Returns whether the run is one of servers, or has a process that failed.
+    pub(super) fn is_about_programs(&self) -> bool {
+        self.summary.programs.has_client_programs || self.has_crash()
     }
 
     /// Returns whether the scenario asks for faults, but none has touched anything.
@@ -77,6 +85,15 @@ impl Report<'_> {
                 format_cause(&cause),
                 describe_verdict(summary.verdict, problem, "")
             ),
+            None if summary.verdict == Verdict::Fail && self.is_about_programs() => {
+                // These problems have several clauses, or are the words of a user's check.
+                let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+                let sentence = match problem.filter(|_| is_check) {
+                    Some(text) => shorten_problem(text) + ".",
+                    None => describe_verdict(summary.verdict, problem, ""),
+                };
+                if cause.is_empty() { sentence } else { format!("{sentence} This came after {cause}.") }
+            }
             None => describe_verdict(summary.verdict, problem, &cause),
         }
     }
@@ -126,9 +143,13 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
     let describe = |&(fault, duration): &(&Fault, Span)| {
         // These last only as long as they wait for their chance.
         let is_window = matches!(fault.fault, FaultKind::Aimed(_) | FaultKind::Stall(_));
-        match count_faults(&fault.fault, 1) {
-            name if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO => name,
-            name => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
+        let name = count_faults(&fault.fault, 1);
+        match &fault.fault {
+            FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => {
+                format!("{name} of {}", abbreviate_nodes(&Vec::from_iter(nodes.iter())))
+            }
+            _ if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO => name,
+            _ => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
         }
     };
     let mut kinds: Vec<String> = faults.iter().take(MAX_DESCRIBED_FAULTS).map(describe).collect();

@@ -16,6 +16,7 @@ use crate::workload::Verdict;
 
 mod failure;
 mod figures;
+mod forwarding;
 mod hang;
 mod history;
 mod hunt;

@@ -79,8 +79,8 @@ pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
             (true, true) => "kills in a sync",
             (true, false) => "kills in a stall",
         },
-        FaultKind::PauseClients(_) => "pauses of clients",
-        FaultKind::CutClients(_) => "cuts of clients",
+        FaultKind::PauseClients(_) => "pauses of the clients",
+        FaultKind::CutClients(_) => "cuts between clients and servers",
         FaultKind::Action(_) => "actions",
     }
 }

@@ -40,6 +40,8 @@ mod flood;
 mod foreign_texts;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod forked;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod forwarding;
 #[cfg(unix)]
 mod growth;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -89,6 +89,11 @@ fn commands_in_the_page_of_fanouts_print_the_output_shown() {
 }
 
 #[test]
+fn commands_in_the_page_of_exercises_print_the_output_shown() {
+    check_commands("docs/guides/fanout-exercises.md", 2);
+}
+
+#[test]
 fn commands_in_the_page_of_networks_print_the_output_shown() {
     check_commands("docs/guides/networks.md", 2);
 }

@@ -111,6 +111,20 @@ pub fn trials_on_links(
     seed: u64,
     jobs: usize,
     stop: &AtomicBool,
+    progress: impl FnMut(u64),
+) -> Result<Trials, TrialsError> {
+    let links = || (topology != Topology::Total).then(|| topology.all_neighbours(setting.nodes as u32));
+    run_trials(links, setting, count, seed, jobs, stop, progress)
+}
+
+/// Runs trials in which each node has these neighbours, or else all other nodes. They are built only if the trials can run.
+pub(crate) fn run_trials(
+    links: impl FnOnce() -> Option<on_links::Links>,
+    setting: &Setting,
+    count: u64,
+    seed: u64,
+    jobs: usize,
+    stop: &AtomicBool,
     mut progress: impl FnMut(u64),
 ) -> Result<Trials, TrialsError> {
     if count == 0 {
@@ -123,8 +137,7 @@ pub fn trials_on_links(
     for _ in 0..thread_count {
         runners.push(TrialRunner::new(setting)?);
     }
-    if topology != Topology::Total {
-        let links = Arc::new(topology.all_neighbours(setting.nodes as u32));
+    if let Some(links) = links().map(Arc::new) {
         runners.iter_mut().for_each(|runner| runner.links = Some(Arc::clone(&links)));
     }
     let batch_size = thread_count * (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);

@@ -31,6 +31,7 @@ const FILES: &[(&str, &str)] = files![
     "contrib/sweep.sbatch",
     "examples/broadcast.py",
     "examples/forwards_again.py",
+    "examples/forwards_at_random.py",
     "examples/forwards_once.py",
     "examples/glomers/broadcast.py",
     "examples/glomers/counter.py",

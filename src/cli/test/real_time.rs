@@ -20,6 +20,7 @@ use crate::cli::program::start_errors::spawn_failure;
 use crate::cli::progress::now;
 use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
+use crate::process::forwarding::find_forwarding;
 use crate::process::is_caused_by_slowness;
 use crate::process::sized_values::{CopyCounter, size_error};
 use crate::process::{
@@ -186,6 +187,7 @@ impl RealTimeTest<'_> {
         }
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut judgement));
         judgement.set_programs(incidents);
+        judgement.programs.forwarding = find_forwarding(&judgement, &recording, &self.scenario(seed));
         let mut summary = Summary { storm_end, settled, warnings, ..judgement };
         add_warnings(&mut summary, recovery.warning.take());
         let summary =

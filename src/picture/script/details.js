@@ -9,7 +9,8 @@ const messageLink = (message) => link(messageText(message), { message, at: run.m
 const requestLink = (operation) => link(requestText(operation), { operation });
 const failureNote = () => element("p", { id: "wrong" }, "✗ The run fails here:", element("br"), run.failure.text);
 // The node whose log the details show: the selected one, or the one that handled the selected request.
-const loggedNode = () => view.node ?? (view.operation === null ? null : responderOf(view.operation));
+const handlerOf = (operation) => (operation === run.failure?.operation ? run.failure.node : responderOf(operation));
+const loggedNode = () => view.node ?? (view.operation === null ? null : handlerOf(view.operation));
 
 function showDetails() {
   const describe = (key, about) => (view[key] === null ? [] : about(view[key]));
@@ -141,7 +142,8 @@ async function showRequests() {
   byId("requests")?.replaceChildren(...[...new Set([...open, ...state.latestRequests(8)])].slice(0, 9).map((operation) => {
     const name = functionText(operation);
     const [status, answer] = open.includes(operation) ? ["open", `waits for ${duration(state.at - at[operation])}`]
-      : outcome[operation] === OK ? ["", `✓ ${bodyText(answers[operation], name)}`] : ["failed", `✕ ${outcomeText(operation)}`];
+      : outcome[operation] !== OK ? ["failed", `✕ ${outcomeText(operation)}`]
+        : [operation === run.failure?.operation ? "failed" : "", `→ ${bodyText(answers[operation], name)}`];
     return element("li", { class: status }, requestLink(operation), ` ${name} ${bodyText(requests[operation], name)}`, element("br"), answer);
   }));
 }

@@ -61,7 +61,9 @@ class State {
     const { at, length, kind, count } = this.run.periods, troubles = [0, 0, 0, 0, 0, 0];
     for (const period of this.run.periodsOf(node)) {
       if (at[period] > this.at) break;
-      if (this.at < at[period] + length[period]) troubles[kind[period]] = count[period];
+      // A period that the end of the run cuts short includes that instant.
+      const until = at[period] + length[period];
+      if (this.at < until || until >= this.run.end) troubles[kind[period]] = count[period];
     }
     return troubles;
   }

@@ -3,7 +3,7 @@
 const DELIVERIES = ["arrived", "was lost by the network", "", "found the receiver down", "found the receiver paused or syncing, which then went down",
   "had an absent receiver", "was not read by the receiver", "was still in flight at the end", "waited too long for bandwidth",
   "exceeded network.longest"];
-const OUTCOMES = ["has no answer", "succeeded", "failed", "has an unknown outcome"];
+const OUTCOMES = ["has no answer", "was answered", "failed", "has an unknown outcome"];
 const LIFECYCLE = ["starts", "goes down", "crashes and loses its disk", "is paused", "resumes", "misses the answer of a service",
   "begins a sync", "has synced", "loses unsynced writes"];
 
@@ -85,7 +85,7 @@ function nowText() {
 
 function failureText({ node, operation }) {
   if (operation === null) return node === null ? "✗ the run fails" : `✗ the run fails at ${nodeName(node)}`;
-  return `✗ the run fails at the ${functionText(operation)} of c${run.operations.client[operation]}`;
+  return `✗ the run fails at the ${functionText(operation)} request of c${run.operations.client[operation]}`;
 }
 
 // Says what is wrong with a node at the time of the cursor.

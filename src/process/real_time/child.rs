@@ -9,8 +9,6 @@ use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use rumormill_core::internal::looks_like_error;
-
 use super::rate_limit::{LineAction, OutputRateLimiter};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -21,6 +19,7 @@ use crate::process::process_handle::{EXIT_TIMEOUT, ProcessHandle, spawn_io_threa
 use crate::process::program::Program;
 use crate::process::semaphore::{Permit, Semaphore};
 use crate::process::stderr::{Destination, copy_stderr};
+use crate::report::error_lines::looks_like_error;
 
 /// Maximum number of lines queued for a process's stdin. A full queue is reported as the violation "does not read".
 pub(super) const MAX_UNREAD_LINES: usize = 10_000;

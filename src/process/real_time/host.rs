@@ -18,8 +18,9 @@ use crate::process::process_tree::{CpuUsage, ProcessTimeout};
 use crate::process::read_clock;
 use crate::process::semaphore::{MAX_QUEUED_BYTES, Permit};
 use crate::process::startup::StartupStage;
-use crate::process::stderr::{Destination, exit_cause, log_message};
+use crate::process::stderr::{Destination, log_message};
 use crate::process::violations::ViolationKind;
+use crate::report::error_lines::exit_cause;
 use crate::sim::{Observer as _, TraceEvent};
 
 /// How long to wait at the end of a run for a node to finish a partial line, before reporting the node.

@@ -17,11 +17,11 @@ use crate::deployment::Check;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::history_lines::to_history_lines;
 use crate::process::line::shorten_line;
-use crate::process::stderr::exit_cause;
 use crate::process::system::Task;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{CheckFailure, CheckProgress};
 use crate::process::virtual_time::stepped_process::StepInput;
+use crate::report::error_lines::exit_cause;
 use crate::workload::{Entry, Problem};
 
 /// Virtual time between two looks at whether a check has ended.

@@ -168,6 +168,12 @@ impl Servers {
             self.report_crashed_client(index, &words, Vec::new(), ctx);
         }
         self.machines.record_caveats_and_stalls(&mut output, ctx);
+        if self.client_kind == ClientKind::Command
+            && !self.has_clients_on_nodes()
+            && let Some((peer, _)) = output.packets.iter().rfind(|(peer, _)| peer.index() < self.nodes.len())
+        {
+            self.run.command_peers.insert(self.clients[index].name, *peer);
+        }
         self.send_client_packets(index, output.packets, now);
         if let Some(id) = self.clients[index].wake_up.take() {
             self.agenda.withdraw(id);

@@ -82,6 +82,19 @@ impl Servers {
         })
     }
 
+    /// Returns whether the end of a child in the present step may explain a failure: it has crashed, or a port has closed with it.
+    /// Servers also run probes and scripts, whose failures are normal.
+    pub(super) fn is_telling_exit(&self, exit: &ChildExit, node: NodeId) -> bool {
+        let server = &self.nodes[node.index()];
+        let has_closed_port = || {
+            let listeners = self.machines.processes[&node].tracer.listeners();
+            server.listeners.iter().any(|address| !listeners.contains(address))
+        };
+        let has_crashed = exit.status.signal().is_some_and(|signal| FATAL_SIGNALS.contains(&signal));
+        // The failures of tasks say nothing about the server.
+        server.running_task_count == 0 && (has_crashed || (!server.is_stopping && has_closed_port()))
+    }
+
     /// Fails the run if a process of a node has crashed.
     pub(super) fn report_crashed_child(&mut self, exits: &[ChildExit], node: NodeId, now: Time) {
         let Some(words) = self.find_crashed_child(exits, node) else { return };

@@ -12,10 +12,11 @@ use crate::process::ErasedWorkload;
 use crate::process::external_node::{Body, NodeContext};
 use crate::process::failures::to_process_end;
 use crate::process::line::{parse_response, shorten_line, type_tag};
-use crate::process::stderr::{Destination, exit_cause};
+use crate::process::stderr::Destination;
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::stepped_process::ProcessFailure;
+use crate::report::error_lines::exit_cause;
 use crate::report::short::programs::describe_end;
 
 /// Parses a line of a client. Without a `type` it is the successful response to `request`. An error follows the client's name.
@@ -144,7 +145,8 @@ impl Servers {
             &pipes.stderr_log.take_unassigned_text(),
         );
         if failure == ProcessFailure::Ended && end != ProcessEnd::Exited(0) {
-            write_to_log(destination, &name, words.as_bytes());
+            let node = self.run.command_peers.get(&name).copied().unwrap_or(me);
+            write_to_log(Destination { node, ..destination }, &name, words.as_bytes());
         }
         self.clients[index].process = Some(process);
         self.kill_client(index, now);

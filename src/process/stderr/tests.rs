@@ -3,6 +3,7 @@
 use rumormill_core::internal::{ProgramError, ProgramIncidents};
 
 use super::*;
+use crate::report::error_lines::exit_cause;
 
 fn nowhere() -> Destination {
     Destination { node: NodeId(0), now: Time::ZERO, queue: None, sink: None }
@@ -54,11 +55,47 @@ fn the_report_quotes_the_line_that_names_the_error() {
             "\nthread 'main' panicked at src/main.rs:2:5:\nboom\nnote: run with `RUST_BACKTRACE=1`\n",
             "thread 'main' panicked at src/main.rs:2:5: boom",
         ),
+        (
+            "Go",
+            "panic: bad magic 0x1f\npanic({0x4a, 0x5b})\n\t/p.go:8\nmain.(*E).Error(...)\n\t/n.go:9\n",
+            "panic: bad magic 0x1f",
+        ),
+        (
+            "Java",
+            "java.lang.Error: x\n\tat A.b\nCaused by: java.io.EOFException\n\t... 3 more\n",
+            "Caused by: java.io.EOFException",
+        ),
+        (
+            "C",
+            "db: db.c:7: main: Assertion `n > 0' failed.\nAborted\n",
+            "db: db.c:7: main: Assertion `n > 0' failed.",
+        ),
+        (
+            "C++",
+            "terminate called after throwing an instance of 'E'\n  what():  boom\nAborted\n",
+            "  what():  boom",
+        ),
+        (
+            "C++",
+            "IO Error: torn\nStack:\n/lib/db.so(db::Exception::Raise+0x1c) [0x7f]\n#1 0x7f in db::Error\n",
+            "IO Error: torn",
+        ),
+        ("none", "up\nbad checksum 0x1f\n0x7f10 in main\n", "bad checksum 0x1f"),
+        ("Python", "RuntimeError('lost')\nstopping\n", "RuntimeError('lost')"),
+        ("C", "fsync(3): fatal error (EIO)\nstopping\n", "fsync(3): fatal error (EIO)"),
         ("none", "first\nlast\n", "last"),
         ("none", "", ""),
     ] {
         assert_eq!(cause(text), expected, "{language}");
     }
+}
+
+#[test]
+fn an_error_is_kept_above_a_stack_trace_of_any_length_but_not_above_other_lines() {
+    let goroutines = "goroutine 7 [select]:\nmain.serve()\n\t/n.go:9 +0x3d2\n".repeat(100);
+    let crash = format!("starts\npanic: boom\n{goroutines}exit status 2\n");
+    assert_eq!(exit_cause(&tail(&crash)).unwrap(), "panic: boom");
+    assert_eq!(exit_cause(&tail(&(crash + &"goes on\n".repeat(TAIL_LINES)))).unwrap(), "goes on");
 }
 
 #[test]

@@ -11,7 +11,8 @@ use super::node_clock::{ClockReading, NodeClock};
 use super::processor::PinnedCpu;
 use super::stepped_process::{Process, StepInput};
 use super::{PreparationError, SpawnMode, StartError};
-use crate::base::id::{Members, NodeId};
+use crate::base::hash::IndexMap;
+use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::process::erased_workload::ErasedWorkload;
 use crate::process::external_node::{Body, ExternalNode, NodeContext};
@@ -20,6 +21,7 @@ use crate::process::startup::StartupStage;
 use crate::process::stderr::{Destination, log_message};
 use crate::process::system::System;
 use crate::process::violations::{ViolationKind, ViolationLog};
+use crate::run::Summary;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{DiskConfig, Setup};
@@ -42,6 +44,8 @@ pub(crate) struct RunState {
     /// The clients' timeout, for reporting late responses. `None` if the scenario delays nodes, because then a node is not to blame.
     pub(super) client_timeout: Option<Span>,
     pub(crate) incidents: ProgramIncidents,
+    /// In the workload `command`, the node to which each client has last sent a packet.
+    pub(crate) command_peers: IndexMap<ClientId, NodeId>,
     /// The patterns that a log should sometimes show, and whether it has.
     pub(crate) reached: Vec<(&'static str, bool)>,
     /// The system's error if there were too few processes, files or memory.
@@ -103,6 +107,7 @@ impl RunState {
             violations: ViolationLog::default(),
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
+            command_peers: IndexMap::default(),
             reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),
             log_sink,
@@ -189,6 +194,19 @@ impl RunState {
     pub(crate) fn report_preparation_error(&mut self, PreparationError { text, quote }: PreparationError) {
         self.violations.add_sentence(NodeId(0), Time::ZERO, ViolationKind::SetupFailed, text);
         self.incidents.quotes.extend(quote.filter(|quote| !quote.lines.is_empty()));
+    }
+
+    /// Makes the node that a failed command last talked to the offending one. A command may ignore the node that it was given.
+    pub(super) fn blame_command_peers(&self, summary: &mut Summary) {
+        for problem in summary.problems.clone() {
+            let Some(evidence) = summary.evidence_of(&problem) else { continue };
+            let peer = evidence.offending_operation().and_then(|run| self.command_peers.get(&run.client));
+            if let Some(peer) = peer {
+                let mut evidence = evidence.clone();
+                evidence.nodes = vec![*peer];
+                summary.set_evidence(problem, evidence);
+            }
+        }
     }
 
     /// Returns the first violation that fails the run.

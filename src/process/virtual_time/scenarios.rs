@@ -28,6 +28,7 @@ use crate::base::value::Value;
 use crate::cancellation::{self, Cancellation};
 use crate::deployment::REQUESTS;
 use crate::process::erased_workload::{EngineEvidence, ErasedWorkload, Grace, add_violations, with_stories};
+use crate::process::forwarding::find_forwarding;
 use crate::process::sized_values::{self, CopyCounter, size_error};
 use crate::process::system::{ClientKind, System};
 use crate::process::{Body, ExternalNode, Observed, lock, open_file_limit};
@@ -434,7 +435,8 @@ impl ExternalProtocol {
             self.pool.replace_inspection(inspected_run::finish(&mut sim, &state, &mut find_stop));
         }
         let ProgramDiagnostics { mut problems, warnings, mut incidents, shortage } = state.finish();
-        evidence.problems.splice(..0, state.lock().run().violations.evidence());
+        // A violation that has stopped the run knows its node better than the simulator, so its evidence replaces that of the stop.
+        evidence.problems.extend(state.lock().run().violations.evidence());
         // This check for nodes that never stop sending comes last, because it changes the state of the simulation.
         let sends_forever = is_complete
             && !has_clients
@@ -446,6 +448,7 @@ impl ExternalProtocol {
         problems.splice(..0, abort_reason);
         problems.dedup();
         evidence.add_to(&mut summary);
+        state.lock().run().blame_command_peers(&mut summary);
         recovery.judge(&mut summary);
         add_violations(&mut summary, problems.clone());
         incidents.has_client_programs = has_clients;
@@ -462,6 +465,7 @@ impl ExternalProtocol {
         copy_counter.iter().for_each(|copy_counter| copy_counter.add_figures(&mut summary));
         state.lock().machines().explain_exits(&mut summary, &mut later_warnings, &mut incidents);
         incidents.hang = hang.filter(|_| fails_by_silence(&summary));
+        incidents.forwarding = find_forwarding(&summary, &recording, scenario);
         summary.set_programs(incidents);
         summary.reached = std::mem::take(&mut state.lock().run().reached);
         set_disk_counters(&mut summary, disk_counters);

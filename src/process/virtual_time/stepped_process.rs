@@ -16,8 +16,9 @@ use crate::process::external_node::{Body, NodeContext, Timer};
 use crate::process::failures::LastInput;
 use crate::process::line::shorten_line;
 use crate::process::process_handle::{EXIT_TIMEOUT, Environment, Pipes, ProcessHandle};
-use crate::process::stderr::{StderrLog, exit_cause};
+use crate::process::stderr::StderrLog;
 use crate::process::{Program, guard, read_clock};
+use crate::report::error_lines::exit_cause;
 
 /// Maximum real time that a program may take to handle one input.
 pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(5);

@@ -1,13 +1,15 @@
 //! The short report of a run that fails, misses an expectation or has no verdict.
 //!
-//! The cause comes first: what a program wrote to stderr, or a diagram of the evidence. A terminal shows the end of a report, so the
+//! The cause comes first: a diagram of the evidence, and the error that a program wrote. A terminal shows the end of a report, so the
 //! verdict is repeated there with its sentence, above the commands.
 
 use std::time::Duration;
 
 use rumormill_core::internal::{ProblemKind, Timeline, synopsis};
 
+use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
+use super::programs::{MAX_QUOTED_LINES, MIN_QUOTED_LINES};
 use super::{SeedsReport, describe_cost, describe_subject, format_figure};
 use crate::base::figure::{Figure, Unit};
 use crate::base::hash::IndexSet;
@@ -22,6 +24,8 @@ use crate::workload::{Metric, Problem, Verdict};
 const SMALL_RUN_LINES: usize = 30;
 /// The length that the report of a large run aims at, in lines.
 pub(super) const LARGE_RUN_LINES: usize = 23;
+/// The length that the report of servers aims at, and up to which a quote grows, in lines. A terminal adds one for the time.
+const MAX_REPORT_LINES: usize = 34;
 /// Minimum height of a diagram, in lines, however long the rest of the report is.
 pub(super) const MIN_DIAGRAM_LINES: usize = 8;
 /// Maximum number of requests of a small run.
@@ -130,29 +134,46 @@ impl Report<'_> {
     /// Returns the short report of a run that is not a [plain pass](Report::is_plain_pass).
     pub(crate) fn failure_text(&self, terminal: Terminal, findings: &Findings<'_>) -> String {
         let is_small = self.is_small_run() || findings.shrunk_from.is_some();
-        let excerpt = self.quote_program(terminal);
-        // A missed bound has no evidence. The stderr of a crashed program says more than a diagram, unless that can show what the nodes
-        // did to each other.
-        let is_drawn = match self.summary.verdict {
-            Verdict::Fail if self.has_crash() => is_small && self.summary.counters.sent > 0,
-            Verdict::Fail => true,
-            Verdict::Pass | Verdict::Unknown => findings.shrunk_from.is_some(),
+        // A missed bound has no evidence.
+        let is_drawn = self.summary.verdict == Verdict::Fail || findings.shrunk_from.is_some();
+        // A shrunk run has too few values to show how nodes choose their peers.
+        let original = findings.shrunk_from.map_or(self.summary, |(_, summary)| summary);
+        let causes = forwarding_rows(original).unwrap_or_default();
+        let lay_out = |terminal, diagram: &str, quoted_count| {
+            self.lay_out(terminal, findings, diagram, &self.quote_program(terminal, quoted_count), &causes)
         };
+        // The diagram and the quote have the same heights in every terminal.
+        let count_lines =
+            |diagram: &str, quoted_count| lay_out(Terminal::PIPE, diagram, quoted_count).lines().count();
         let diagram = findings.timeline.filter(|_| is_drawn).map_or_else(String::new, |timeline| {
-            // The diagram has the same height in every terminal. One line stands for it while the rest is measured.
-            let other_lines = self.lay_out(Terminal::PIPE, findings, "|", &excerpt).lines().count() - 1;
-            let total = if is_small { SMALL_RUN_LINES } else { LARGE_RUN_LINES };
+            let total = match is_small || !causes.is_empty() {
+                // Files and waiting threads need rows.
+                _ if self.is_about_programs() => MAX_REPORT_LINES,
+                true => SMALL_RUN_LINES,
+                false => LARGE_RUN_LINES,
+            };
+            // One line stands for the diagram while the rest is measured.
+            let room = (total + 1).saturating_sub(count_lines("|", MIN_QUOTED_LINES));
             terminal.draw_diagram_without(
                 &self.quoted_lines(),
                 timeline,
                 self.summary,
-                total.saturating_sub(other_lines).max(MIN_DIAGRAM_LINES),
+                room.max(MIN_DIAGRAM_LINES),
             )
         });
-        self.lay_out(terminal, findings, &diagram, &excerpt)
+        let fits = |count: &usize| count_lines(&diagram, *count) <= MAX_REPORT_LINES;
+        let quoted_count = (MIN_QUOTED_LINES..=MAX_QUOTED_LINES).rfind(fits).unwrap_or(MIN_QUOTED_LINES);
+        lay_out(terminal, &diagram, quoted_count)
     }
 
-    fn lay_out(&self, terminal: Terminal, findings: &Findings<'_>, diagram: &str, excerpt: &str) -> String {
+    fn lay_out(
+        &self,
+        terminal: Terminal,
+        findings: &Findings<'_>,
+        diagram: &str,
+        excerpt: &str,
+        causes: &[Row],
+    ) -> String {
         let mut screen = Screen::new(terminal);
         let verdict = self.displayed_verdict();
         // Shrinking writes the failure into `expect`, but the user did not expect it.
@@ -160,8 +181,10 @@ impl Report<'_> {
         let seeds = findings.seeds.filter(|seeds| seeds.requested_runs > 1);
         let seed = if seeds.is_some() { String::new() } else { format!("seed {}", self.scenario.seed) };
         let count = seeds.map_or_else(String::new, |seeds| seeds.describe_count());
-        let name =
-            if self.summary.verdict == Verdict::Fail { name_problem(self.summary) } else { String::new() };
+        let name = match self.summary.verdict {
+            Verdict::Fail => name_problem(self.summary) + &self.name_earlier_faults(),
+            Verdict::Pass | Verdict::Unknown => String::new(),
+        };
         let heading = join_facts([count, name, describe_subject(self.scenario), seed]);
         let sentence = self.describe_crashes().unwrap_or_else(|| self.describe_first_problem());
         screen.verdict_with_sentence(verdict, &remark, &heading, "");
@@ -183,6 +206,7 @@ impl Report<'_> {
         for step in steps_of_first_problem(self.summary).iter().take(MAX_STEPS) {
             screen.row("because", &step.text);
         }
+        screen.add_rows(causes.iter().cloned());
         for text in self.missed_expectations() {
             screen.marked_row(Style::Bad, "expected", &text);
         }
@@ -193,6 +217,7 @@ impl Report<'_> {
         screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());
+        screen.add_rows(self.damaged_files_row());
         screen.add_rows(system::to_rows(self.scenario, self.summary));
         screen.add_rows(network::failure_rows(self.scenario, &[&sentence, diagram]));
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.stop_rows).cloned());
@@ -200,6 +225,15 @@ impl Report<'_> {
         let cost = describe_cost(terminal, findings.elapsed);
         screen.add_rows((!cost.is_empty()).then(|| Row::text("took", &cost)));
         screen.finish()
+    }
+
+    /// Returns words such as ", after a kill of n0" for the first line, if servers or processes have failed after faults.
+    fn name_earlier_faults(&self) -> String {
+        let faults = if self.is_about_programs() { self.fault_durations() } else { Vec::new() };
+        sentence::format_cause(&match faults.len() {
+            0..=sentence::MAX_DESCRIBED_FAULTS => sentence::describe_faults(&faults),
+            count => format_count(count as u64, "fault"),
+        })
     }
 
     /// Says which run the report is about: the first of many seeds, or what is left of a large run. It also counts lost values.

@@ -3,21 +3,22 @@
 //! Nodes usually fail in the same way, so only the first one is quoted, and the others are counted.
 
 use rumormill_core::internal::{
-    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, format_all_nodes, looks_like_error,
+    LogQuote, ProblemKind, ProcessEnd, ProgramError, ProgramFailure, format_all_nodes,
 };
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::text::{capitalized, printable, truncate_chars};
 use crate::report::Report;
+use crate::report::error_lines::{choose_quote, find_error, is_frame};
 use crate::report::terminal::{Row, Screen, Style, Terminal};
 
-/// Maximum number of quoted lines of stderr, for a process that has ended.
-const MAX_FATAL_LINES: usize = 12;
-/// Maximum number of quoted lines of stderr, for an error that the process survived. The report also has a diagram then.
+/// Minimum number of quoted lines of a log, however long the rest of the report is.
+pub(super) const MIN_QUOTED_LINES: usize = 5;
+/// Maximum number of quoted lines of a log.
+pub(super) const MAX_QUOTED_LINES: usize = 12;
+/// Maximum number of quoted lines of stderr, for an error that the process survived.
 const MAX_SURVIVED_LINES: usize = 7;
-/// Number of lines before an error that are quoted if a stack trace follows it.
-const LINES_BEFORE_ERROR: usize = 2;
 /// Maximum length of a quoted line, in characters. It is never wrapped, because that would garble a stack trace.
 const MAX_QUOTED_CHARS: usize = 200;
 
@@ -28,13 +29,13 @@ impl Report<'_> {
     }
 
     /// Quotes the first process that has ended, or else the first error that came before the violation. Returns "" if there is neither.
-    pub(super) fn quote_program(&self, terminal: Terminal) -> String {
+    pub(super) fn quote_program(&self, terminal: Terminal, max_lines: usize) -> String {
         let programs = &self.summary.programs;
         let mut screen = Screen::new(terminal);
         if !programs.quotes.is_empty() {
             for LogQuote { heading, lines } in &programs.quotes {
                 screen.paragraph(2, &format!("{heading}:"));
-                screen.verbatim(&quote_lines(terminal, lines, MAX_FATAL_LINES / programs.quotes.len()));
+                screen.verbatim(&quote_lines(terminal, lines, max_lines / programs.quotes.len()));
             }
         } else if let Some(failure @ ProgramFailure { node, at, stderr, last_input, .. }) =
             programs.failures.first()
@@ -49,12 +50,12 @@ impl Report<'_> {
             }
             if !stderr.is_empty() {
                 screen.paragraph(2, "Its stderr ends with:");
-                screen.verbatim(&quote_lines(terminal, stderr, MAX_FATAL_LINES));
+                screen.verbatim(&quote_lines(terminal, stderr, max_lines));
             }
         } else if let Some(error) = self.first_survived_error() {
             let time = error.at.map_or_else(String::new, |at| format!(" at {}", format_time(at)));
             screen.paragraph(2, &format!("{} wrote to stderr{time}, and went on:", error.node));
-            screen.verbatim(&quote_lines(terminal, &error.stderr, MAX_SURVIVED_LINES));
+            screen.verbatim(&quote_lines(terminal, &error.stderr, max_lines.min(MAX_SURVIVED_LINES)));
         }
         screen.finish()
     }
@@ -70,6 +71,11 @@ impl Report<'_> {
 
     /// Returns the lines of stderr that the diagram need not repeat: those of the quoted error, and of processes that ended alike.
     pub(super) fn quoted_lines(&self) -> Vec<String> {
+        if let Some(LogQuote { lines, .. }) = self.summary.programs.quotes.first() {
+            // The other lines of a server may be older than the fault, and the diagram shows their times.
+            let error = find_error(lines).map(|index| &lines[index]);
+            return lines.iter().filter(|line| is_frame(line)).chain(error).cloned().collect();
+        }
         let Some((first, others)) = self.summary.programs.failures.split_first() else {
             return self.first_survived_error().map_or_else(Vec::new, |error| error.stderr.clone());
         };
@@ -103,6 +109,12 @@ impl Report<'_> {
             None if first.stderr.is_empty() => format!("{subject} {end}, and wrote nothing to stderr."),
             None => format!("{subject} {end}."),
         })
+    }
+
+    /// Returns a row that tells how to see the files, if a program has failed after a crash that lost writes.
+    pub(super) fn damaged_files_row(&self) -> Option<Row> {
+        let text = "a crash lost unsynced writes; --keep-disks DIR copies the files at the end of the run";
+        (self.has_crash() && self.summary.disk.lossy_crashes > 0).then(|| Row::text("files", text))
     }
 
     /// Returns a row for the first process that has ended in another way than the quoted one.
@@ -141,27 +153,15 @@ fn is_alike(a: &ProgramFailure, b: &ProgramFailure) -> bool {
     a.end == b.end && error(a) == error(b)
 }
 
-/// Returns the index of the last line that names an error.
-fn find_error(lines: &[String]) -> Option<usize> {
-    lines.iter().rposition(|line| looks_like_error(line))
-}
-
-/// Quotes at most `max_lines` lines around the error. Python names it after its stack trace, and most other languages before.
+/// Quotes at most `max_lines` lines of a log, and marks its error.
 fn quote_lines(terminal: Terminal, lines: &[String], max_lines: usize) -> String {
     let error = find_error(lines);
-    let last_start = lines.len().saturating_sub(max_lines);
-    let start = error.map_or(last_start, |error| error.saturating_sub(LINES_BEFORE_ERROR).min(last_start));
-    let mut text = String::new();
-    for (index, line) in lines.iter().enumerate().skip(start).take(max_lines) {
-        text += &match index {
-            _ if index == start + max_lines - 1 && start < last_start => {
-                quote_line(terminal, Style::Dim, "...")
-            }
-            _ if Some(index) == error => quote_line(terminal, Style::Bad, line),
-            _ => format!("    {}\n", printable(&truncate_chars(line, MAX_QUOTED_CHARS))),
-        };
-    }
-    text
+    let quote = |index: Option<usize>| match index {
+        None => quote_line(terminal, Style::Dim, "..."),
+        Some(index) if Some(index) == error => quote_line(terminal, Style::Bad, &lines[index]),
+        Some(index) => format!("    {}\n", printable(&truncate_chars(&lines[index], MAX_QUOTED_CHARS))),
+    };
+    choose_quote(lines, max_lines).into_iter().map(quote).collect()
 }
 
 fn quote_line(terminal: Terminal, style: Style, line: &str) -> String {

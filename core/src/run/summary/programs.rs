@@ -30,6 +30,21 @@ pub struct ProgramIncidents {
     pub passed_checks: Vec<&'static str>,
     /// The node that no longer answers, if the run fails for that reason.
     pub hang: Option<Hang>,
+    /// How the nodes forward values, if that is why the run has lost one.
+    pub forwarding: Option<Forwarding>,
+}
+
+/// Gossip without repairs: each node sends a new value once, to peers that it draws at random.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Forwarding {
+    /// Number of peers to which a node sends a value.
+    pub fanout: usize,
+    /// The peers among which each node draws, by index. `None` if it draws among all nodes.
+    pub neighbours: Option<Vec<Vec<NodeId>>>,
+    /// Number of times that a node sent a value to a peer.
+    pub sent: usize,
+    /// Number of times that this peer was the one from which the node had got the value.
+    pub sent_back: usize,
 }
 
 /// The end of the output of a server, a client or a command.
@@ -96,12 +111,6 @@ impl ProgramError {
         };
         format_excerpt(&heading, &self.stderr)
     }
-}
-
-/// Returns whether a line of stderr looks like the cause of an error. Indented lines do not count: they belong to stack traces.
-pub fn looks_like_error(line: &str) -> bool {
-    let is_indented = line.starts_with([' ', '\t']);
-    !is_indented && ["panic", "Error", "Exception", "fatal", "error:"].iter().any(|word| line.contains(word))
 }
 
 /// Formats the last lines on stderr, if there are several. `owner` is a possessive, such as "n0's" or "its".

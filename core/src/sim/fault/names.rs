@@ -76,8 +76,8 @@ impl FaultKind {
             FaultKind::Hold { .. } => "held messages",
             FaultKind::Stall(_) => "period of stalls",
             FaultKind::Aimed(aimed) => aimed.description(),
-            FaultKind::PauseClients(_) => "pause of clients",
-            FaultKind::CutClients(_) => "cut of clients",
+            FaultKind::PauseClients(_) => "pause of the clients",
+            FaultKind::CutClients(_) => "cut between clients and servers",
             FaultKind::Action(_) => "maintenance action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {
                 self.name()

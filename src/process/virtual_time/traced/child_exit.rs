@@ -16,7 +16,7 @@ use crate::workload::{Problem, Verdict};
 /// Number of ends that a report names.
 const MAX_NAMED_EXITS: usize = 3;
 
-/// The ends of children in a run. Each has the node and the time of its first occurrence, and the end of stderr then.
+/// The ends of children in a run. Each has the node and the time of its first occurrence, and what the node logged at that time.
 #[derive(Debug, Default)]
 pub(super) struct ChildExits(Vec<(ChildExit, ProgramError)>);
 

@@ -129,10 +129,10 @@ impl TracedMachines {
     pub(crate) fn end_step(&mut self, mut output: TracedOutput, ctx: &mut NodeContext<'_>) -> StepOutput {
         let (node, at) = (ctx.me(), Some(ctx.host_time()));
         let log = &mut self.processes[&node].process.stderr_log;
-        log.end_step();
         for exit in std::mem::take(&mut output.child_exits) {
-            self.child_exits.add(exit, || ProgramError { node, at, stderr: log.last_lines() });
+            self.child_exits.add(exit, || ProgramError { node, at, stderr: log.lines_of_step() });
         }
+        log.end_step();
         self.record_caveats_and_stalls(&mut output, ctx);
         StepOutput {
             lines: output.lines,
