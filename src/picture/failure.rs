@@ -77,9 +77,11 @@ pub(super) fn explain(run: &Recording, report: Option<&ReportSummary>) -> Vec<Ex
     let kind = report.problems.first().map_or("", |problem| &problem.kind);
     let sequence =
         draw_sequence(&run.timeline, &Focus::with_values(report.evidence(), value).with_kind(kind));
-    // The picture of a single operation would only repeat the last row of the diagram.
-    let argument =
-        report.evidence().filter(|evidence| evidence.proof.is_some() || evidence.operations.len() > 1);
+    // A command is blamed on the node that it last talked to, but this picture would show it on the node that it was assigned to.
+    let argument = report.evidence().filter(|evidence| match &evidence.operations[..] {
+        [only] => evidence.nodes.first().is_none_or(|node| *node == only.node),
+        _ => true,
+    });
     let proof = argument.and_then(|evidence| draw_proof(evidence, run));
     let proof = proof.map(|drawing| Explanation { id: "proof", title: "Why it is wrong", drawing });
     let sequence = sequence.map(|drawing| Explanation { id: "sequence", title: "How it happened", drawing });

@@ -21,7 +21,7 @@ fn workspace(tool: &str, nodes: u32, faults: &[Value]) -> Option<Workspace> {
     let workspace = Workspace::with("scenario.json", scenario.to_string());
     let fixtures = root().join("tests/fixtures");
     workspace.shell(&format!(
-        "cd \"{}\" && cp hangs/* set_server.py quick_json.py \"$OLDPWD\"",
+        "cd \"{}\" && cp hangs/*.* hangs/go/* set_server.py quick_json.py \"$OLDPWD\"",
         fixtures.display()
     ));
     Some(workspace)
@@ -136,6 +136,6 @@ fn a_wrong_moment_is_explained() {
         error: --exec n0: write NODE@TIME, such as n1@4.2s
         error: --exec n99@1s: the run has no node n99; it has n0, n1, n2, n3, ... (25 nodes)
         error: --exec n0@soon: `soon` is not a length of time; write a number and a unit, such as "250ms", "1.5s" or "2min"
-        error: --exec needs traced programs: a system file, --client, or --bin --virtual without the lockstep protocol, on x86-64 Linux
+        error: --exec needs nodes with simulated disks: a system file, --client, or --bin --virtual --disk
     "#]].assert_eq(&errors.concat());
 }

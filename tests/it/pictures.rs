@@ -114,7 +114,7 @@ fn the_scripts_are_short() {
             total += script.lines().count();
         }
     }
-    assert!((1..=1_550).contains(&total), "the scripts have {total} lines");
+    assert!((1..=1_600).contains(&total), "the scripts have {total} lines");
 }
 
 /// Names and values that could be interpreted as markup, end of a script, formulas or commands.

@@ -267,6 +267,11 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
     expect![[r#"
         FAIL  node exited · python3 · echo · 3 nodes · seed 0
 
+                   n0     n1     n2
+          0.348 s  ●      │      │  echo "Please echo 97"  (no answer yet)
+                   ◦      │      │  node exited  ✗
+                   not shown: 4 log lines
+
           n0 exited with status 1 at 0.348 s. It last received:
             {"id":3,"src":"c0","dest":"n0","body":{"type":"echo","echo":"Please echo 97","msg_id":1}}
           Its stderr ends with:

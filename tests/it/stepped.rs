@@ -86,11 +86,11 @@ const WORDY: &str = r#"
     done"#;
 
 #[test]
-fn a_failure_runs_only_once_more_even_if_it_is_too_long_for_one_timeline() {
+fn a_failure_runs_once_more_and_once_without_faults_even_if_it_is_too_long_for_one_timeline() {
     let test =
         "test -w echo --node-count 2 --rate 120 --time-limit 2 --settle 0 --set network.loss=1 --virtual";
     for (options, padding, run_count) in
-        [("", "200000", 2), ("--seeds 0..2 --html page.html", "1", 3), ("--seeds 0..2 --json", "1", 3)]
+        [("", "200000", 3), ("--seeds 0..2 --html page.html", "1", 4), ("--seeds 0..2 --json", "1", 3)]
     {
         let workspace = Workspace::new();
         let program = ["--bin", "sh", "--", "-c", WORDY, "sh", padding];

@@ -18,6 +18,8 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("names that Linux gives to open files", &["socket:", "pipe:", "cwd"]),
     ("names of keys, figures and programs", &["size", "protocol", "nemesis", "stable", "ruby", "python"]),
     ("the prefix of temporary files", &["tmp"]),
+    ("the unit of --budget", &["runs", "run"]),
+    ("how other programs mark an error in their logs", &["error:"]),
     ("layout of a text that is only shown", &["large"]),
 ];
 

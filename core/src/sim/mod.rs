@@ -36,7 +36,6 @@ pub mod deviations;
 mod digest;
 mod disk;
 mod event;
-pub(crate) mod event_kind;
 pub mod fault;
 mod faults;
 mod handlers;

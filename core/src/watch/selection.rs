@@ -18,6 +18,7 @@ mod candidates;
 mod causes;
 mod choice;
 mod contrast;
+mod event_kind;
 mod fault_words;
 mod identifiers;
 mod labels;

@@ -2,6 +2,7 @@
 
 use super::causes::{Origin, find_origins};
 use super::contrast::{Contrast, FEW};
+use super::event_kind::{EventKind, has_digit, words};
 use super::identifiers::find_owners;
 use super::labels::{Content, Labeller};
 use super::mentions::{Written, find_mentions, may_contain};
@@ -14,7 +15,6 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
-use crate::sim::event_kind::{EventKind, has_digit, words};
 use crate::sim::fault::Fault;
 use crate::workload::ReadOrWrite;
 

@@ -8,9 +8,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::value::RawValue;
 
+use super::event_kind::{TYPE_KEYS, words};
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
-use crate::sim::event_kind::{TYPE_KEYS, words};
 use crate::watch::descriptions::Fields;
 
 /// Keys that match a reply with its request.

@@ -2,10 +2,10 @@
 //!
 //! This module knows the habits of logging libraries, but no program.
 
+use super::event_kind::{has_digit, words};
 use super::labels::Labeller;
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
-use crate::sim::event_kind::{has_digit, words};
 use crate::watch::descriptions::Fields;
 
 const MAX_LINE_CHARS: usize = 400;

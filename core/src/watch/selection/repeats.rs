@@ -4,13 +4,13 @@
 //! if it follows at the usual pace, and differs only in numbers that change nearly every time, such as a sequence number.
 
 use super::contrast::Novelty;
+use super::event_kind::EventKind;
 use super::labels::Content;
 use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::sim::event_kind::EventKind;
 
 /// A stream needs this many events before a number in it can count as always changing.
 const MIN_PERIODIC: usize = 5;

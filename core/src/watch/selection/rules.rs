@@ -8,13 +8,13 @@ use std::hash::Hash;
 use super::analysis::{Analysis, Request, Role};
 use super::candidates::{Candidate, Subject};
 use super::contrast::{FEW, Novelty};
+use super::event_kind::words;
 use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::{Span, Time};
 use crate::sim::deviations::Deviation;
-use crate::sim::event_kind::words;
 use crate::sim::fault::FaultKind;
 
 /// This many faults are shown before anything else.

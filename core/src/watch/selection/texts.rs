@@ -3,6 +3,7 @@
 //! "voted for n2 in term 3" has the template "voted for # in term #". Messages and log lines are treated alike: those with the same
 //! template say the same kind of thing.
 
+use super::event_kind::{EventKind, has_digit, words};
 use super::identifiers::find_identifiers;
 use super::labels::{Content, Label, Labeller};
 use super::log_lines::without_prefix;
@@ -10,7 +11,6 @@ use super::timeline::{Entry, Event, Note, Outcome};
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::sim::event_kind::{EventKind, has_digit, words};
 
 /// Maximum number of numbers that are kept of one text.
 const MAX_NUMBERS: usize = 64;

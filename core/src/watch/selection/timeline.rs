@@ -4,6 +4,7 @@
 //! the history of a run. Messages and log lines are kept up to a limit.
 
 use super::contrast::{FEW, find_starts};
+use super::event_kind::EventKind;
 use super::{Focus, Tally};
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::text::truncate_chars;
@@ -11,7 +12,6 @@ use crate::base::time::{Span, Time};
 use crate::node::service::Service;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
-use crate::sim::event_kind::EventKind;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait};

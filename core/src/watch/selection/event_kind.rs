@@ -1,4 +1,4 @@
-//! The kind of an event: what is left of it without its numbers and ids. Diagrams compare the kinds of two runs, and `hunt` aims at rare ones.
+//! The kind of an event: what is left of it without its numbers and ids. Diagrams compare the kinds of two runs.
 //!
 //! This module knows no protocol and no program.
 
@@ -14,11 +14,11 @@ pub(crate) const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "meth
 
 /// A hash that is equal for events which say the same kind of thing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct EventKind(u64);
+pub(crate) struct EventKind(u64);
 
 impl EventKind {
     /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class of sizes.
-    pub fn of_message(body: &str) -> EventKind {
+    pub(crate) fn of_message(body: &str) -> EventKind {
         let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
         let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
         // The type of a packet is its port.
@@ -38,12 +38,12 @@ impl EventKind {
     }
 
     /// Returns the kind of a file operation: its call, and the pattern of its path.
-    pub fn of_file(operation: &FileOperation) -> EventKind {
+    pub(crate) fn of_file(operation: &FileOperation) -> EventKind {
         EventKind(hash_of(&operation.to_kind()))
     }
 
     /// Returns the kind of a line of text: its words without those that have a digit.
-    pub fn of_line(line: &str) -> EventKind {
+    pub(crate) fn of_line(line: &str) -> EventKind {
         EventKind(words(line).filter(|word| !has_digit(word)).fold(0, |hash, word| hash_of(&(hash, word))))
     }
 }
