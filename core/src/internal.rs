@@ -7,8 +7,8 @@ pub use crate::base::text::log_line::{
 };
 use crate::base::time::Span;
 use crate::base::topology::Adjacency;
-use crate::epidemic::Setting;
-use crate::epidemic::monte_carlo::{Trials, run_trials};
+#[cfg(feature = "epidemic")]
+use crate::epidemic::{Setting, monte_carlo::Trials, monte_carlo::run_trials};
 pub use crate::node::client_hosts::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedRequest,
 };
@@ -109,6 +109,7 @@ pub fn neighbour_lists(scenario: &crate::scenario::Scenario) -> Option<Vec<Vec<N
 }
 
 /// Simulates a rumour among nodes with these neighbours, on one thread.
+#[cfg(feature = "epidemic")]
 pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
     run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()
 }
