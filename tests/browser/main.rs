@@ -528,8 +528,15 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
         }
         for width in if is_page { &[380, 800, 1_280][..] } else { &[1_280] } {
             chrome.resize(*width, 900);
-            std::thread::sleep(std::time::Duration::from_millis(60));
-            let misplaced = chrome.eval(MISPLACED_LABELS);
+            // Labels move at the event `resize`, which comes late on a busy machine.
+            let mut misplaced = serde_json::Value::Null;
+            for _ in 0..50 {
+                std::thread::sleep(std::time::Duration::from_millis(60));
+                misplaced = chrome.eval(MISPLACED_LABELS);
+                if misplaced == serde_json::json!([]) {
+                    break;
+                }
+            }
             assert_eq!(misplaced, serde_json::json!([]), "{page} at {width} px");
         }
     }
