@@ -195,8 +195,31 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         }
     }
     schema["title"] = "A rumormill scenario".into();
+    for name in DEFINITIONS_WITH_NAMES {
+        allow_names(&mut schema["$defs"][name]);
+    }
     allow_null(&mut schema);
     schema
+}
+
+/// The definitions of the schema in which a name can stand for nodes. Deviations have only ids.
+const DEFINITIONS_WITH_NAMES: [&str; 5] =
+    ["ExplicitOperation", "FaultKind", "Group", "LinkOverride", "NodeSet"];
+
+/// Allows a name wherever a schema or one of its parts asks for the id of a node. Names are replaced before a scenario is parsed.
+fn allow_names(schema: &mut serde_json::Value) {
+    use serde_json::{Value, json};
+    let is_node = schema["pattern"].as_str().is_some_and(|pattern| pattern.contains("n[0-9]+"));
+    match schema {
+        Value::Object(object) if is_node => {
+            let id = json!({ "pattern": object.remove("pattern"), "type": object.remove("type") });
+            let name = json!({ "description": "The name of a node, a region or a role.", "type": "string" });
+            object.insert("anyOf".to_owned(), json!([id, name]));
+        }
+        Value::Object(parts) => parts.values_mut().for_each(allow_names),
+        Value::Array(parts) => parts.iter_mut().for_each(allow_names),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
 }
 
 /// Allows null as the value of each optional key in a schema and its parts.
