@@ -15,13 +15,14 @@ use super::spacetime::{MAX_DRAWN_MESSAGES, MAX_VISIBLE_LANES, SHARED_ROWS, space
 use super::thinned::{MAX_PAGE_EVENTS, thin_run};
 use super::words::format_duration;
 use super::{RunView, TimeRange, page};
-use crate::base::text::{format_thousands, truncate_chars};
+use crate::base::text::{format_count, format_thousands, truncate_chars};
 use crate::base::time::Time;
 use crate::base::topology::Topology;
 use crate::picture::svg::{Anchor, Drawing, escaped};
 use crate::report::{ReportSummary, ReportedFigure, ReportedProblem};
 use crate::watch::recording::spread::{Spread, ValueSpread};
 use crate::watch::recording::{Lifecycle, Recording, label};
+use crate::workload::Verdict;
 
 /// Input for the page, apart from the recorded events.
 #[derive(Clone, Copy, Debug)]
@@ -374,11 +375,21 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
     };
     let mut items: String =
         report.unmet_beyond_verdict().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
-    for text in report.warnings.iter().chain(&report.notes) {
-        _ = writeln!(items, "<li class=\"warn\">{}</li>", escaped(text));
-    }
+    // Most warnings say why a pass would prove little. Above a failure, they would only push its explanation down.
+    let open_count = if report.verdict == Verdict::Fail { 0 } else { report.warnings.len() };
+    let (open, folded) = report.warnings.split_at(open_count);
+    let to_warning = |text: &String| format!("<li class=\"warn\">{}</li>\n", escaped(text));
+    items.extend(open.iter().chain(&report.notes).map(to_warning));
     if !items.is_empty() {
         _ = write!(body, "<ul class=\"trouble\">\n{items}</ul>\n");
+    }
+    if !folded.is_empty() {
+        let count = format_count(folded.len() as u64, "warning");
+        let lines: String = folded.iter().map(to_warning).collect();
+        _ = write!(
+            body,
+            "<details><summary>{count}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n"
+        );
     }
     let count = report.problems.len();
     if count > 1 {

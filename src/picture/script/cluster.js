@@ -51,7 +51,7 @@ function paintLastLine({ canvas, run, state, points, radius }, node) {
   if (line === undefined) return;
   const beside = run.present.filter((other) => other !== node && Math.abs(points[other][1] - y) < 45);
   const maxWidth = Math.min(canvas.width / 2, ...beside.map((other) => Math.abs(points[other][0] - x)), 300) - 14;
-  canvas.label(run.logs.text[line], [x, y + radius + (hasCaption ? 26 : 20)], colours.quiet, { maxWidth, maxLines: 2 });
+  canvas.label(run.logs.text[line], [x, y + radius + (hasCaption ? 30 : 20)], colours.quiet, { maxWidth, maxLines: 2 });
 }
 
 // Marks the node at which the run has failed. At the time of the failure, it also says what happened.
@@ -146,7 +146,8 @@ function paintNode(drawing, node, ring) {
   // The name, if there is room for those of all nodes. A sign takes its place, and moves it below the node.
   const size = Math.min(12, 2.7 * radius / longestName()), status = troubles[DOWN] ? " down" : troubles[PAUSED] ? " paused" : "";
   const isLabelled = sign && (size >= 8 || run.shows === "members"), label = `${nodeName(node)}${run.present.length <= 50 ? status : ""}`;
-  if (isLabelled) canvas.text(label, x, y + radius + 11, colours.ink, { align: "center", font: "10px", halo: colours.paper });
+  const hasRing = ring || run.failure?.node === node && state.at >= run.failure.at;
+  if (isLabelled) canvas.text(label, x, y + radius + (hasRing ? 17 : 11), colours.ink, { align: "center", font: "10px", halo: colours.paper });
   const ink = share > 0.5 && !isAway ? colours.paper : colours.ink;
   if (size >= 8) canvas.text(sign ?? nodeName(node), x, y + size * 0.36, ink, { align: "center", font: `${sign ? 600 : 400} ${size}px` });
 }
