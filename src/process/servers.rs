@@ -227,7 +227,7 @@ impl Servers {
         }
         let output = match self.find_end_of_server(me).map(|_| Err(ProcessFailure::Ended)).or(result) {
             Some(Ok(mut output)) => {
-                output.child_exits.retain(|exit| !is_booting && self.is_telling_exit(exit, me));
+                output.child_exits = self.sift_exits(output.child_exits, me, ctx.host_time());
                 let output = self.machines.end_step(output, ctx);
                 self.observe_server(&output.lines, ctx);
                 output
@@ -476,6 +476,7 @@ impl Nodes for Servers {
 
     /// Only the thread that traces a process can end it.
     fn finish(&mut self) {
+        self.release_held_exits();
         self.clients.clear();
         self.booted.clear();
         self.checks = Checks::default();

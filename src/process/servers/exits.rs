@@ -2,7 +2,7 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_core::internal::{ProcessEnd, ProgramError};
 use rumormill_linux::ChildExit;
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTERM, SIGTRAP};
 
@@ -82,17 +82,46 @@ impl Servers {
         })
     }
 
+    /// Returns the ends of children in the present step that may explain a failure, and holds back the other failed children.
+    pub(super) fn sift_exits(&mut self, exits: Vec<ChildExit>, node: NodeId, now: Time) -> Vec<ChildExit> {
+        // The failures of tasks say nothing about the server.
+        if self.run.boot_time.is_none() || self.nodes[node.index()].running_task_count > 0 {
+            return Vec::new();
+        }
+        let (telling, others): (Vec<_>, Vec<_>) =
+            exits.into_iter().partition(|exit| self.is_telling_exit(exit, node));
+        let held = &mut self.nodes[node.index()].held_exits;
+        for exit in others.into_iter().filter(|exit| !exit.status.success()) {
+            if exit.make_room_in(held, |(exit, _)| exit) {
+                let stderr = self.machines.processes[&node].process.stderr_log.lines_of_step();
+                held.push((exit, ProgramError { node, at: Some(now), stderr }));
+            }
+        }
+        telling
+    }
+
+    /// Passes on the failed children of each server that has not come back: it is not ready in time, or has fewer ports than it once had.
+    pub(super) fn release_held_exits(&mut self) {
+        for server in &mut self.nodes {
+            let is_overdue = server.is_awaited && !server.is_ready;
+            if is_overdue || server.listeners.len() < server.max_listener_count {
+                for (exit, context) in server.held_exits.drain(..) {
+                    self.machines.add_child_exit(exit, context);
+                }
+            }
+        }
+    }
+
     /// Returns whether the end of a child in the present step may explain a failure: it has crashed, or a port has closed with it.
     /// Servers also run probes and scripts, whose failures are normal.
-    pub(super) fn is_telling_exit(&self, exit: &ChildExit, node: NodeId) -> bool {
+    fn is_telling_exit(&self, exit: &ChildExit, node: NodeId) -> bool {
         let server = &self.nodes[node.index()];
         let has_closed_port = || {
             let listeners = self.machines.processes[&node].tracer.listeners();
             server.listeners.iter().any(|address| !listeners.contains(address))
         };
         let has_crashed = exit.status.signal().is_some_and(|signal| FATAL_SIGNALS.contains(&signal));
-        // The failures of tasks say nothing about the server.
-        server.running_task_count == 0 && (has_crashed || (!server.is_stopping && has_closed_port()))
+        has_crashed || (!server.is_stopping && has_closed_port())
     }
 
     /// Fails the run if a process of a node has crashed.

@@ -2,7 +2,8 @@
 
 use std::net::SocketAddrV4;
 
-use rumormill_core::internal::ProcessEnd;
+use rumormill_core::internal::{ProcessEnd, ProgramError};
+use rumormill_linux::ChildExit;
 
 use super::scripts::advise_on_shell_status;
 use super::tasks::{TaskEnd, TaskOutput, is_mark};
@@ -86,6 +87,10 @@ pub(super) struct Server {
     /// The exit status and the output of the last run of `--ready` that has failed.
     failed_probe: Option<(i32, Vec<String>)>,
     pub(super) listeners: Vec<SocketAddrV4>,
+    /// The most listeners that the node has had at once, also before its last start.
+    pub(super) max_listener_count: usize,
+    /// The children that have failed since a port last opened. They count only if the server does not come back.
+    pub(super) held_exits: Vec<(ChildExit, ProgramError)>,
     /// Whether a client has ever sent the node a packet.
     pub(super) has_client_packets: bool,
     /// The end of its log, while it is not ready.
@@ -106,6 +111,7 @@ impl Servers {
             last_end,
             has_done_a_round,
             distrusted_until,
+            max_listener_count: self.nodes[node.index()].max_listener_count,
             ..Server::default()
         };
         // An upgrade waits for a node that a fault has restarted, too.
@@ -262,7 +268,12 @@ impl Servers {
             self.agenda.add(now, Event::Task(me, Task::Stop));
         }
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
-        server.listeners = process.tracer.listeners();
+        let listeners = process.tracer.listeners();
+        if listeners.len() > server.listeners.len() {
+            server.held_exits.clear();
+            server.max_listener_count = server.max_listener_count.max(listeners.len());
+        }
+        server.listeners = listeners;
         if server.is_awaited {
             server.log = process.process.stderr_log.tail();
         }

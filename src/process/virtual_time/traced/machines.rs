@@ -6,7 +6,9 @@ use std::sync::atomic::Ordering;
 use rumormill_core::internal::{
     Hang, ProgramError, ProgramIncidents, WarningKind, add_warnings, report_file_operation, report_stall,
 };
-use rumormill_linux::{Caveat, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps};
+use rumormill_linux::{
+    Caveat, ChildExit, Disks, Gap, Incarnation, OrphanedSockets, SharedHost, describe_gaps,
+};
 
 use super::child_exit::ChildExits;
 use super::pool::TracedPool;
@@ -123,6 +125,11 @@ impl TracedMachines {
         add_new(&mut self.gaps, me, traced.tracer.take_gaps());
         self.report_disk_use(ctx);
         Some(result)
+    }
+
+    /// Keeps the end of a child from an earlier step.
+    pub(crate) fn add_child_exit(&mut self, exit: ChildExit, context: ProgramError) {
+        self.child_exits.add(exit, || context);
     }
 
     /// The second half of a step that has succeeded: keeps what the tracer has noticed, and returns the rest.
