@@ -8,7 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::run::Summary;
 use crate::watch::recording::body_type;
-use crate::workload::{Entry, Outcome, Reason};
+use crate::workload::{Entry, Outcome, Phase, Reason};
 
 /// Time after which an error is taken for the timeout of a client program, and not for an answer of its server.
 const MIN_HANG: Span = Span::from_millis(450);
@@ -47,6 +47,12 @@ fn has_hung(entry: &Entry<Body, Body>) -> bool {
             *reason == Reason::TimedOut || entry.completed.at.since(entry.invoked.at) >= MIN_HANG
         }
     }
+}
+
+/// Returns whether a request may only seem to have hung: a final request is repeated after each error, so quick errors add up.
+pub(super) fn may_have_been_refused(entry: &Entry<Body, Body>) -> bool {
+    entry.phase == Phase::Final
+        && !matches!(entry.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
 }
 
 /// Returns whether the first problem of a run is that answers are missing.

@@ -11,7 +11,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable};
 use crate::base::time::{Span, Time};
 use crate::process::Body;
-use crate::process::virtual_time::hung_requests::Silence;
+use crate::process::virtual_time::hung_requests::{Silence, may_have_been_refused};
 use crate::process::virtual_time::run_state::RunState;
 use crate::workload::Entry;
 
@@ -59,7 +59,7 @@ impl TracedMachines {
             let has_restarted = self.processes[node].started_at > Time::ZERO;
             has_restarted
                 && find_silence(*node).last_success.is_none()
-                && !self.list_waits(run, *node, Time::ZERO, now).0.is_empty()
+                && !self.list_waits(run, *node, Time::ZERO, None, now).0.is_empty()
         };
         let (node, request) = match hung.min_by_key(|(_, request)| request.invoked) {
             Some((node, request)) => (node, Some(request)),
@@ -68,9 +68,13 @@ impl TracedMachines {
         let idle_from =
             |request: &Entry<Body, Body>| request.invoked.at.min(self.processes[&node].started_at + MIN_WAIT);
         let last_good = find_silence(node).last_success.or(request.map(idle_from)).unwrap_or(Time::ZERO);
-        let (mut waits, peers) = self.list_waits(run, node, last_good, now);
+        let hung_at = request.map(|entry| entry.invoked.at);
+        let (mut waits, peers) = self.list_waits(run, node, last_good, hung_at, now);
+        if waits.is_empty() && request.is_some_and(may_have_been_refused) {
+            return None;
+        }
         for peer in nodes().filter(|peer| *peer != node && peers.contains(peer)) {
-            waits.extend(self.list_waits(run, peer, last_good, now).0);
+            waits.extend(self.list_waits(run, peer, last_good, None, now).0);
         }
         Some(Hang {
             node,
@@ -83,11 +87,14 @@ impl TracedMachines {
     }
 
     /// Returns the waits of a node that count, the most telling first, and the hosts that they wait for.
+    ///
+    /// Goroutines do not tell since when they wait. If no idle one would wait like them, they get `hung_at`, the time of the first hung request.
     fn list_waits(
         &self,
         run: &RunState,
         node: NodeId,
         last_good: Time,
+        hung_at: Option<Time>,
         now: Time,
     ) -> (Vec<Wait>, Vec<NodeId>) {
         let (waiters, node_time) =
@@ -116,11 +123,13 @@ impl TracedMachines {
         for (_, waiter) in &counted {
             groups.entry(describe_blocker(waiter, &waiters)).or_default().push(waiter);
         }
+        let estimate_start =
+            |waiter: &Waiter| hung_at.filter(|_| weigh(&waiter.blocker) == Some(Weight::Certain));
         let to_wait = |(awaited, group): (String, Vec<&Waiter>)| Wait {
             node,
             waiter: printable(&describe_waiters(&group)),
             awaited: printable(&awaited),
-            since: group.into_iter().filter_map(find_start).min(),
+            since: group.iter().copied().filter_map(find_start).min().or(estimate_start(group[0])),
         };
         let peers = counted.iter().filter_map(|(_, waiter)| find_peer(&waiter.blocker)?.host).collect();
         (groups.into_iter().map(to_wait).collect(), peers)
