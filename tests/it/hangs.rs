@@ -50,15 +50,6 @@ fn take_offer(workspace: &Workspace, server: &str, report: &CommandOutput) -> Co
 }
 
 #[test]
-fn a_deadlock_in_c_is_shown_with_its_locks_and_their_holders() {
-    let Some(workspace) = workspace("cc", 1, &[]) else { return };
-    workspace.shell("cc -pthread -o server two_locks.c");
-    expect!["n0 hangs since `add 2` at N s: N thread in flush, N in serve waiting for the lock set_lock (held in serve); N thread in serve waiting for the lock log_lock (held in flush)"].assert_eq(&read_hang(&run(&workspace, "./server", "--trace trace.jsonl")));
-    let events = workspace.shell("\"$RUMORMILL\" replay trace.jsonl");
-    assert!(events.contains("1 thread in serve waiting for the lock log_lock"), "{events:?}");
-}
-
-#[test]
 fn a_hang_in_python_names_the_peer_and_offers_the_stacks() {
     let Some(workspace) = workspace("python3", 2, &[]) else { return };
     let server = "python3 -S silent_peer.py";
@@ -75,6 +66,8 @@ fn a_hang_in_go_names_the_goroutines_and_offers_the_stacks() {
     let report = run(&workspace, "./server", "");
     expect!["n0 hangs since `add 2` at N s: N goroutines in serve waiting for a lock"]
         .assert_eq(&read_hang(&report));
+    let diagram = report.stdout.split("\n\n").nth(1).unwrap();
+    assert!(diagram.contains("in serve waiting for a lock since 0.200 s"), "{diagram}");
     let stacks = take_offer(&workspace, "./server", &report);
     assert!(stacks.stderr.contains("main.serve("), "{stacks:?}");
 }

@@ -6,7 +6,6 @@ use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 mod checks;
 mod errors;
 mod faults;
-mod reports;
 mod roles;
 mod scenarios;
 

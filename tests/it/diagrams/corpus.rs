@@ -4,14 +4,18 @@
 
 use serde_json::{Value, json};
 
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::client_programs::assert_says;
+use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
 use crate::support::root;
+
+fn with_fixtures(text: &str) -> String {
+    text.replace("FIXTURES", &root().join("tests/fixtures").to_string_lossy())
+}
 
 /// Checks that the diagram of a command's report has rows with the `shown` texts in this order, and none with a `hidden` one.
 #[track_caller]
-fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) {
-    let output =
-        workspace.shell(&command.replace("FIXTURES", &root().join("tests/fixtures").to_string_lossy()));
+fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) -> CommandOutput {
+    let output = workspace.shell(&with_fixtures(command));
     let report = &output.stdout;
     assert!(report.starts_with("FAIL") && report.lines().count() <= 35, "{output:?}");
     let diagram = report.split("\n\n").nth(1).unwrap_or_default();
@@ -24,6 +28,7 @@ fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) 
     for row in hidden {
         assert!(!text.contains(row), "`{row}` is shown:\n{report}");
     }
+    output
 }
 
 /// Runs a program on a scenario with these requests, each given by its time in milliseconds and its node.
@@ -234,4 +239,164 @@ fn both_copies_of_a_rumour_are_lost() {
         &["rumor message 1, hops 1 (lost)", "lacks 1"],
         &[],
     );
+}
+
+/// Returns a workspace with a system file that has these tables, or `None` if the test is skipped.
+fn system(tables: &str) -> Option<Workspace> {
+    let text = format!("name = 'case'\ntime_limit = '2s'\nsettle = '1s'\n{}", with_fixtures(tables));
+    (!skip_without(&["python3", TRACING])).then(|| Workspace::with("rumormill.toml", text))
+}
+
+/// Returns a system with two nodes that run this script of the fixtures, and with these further tables.
+fn system_of(script: &str, tables: &str) -> Option<Workspace> {
+    system(&format!(
+        "[roles.db]\ncount = 2\nready = 'true'\nrun = '\"FIXTURES/failures/{script}\"'\n{tables}"
+    ))
+}
+
+/// Returns the command that tests a system with a fault of this kind at a node, from 0.5 s to 1.5 s.
+fn test_with(kind: &str, node: &str) -> String {
+    let faults = json!([{ "at": "0.5s", "for": "1s", "fault": { kind: [node] } }]);
+    format!("\"$RUMORMILL\" test --set 'faults={faults}'")
+}
+
+#[test]
+fn two_threads_take_two_locks_in_opposite_orders() {
+    if skip_without(&["python3", "cc", TRACING]) {
+        return;
+    }
+    let program = "--server ./server --client 'python3 -SB FIXTURES/set_server.py client'";
+    let case = Case::new("g-set", 1, program).adds(&[100, 200, 300]);
+    let workspace = Workspace::with("case.json", case.scenario.to_string());
+    let build = "cc -pthread -o server FIXTURES/hangs/two_locks.c";
+    let command = format!("{build}; \"$RUMORMILL\" run case.json --trace trace.jsonl {program}");
+    let waits = [
+        "in serve waiting for the lock set_lock (held in serve)",
+        "1 thread in serve waiting for the lock log_lock (held in flush)",
+    ];
+    let output =
+        check(&workspace, &command, &["add 12", "1 thread in flush", waits[0], "since 0.2", waits[1]], &[]);
+    assert_says(&output, 1, &["n0 hangs since `add 12` at 0.200 s: 1 thread in flush", &waits.join("; ")]);
+    let events = workspace.run(["replay", "trace.jsonl"]);
+    assert!(events.contains(waits[1]), "{events:?}");
+}
+
+#[test]
+fn a_server_exits_because_a_crash_has_damaged_its_file() {
+    let Some(workspace) = system_of("torn_state.sh", "") else { return };
+    let command = test_with("crash", "db1") + " --seeds 0..10 --fail-fast";
+    let shown =
+        ["to data/segment-", "db1 crashes, loses", "data/segment-", "is unreadable", "server exited ✗"];
+    let output = check(&workspace, &command, &shown, &[]);
+    assert_says(&output, 1, &["server exited, after a crash of db1", "--keep-disks"]);
+}
+
+#[test]
+fn a_command_fails_because_the_node_that_it_talks_to_is_killed() {
+    let client = r#"[clients]
+workload = 'command'
+count = 1
+run = '''sleep 1; python3 -S -c 'import socket; socket.create_connection(("db1", 80))' '''"#;
+    let Some(workspace) = system_of("supervisor.sh", client) else { return };
+    let command = test_with("kill", "db1") + " --html page.html";
+    let output =
+        check(&workspace, &command, &["db1 is killed", "ConnectionRefusedError", "exit status 1 ✗"], &[]);
+    assert_says(&output, 1, &["command failed, after a kill of db1"]);
+    assert!(workspace.read("page.html").contains(r#""node":1,"operation":0"#));
+}
+
+#[test]
+fn a_server_prints_its_error_above_a_long_stack_trace() {
+    let Some(workspace) = system_of("deep_trace.sh", "") else { return };
+    let output =
+        check(&workspace, &test_with("kill", "db1"), &["db1 is killed", "server exited ✗"], &["store.so"]);
+    assert_says(&output, 1, &["ends with: IO Error: the lock is held"]);
+    assert!(output.stdout.matches("store.so").count() <= 4, "{}", output.stdout);
+}
+
+#[test]
+fn a_client_prints_its_error_above_a_long_stack_trace_and_does_not_hang() {
+    let Some(workspace) = system("") else { return };
+    workspace.write(
+        "case.json",
+        Case::new("g-set", 1, "").adds(&[100]).take_down(500, "kill").scenario.to_string(),
+    );
+    let command = "\"$RUMORMILL\" run case.json --html page.html --client FIXTURES/failures/deep_trace.sh";
+    let output = check(&workspace, command, &["n0 is killed", "IO Error: the lock is held"], &["store.so"]);
+    assert!(
+        output.contains("did not answer its final read") && !output.contains("hangs"),
+        "{}",
+        output.stdout
+    );
+    assert!(workspace.read("page.html").contains("warnings</summary>"), "the page folds its warnings");
+}
+
+#[test]
+fn an_application_warns_after_a_kill_of_its_cache() {
+    let program = "python3 -S FIXTURES/failures/cached_ids.py";
+    let roles = format!("[roles.cache]\nrun = '{program} cache'\n[roles.app]\nrun = '{program} app'\n");
+    let clients = format!("[clients]\nrun = '{program} client'\ntalk_to = 'app'\nworkload = 'unique-ids'\n");
+    let Some(workspace) = system(&(roles + &clients)) else { return };
+    let generate = json!({ "type": "generate" });
+    let case = Case::new("unique-ids", 2, "").request(100, "app", &generate).request(2_000, "app", &generate);
+    workspace
+        .write("case.json", case.fault(1_000, "100ms", &json!({ "kill": ["cache"] })).scenario.to_string());
+    let shown = ["cache is killed", "the counter went back", "generate → 1 ✗"];
+    check(
+        &workspace,
+        "\"$RUMORMILL\" run case.json",
+        &shown,
+        &["is starting", "overcommit", "ready to accept"],
+    );
+}
+
+#[test]
+fn a_check_fails_after_the_crash_of_a_supervisor_whose_probes_always_fail() {
+    let Some(workspace) = system_of("supervisor.sh", "[checks]\nc = 'echo bad; exit 1'") else { return };
+    let output =
+        check(&workspace, &test_with("crash", "db1"), &["db1 crashes", "check: c ✗"], &["supervisor starts"]);
+    assert_says(&output, 1, &["check: c, after a crash of db1"]);
+    assert!(!output.contains("a child of"), "{}", output.stdout);
+}
+
+#[test]
+fn a_child_crashes_long_after_the_first_lines_of_its_log() {
+    let Some(workspace) = system("") else { return };
+    let server = r#"'echo banner; sleep 1; sh -c "echo dying; kill -SEGV \$\$"; sleep 1000'"#;
+    let options = "--ready true --client 'sleep 2; false' --node-count 1 --time-limit 3";
+    let command = format!("\"$RUMORMILL\" test -w command --server {server} {options}");
+    let output = check(&workspace, &command, &["exit status 1 ✗"], &[]);
+    assert_says(&output, 1, &["a child of n0 (sh) was ended by signal 11", "and went on: dying"]);
+}
+
+#[test]
+fn a_server_does_not_get_ready_again() {
+    let role = "[roles.db]\ncount = 2\nready = '! test -e $RUMORMILL_DATA/stuck'\n\
+        run = 'mkdir $RUMORMILL_DATA/lock || touch $RUMORMILL_DATA/stuck; sleep 1000'";
+    let Some(workspace) = system(role) else { return };
+    let output = check(&workspace, &test_with("kill", "db1"), &["db1 is killed", "creates data/stuck"], &[]);
+    assert_says(
+        &output,
+        1,
+        &[
+            "after a kill of db1",
+            "db1 did not get ready again",
+            "a child of db1 (mkdir) exited with status 1",
+        ],
+    );
+}
+
+#[test]
+fn a_supervised_server_exits_before_it_listens_again() {
+    let role = r#"[roles.db]
+ready = 'sleep 1'
+run = '''
+if [ -e "$RUMORMILL_DATA/pid" ]; then sh -c 'echo stale pid file; exit 3'
+else touch "$RUMORMILL_DATA/pid"; python3 -S FIXTURES/failures/cached_ids.py cache; fi
+sleep 1000'''
+[checks]
+c = 'false'"#;
+    let Some(workspace) = system(role) else { return };
+    let output = check(&workspace, &test_with("kill", "db"), &["db is killed", "check: c ✗"], &[]);
+    assert_says(&output, 1, &["a child of db (sh) exited with status 3 at 1.50 s", "stale pid file"]);
 }

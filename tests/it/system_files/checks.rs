@@ -137,3 +137,15 @@ fn a_check_need_not_wait_for_what_it_starts_in_the_background() {
     };
     assert_says(&run(&workspace, "test"), 0, &["checks passed quick"]);
 }
+
+#[test]
+fn a_load_of_which_every_request_fails_proves_nothing_unless_it_is_tiny() {
+    let refuses =
+        r#"case $request in *put*) echo "{\"type\": \"error\", \"code\": 11}";; *) echo "{}";; esac"#;
+    let clients = CLIENTS.replace(r#"echo "{}""#, refuses);
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{clients}[checks]\nc = 'true'")) else { return };
+    assert_says(&run(&workspace, "test"), 2, &["UNKNOWN", "every request of the load failed"]);
+    workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace(r#""$2""#, "2"));
+    assert_says(&run(&workspace, "test --save two.json"), 0, &["PASS"]);
+    assert_says(&run(&workspace, "regress two.json --neighbours 1"), 0, &["PASS"]);
+}
