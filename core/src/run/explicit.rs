@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::shrink::fates::RequestFates;
+use super::shrink::record::RunRecord;
 use super::{DrawnSchedule, Protocol, Summary};
 use crate::base::id::ClientId;
 use crate::base::time::Time;
@@ -32,8 +32,8 @@ pub struct ExplicitScenario {
     pub scenario: Scenario,
     /// For each of its operations, the index that it had in the observed run.
     pub run_indices: Vec<usize>,
-    /// What became of the operations in that run.
-    pub(super) fates: RequestFates,
+    /// What the shrinker needs of that run.
+    pub(super) record: RunRecord,
 }
 
 /// Makes a scenario explicit while it observes a run that is needed anyway. [`explicit`] makes a run of its own.
@@ -43,7 +43,7 @@ pub struct ExplicitRecorder {
     resolved: Option<Scenario>,
     schedule: DrawnSchedule,
     reacts: bool,
-    fates: RequestFates,
+    record: RunRecord,
     /// The requests as they were sent, each with the index of its operation.
     sent: Vec<(usize, ExplicitOperation)>,
 }
@@ -56,7 +56,7 @@ impl ExplicitRecorder {
         ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
-            fates: RequestFates::default(),
+            record: RunRecord::default(),
             schedule,
             sent: Vec::new(),
         }
@@ -92,7 +92,7 @@ impl ExplicitRecorder {
             groups: groups::with_explicit_nodes(scenario),
             ..scenario.clone()
         };
-        ExplicitScenario { scenario, run_indices, fates: self.fates }
+        ExplicitScenario { scenario, run_indices, record: self.record }
     }
 }
 
@@ -106,7 +106,7 @@ impl Observer for ExplicitRecorder {
             && self.moves_requests()
             // Final reads have higher indices.
             && index < self.schedule.operations.len()
-            && self.fates.get(index).is_none()
+            && self.record.fate_of(index).is_none()
         {
             // A stateless client is recorded as the one that it replaced, with the scheduled form of its request: the sent form may be
             // padded for an external program.
@@ -116,6 +116,6 @@ impl Observer for ExplicitRecorder {
             };
             self.sent.push((index, ExplicitOperation { at: now, client, node, request }));
         }
-        self.fates.see(now, event);
+        self.record.see(now, event);
     }
 }

@@ -1,6 +1,6 @@
 //! What the evidence of a failing run says about the parts of its scenario that matter.
 
-use super::fates::RequestFates;
+use super::record::RunRecord;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -25,8 +25,8 @@ pub(super) struct Clues {
     pub(super) has_citations: bool,
     /// Where the aimed faults have hit.
     pub(super) aimed_hits: Vec<AimedHit>,
-    /// What became of each operation in the scenario. It is known only for external programs.
-    pub(super) fates: RequestFates,
+    /// It is empty unless the nodes are external programs.
+    pub(super) record: RunRecord,
 }
 
 impl Clues {
@@ -56,7 +56,7 @@ impl Clues {
             certain_at: (!needs_final_requests).then_some(evidence.certain_at),
             has_citations: !cited.is_empty(),
             aimed_hits,
-            fates: RequestFates::default(),
+            record: RunRecord::default(),
         }
     }
 
@@ -64,8 +64,8 @@ impl Clues {
         self.operations.binary_search(&operation).is_ok()
     }
 
-    pub(super) fn with_fates(self, fates: RequestFates) -> Clues {
-        Clues { fates, ..self }
+    pub(super) fn with_record(self, record: RunRecord) -> Clues {
+        Clues { record, ..self }
     }
 
     /// Looks up the operations that use the keys of the evidence.
@@ -98,7 +98,7 @@ impl Clues {
                 kept.push(index);
             }
         }
-        let fates = self.fates.select(kept.into_iter());
-        Clues { operations, operations_of_keys: Vec::new(), fates, ..self.clone() }
+        let record = self.record.select(kept.into_iter());
+        Clues { operations, operations_of_keys: Vec::new(), record, ..self.clone() }
     }
 }

@@ -35,12 +35,18 @@ pub(super) enum Cut {
     Effective,
     /// Keeps only the cited requests, and this many before and after each beginning and end of a fault. Ends the storm after them.
     NearFaults(usize),
+    /// Removes the last `1 / n` of the faults, and at least one. The run up to them stays as it was.
+    LastFaults(usize),
+    /// Moves the last `count` faults to an earlier file operation like the one that they follow, and shortens the storm by as much.
+    Earlier { count: usize, skipped: usize },
+    /// Ends the storm when its faults have ended.
+    AfterFaults,
 }
 
 impl Cut {
     /// Returns whether the cut rests on no evidence.
     pub(super) fn is_guess(self) -> bool {
-        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
+        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_) | Cut::LastFaults(_))
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
@@ -68,7 +74,8 @@ impl Cut {
             Cut::Keys => until_violation(with_only(scenario, &clues.operations_of_keys)),
             Cut::Effective => {
                 let is_kept = |index: &usize| {
-                    clues.is_cited(*index) || clues.fates.get(*index).is_none_or(|fate| fate.may_have_effect)
+                    clues.is_cited(*index)
+                        || clues.record.fate_of(*index).is_none_or(|fate| fate.may_have_effect)
                 };
                 until_violation(with_only(
                     scenario,
@@ -76,6 +83,20 @@ impl Cut {
                 ))
             }
             Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
+            Cut::LastFaults(n) => {
+                let mut starts = Vec::from_iter(scenario.faults.iter().map(|fault| fault.at));
+                starts.sort_unstable();
+                let first_removed = starts[starts.len().checked_sub((starts.len() / n).max(1))?];
+                let mut cut = scenario.clone();
+                cut.faults.retain(|fault| fault.at < first_removed);
+                cut
+            }
+            Cut::Earlier { count, skipped } => {
+                clues.record.landmarks.advance_faults(scenario, count, skipped)?
+            }
+            Cut::AfterFaults => {
+                cut_at(scenario, round_up(scenario.faults.iter().filter_map(end_of).max()?, 1))
+            }
             Cut::AtViolation => until_violation(scenario.clone()),
             Cut::Beginning(n) => {
                 let end = start + part(storm_end(scenario)?, n);
@@ -108,8 +129,12 @@ fn step_count(scenario: &Scenario) -> usize {
 fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
     let (mut copy, end) = (scenario.clone(), storm_end(scenario).unwrap_or(Time::MAX));
     for (index, operation) in copy.operations.iter_mut().flatten().enumerate() {
-        operation.at =
-            clues.fates.get(index).map(|fate| fate.sent).filter(|sent| *sent < end).unwrap_or(operation.at);
+        operation.at = clues
+            .record
+            .fate_of(index)
+            .map(|fate| fate.sent)
+            .filter(|sent| *sent < end)
+            .unwrap_or(operation.at);
     }
     copy
 }

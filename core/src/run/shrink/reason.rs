@@ -1,6 +1,6 @@
 //! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as the original.
 
-use super::fates::RequestFates;
+use super::record::RunRecord;
 use super::solvable::{dead_links, is_connected};
 use super::without_faults;
 use crate::base::value::Value;
@@ -54,17 +54,17 @@ impl Symptom {
     }
 
     /// Like [`run`](Symptom::run). A run of an external program is observed, which costs it little.
-    pub(super) fn run_with_fates(
+    pub(super) fn run_with_record(
         &self,
         protocol: &dyn Protocol,
         scenario: &Scenario,
-    ) -> (Summary, RequestFates) {
-        let mut fates = RequestFates::default();
+    ) -> (Summary, RunRecord) {
+        let mut record = RunRecord::default();
         if scenario.program.is_none() {
-            return (self.run(protocol, scenario), fates);
+            return (self.run(protocol, scenario), record);
         }
         let scenario = Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() };
-        (protocol.run(&scenario, None, Some(&mut fates)), fates)
+        (protocol.run(&scenario, None, Some(&mut record)), record)
     }
 }
 

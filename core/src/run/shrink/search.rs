@@ -8,9 +8,9 @@ use std::ops::ControlFlow;
 
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
-use super::fates::RequestFates;
 use super::position::SearchPosition;
 use super::reason::{Symptom, lost_after_wipes};
+use super::record::RunRecord;
 use super::solvable::Reference;
 use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted, key_of};
 use super::{End, Shrinker};
@@ -96,11 +96,11 @@ impl<'a> Search<'a> {
         summary: &Summary,
         keep_going: &mut dyn FnMut(&Scenario) -> bool,
     ) -> Result<Shrunk, SearchError> {
-        let ExplicitScenario { scenario, run_indices, fates } = failing;
+        let ExplicitScenario { scenario, run_indices, record } = failing;
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
-        let fates = fates.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
-        let clues = Clues::from_run(summary, |index| positions.get(&index).copied()).with_fates(fates);
+        let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
+        let clues = Clues::from_run(summary, |index| positions.get(&index).copied()).with_record(record);
         let mut shrinker = Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario));
         self.start.into_iter().for_each(|position| shrinker.move_to(position));
         let lost = lost_after_wipes(summary);
@@ -148,7 +148,7 @@ pub(in crate::run) fn shrink_in_test(
 ) -> Option<Shrunk> {
     let summary = protocol.run_without_digest(&failing);
     let run_indices = (0..failing.operations.as_ref().map_or(0, Vec::len)).collect();
-    let failing = ExplicitScenario { scenario: failing, run_indices, fates: RequestFates::default() };
+    let failing = ExplicitScenario { scenario: failing, run_indices, record: RunRecord::default() };
     Search { max_candidates, ..Search::new(protocol) }.run(&failing, &summary, &mut |_| true).ok()
 }
 

@@ -116,8 +116,8 @@ impl<'a> Trials<'a> {
         let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
         let mut failed = None;
         for _ in 0..self.required_failures {
-            let (summary, fates) =
-                self.symptom.run_with_fates(self.protocol, shortened.as_ref().unwrap_or(candidate));
+            let (summary, record) =
+                self.symptom.run_with_record(self.protocol, shortened.as_ref().unwrap_or(candidate));
             if is_interrupted(&summary) {
                 return None;
             }
@@ -129,7 +129,8 @@ impl<'a> Trials<'a> {
                 return Some(None);
             }
             let count = candidate.operations.as_ref().map_or(0, Vec::len);
-            let clues = Clues::from_run(&summary, |index| (index < count).then_some(index)).with_fates(fates);
+            let clues =
+                Clues::from_run(&summary, |index| (index < count).then_some(index)).with_record(record);
             failed = Some(Failed { clues, lost_after_wipes: lost_after_wipes(&summary) });
         }
         Some(failed)

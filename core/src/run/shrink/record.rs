@@ -1,0 +1,62 @@
+//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file operations.
+
+use super::landmarks::Landmarks;
+use crate::base::time::Time;
+use crate::sim::{Observer, TraceEvent};
+use crate::workload::ReadOrWrite;
+
+#[derive(Clone, Copy, Debug)]
+pub(in crate::run) struct Fate {
+    /// This is later than planned if the client was busy.
+    pub(super) sent: Time,
+    /// Whether it is a write that has not definitely failed.
+    pub(super) may_have_effect: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::run) struct RunRecord {
+    /// By the index of their operation.
+    fates: Vec<Option<Fate>>,
+    pub(super) landmarks: Landmarks,
+}
+
+impl RunRecord {
+    /// Returns `None` if the request was not sent, or the run was not observed.
+    pub(in crate::run) fn fate_of(&self, operation: usize) -> Option<Fate> {
+        *self.fates.get(operation)?
+    }
+
+    /// Returns the record with only these operations, numbered from 0.
+    pub(super) fn select(&self, operations: impl Iterator<Item = usize>) -> RunRecord {
+        let fates = operations.map(|operation| self.fate_of(operation)).collect();
+        RunRecord { fates, landmarks: self.landmarks.clone() }
+    }
+}
+
+impl Observer for RunRecord {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn reset(&mut self) -> bool {
+        *self = RunRecord::default();
+        true
+    }
+
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        match *event {
+            TraceEvent::Invoke(operation, .., effect) if self.fate_of(operation).is_none() => {
+                self.fates.resize(self.fates.len().max(operation + 1), None);
+                self.fates[operation] =
+                    Some(Fate { sent: now, may_have_effect: effect == ReadOrWrite::Changes });
+            }
+            TraceEvent::Response(operation, _, _, Err(error)) if error.code.is_definite() => {
+                if let Some(Some(fate)) = self.fates.get_mut(operation) {
+                    fate.may_have_effect = false;
+                }
+            }
+            TraceEvent::File(node, operation) => self.landmarks.add(now, node, operation),
+            _ => {}
+        }
+    }
+}
