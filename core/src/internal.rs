@@ -52,6 +52,7 @@ pub use crate::sim::reactive::reactor::Reactor;
 pub use crate::sim::reactive::rules::FaultScope;
 pub use crate::sim::reactive::{ListedFaults, list_faults, with_reactor};
 pub use crate::watch::log_sink::{LineKind, LogSink};
+pub use crate::watch::selection::analysis::MIN_HANG;
 pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Selection, Shape, Timeline};
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
 pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;

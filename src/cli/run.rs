@@ -120,8 +120,15 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             commands.push(Row::command("rerun", &loaded.command("run", &[])));
             commands.extend(point_to_regress(&loaded, &report));
             commands.push(next_step(&loaded, &report));
-            let findings =
-                Findings { timeline: timeline.as_ref(), remarks, commands, elapsed, ..Findings::default() };
+            let run_command = Some(loaded.command("run", &[]));
+            let findings = Findings {
+                timeline: timeline.as_ref(),
+                remarks,
+                commands,
+                run_command,
+                elapsed,
+                ..Findings::default()
+            };
             report.failure_text(terminal, &findings)
         };
         print(out, &text)?;

@@ -129,8 +129,9 @@ pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findin
     }));
     let shrunk_from = Some((&result.before.scenario, &result.before.summary));
     let Findings { seeds, elapsed, .. } = findings;
-    let findings =
-        Findings { seeds, shrunk_from, timeline: Some(&result.timeline), remarks, commands, elapsed };
+    let run_command = result.write_result.is_ok().then(|| result.rerun_command.clone());
+    let timeline = Some(&result.timeline);
+    let findings = Findings { seeds, shrunk_from, timeline, remarks, commands, run_command, elapsed };
     Report::new(scenario, summary, Overridden::Yes, "").failure_text(terminal, &findings)
         + &format_unwritten(result)
 }

@@ -44,9 +44,8 @@ fn read_hang(output: &CommandOutput) -> String {
 
 /// Runs the command that a report offers.
 #[track_caller]
-fn take_offer(workspace: &Workspace, server: &str, report: &CommandOutput) -> CommandOutput {
-    let options = report.stdout.lines().find_map(|line| Some(line.split_once("rerun with ")?.1));
-    run(workspace, server, options.unwrap())
+fn take_offer(workspace: &Workspace, report: &CommandOutput) -> CommandOutput {
+    workspace.shell(report.row(if report.stdout.contains("\n  stacks ") { "stacks" } else { "look" }))
 }
 
 #[test]
@@ -55,7 +54,7 @@ fn a_hang_in_python_names_the_peer_and_offers_the_stacks() {
     let server = "python3 -S silent_peer.py";
     let report = run(&workspace, server, "");
     expect!["n0 hangs since `add 2` at N s: N thread waiting for a reply from n1:7000; N threads waiting for a lock or a condition since N s; ..."].assert_eq(&read_hang(&report));
-    let stacks = take_offer(&workspace, server, &report);
+    let stacks = take_offer(&workspace, &report);
     assert!(stacks.stderr.contains("silent_peer.py\", line 19 in serve"), "{stacks:?}");
 }
 
@@ -68,7 +67,7 @@ fn a_hang_in_go_names_the_goroutines_and_offers_the_stacks() {
         .assert_eq(&read_hang(&report));
     let diagram = report.stdout.split("\n\n").nth(1).unwrap();
     assert!(diagram.contains("in serve waiting for a lock since 0.200 s"), "{diagram}");
-    let stacks = take_offer(&workspace, "./server", &report);
+    let stacks = take_offer(&workspace, &report);
     assert!(stacks.stderr.contains("main.serve("), "{stacks:?}");
 }
 

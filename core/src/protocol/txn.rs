@@ -27,7 +27,7 @@ use crate::workload::txn::{Request, Response, Txn};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// How long a node waits for the scribe before it appends a transaction to the log itself; null to wait forever.
+    /// How long a node waits for the leader before it appends a transaction to the log itself; null to wait forever.
     #[serde(deserialize_with = "delay_or_never", serialize_with = "never_as_null")]
     #[schemars(with = "Option<Span>")]
     pub patience: Span,

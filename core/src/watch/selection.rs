@@ -13,7 +13,7 @@ use crate::base::value::Value;
 use crate::workload::evidence::{CitedOperation, Proof};
 use crate::workload::{Evidence, Problem};
 
-mod analysis;
+pub(crate) mod analysis;
 mod candidates;
 mod causes;
 mod choice;

@@ -12,6 +12,8 @@ pub struct Waiter {
     pub blocker: Blocker,
     /// When it began to wait, in nanoseconds of the node's time. Of a goroutine that is unknown.
     pub since: Option<u64>,
+    /// The process and the address of the futex that it waits on, if that may be a lock or a condition.
+    pub futex: Option<(i32, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

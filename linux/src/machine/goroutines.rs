@@ -57,5 +57,5 @@ fn to_waiter(functions: &[&str]) -> Option<Waiter> {
     };
     let name = functions[own].rsplit('/').next()?;
     let place = Place::Function(name.strip_prefix("main.").unwrap_or(name).replace(['(', '*', ')'], ""));
-    Some(Waiter { kind: WaiterKind::Goroutine, place: Some(place), blocker, since: None })
+    Some(Waiter { kind: WaiterKind::Goroutine, place: Some(place), blocker, since: None, futex: None })
 }

@@ -55,6 +55,7 @@ impl Tracer {
                     place: None,
                     blocker,
                     since: Some(since),
+                    futex: None,
                 });
             }
         }
@@ -94,7 +95,10 @@ impl Tracer {
                 let stem = name.trim_end_matches(|c: char| !c.is_alphabetic());
                 (name.trim_end() != process.name && !stem.is_empty()).then(|| Place::Name(stem.to_owned()))
             });
+            let call =
+                thread.pending.filter(|_| blocker == Blocker::Futex).map(|pending| pending.moved_call());
             waiters.push(Waiter {
+                futex: call.map(|call| (process.pid, call.arguments[0])),
                 kind: WaiterKind::Thread(id),
                 place,
                 blocker,

@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::{VirtualTest, replay_command};
 use crate::base::text::file_names::from_os;
+use crate::base::text::shell_word;
 use crate::cli::ci::{Case, Suite};
+use crate::cli::load::run_command;
 use crate::cli::progress::now;
 use crate::cli::save::FailingRun;
 use crate::cli::shrink::{self, SearchLimits, ShrinkResult};
@@ -88,6 +90,13 @@ impl VirtualTest<'_> {
                 FollowUp { plain_report, ..FollowUp::new(Some(saved)) },
             ));
         }
+        findings.run_command = saved.as_ref().ok().map(|path| {
+            run_command(
+                self.loaded.protocol(),
+                &self.loaded.scenario,
+                &shell_word(&from_os(path.as_os_str())),
+            )
+        });
         findings.commands.extend(self.list_commands(report, saved.as_deref().ok()));
         findings.commands.extend(self.next_step(report));
         print(out, &report.failure_text(self.terminal, &findings))?;

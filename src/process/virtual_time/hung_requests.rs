@@ -1,17 +1,14 @@
 //! Finds in a history the point from which a node has stopped answering. This module knows no threads.
 
-use rumormill_core::internal::ProblemKind;
+use rumormill_core::internal::{MIN_HANG, ProblemKind};
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::process::Body;
 use crate::run::Summary;
 use crate::watch::recording::body_type;
 use crate::workload::{Entry, Outcome, Phase, Reason};
-
-/// Time after which an error is taken for the timeout of a client program, and not for an answer of its server.
-const MIN_HANG: Span = Span::from_millis(450);
 
 /// How the requests to a node have ended since its last start.
 pub(super) struct Silence<'a> {

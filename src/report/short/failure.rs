@@ -50,6 +50,8 @@ pub(crate) struct Findings<'a> {
     pub(crate) remarks: Vec<Row>,
     /// The last rows: files, and commands to go on with.
     pub(crate) commands: Vec<Row>,
+    /// The command `run` for this run, if a file has it.
+    pub(crate) run_command: Option<String>,
     /// The real time that the command has taken.
     pub(crate) elapsed: Duration,
 }
@@ -213,7 +215,7 @@ impl Report<'_> {
         let others = other_problems_row(self.summary).filter(|_| !self.has_only_consequences());
         screen.add_rows(others.or_else(|| self.other_crash_row()));
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
-        screen.add_rows(super::hang::to_rows(self.summary));
+        screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
         screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());

@@ -14,14 +14,14 @@ const LINE_CHARS: usize = 82;
 const SAME_MOMENT: Span = Span::from_millis(100);
 
 /// Returns at most three lines. If the node cannot print its stacks, its waits may take the line of the command.
-pub(super) fn to_rows(summary: &Summary) -> Vec<Row> {
+pub(super) fn to_rows(summary: &Summary, run_command: Option<&str>) -> Vec<Row> {
     let Some(hang) = &summary.programs.hang else { return Vec::new() };
-    let has_shell = summary.programs.has_client_programs;
-    let has_stacks = has_shell && hang.stack_dump.is_some();
+    let run_command = run_command.filter(|_| summary.programs.has_client_programs);
+    let has_stacks = run_command.is_some() && hang.stack_dump.is_some();
     let text = describe(hang, LINE_CHARS * if has_stacks { 2 } else { 3 });
     let mut rows = vec![Row::text("hang", &text)];
-    if has_stacks || (has_shell && text.chars().count() <= 2 * LINE_CHARS) {
-        rows.push(offer_command(hang));
+    if has_stacks || text.chars().count() <= 2 * LINE_CHARS {
+        rows.extend(run_command.map(|command| offer_command(hang, command)));
     }
     rows
 }
@@ -52,15 +52,15 @@ fn describe(hang: &Hang, max_chars: usize) -> String {
     text.trim_end_matches(';').to_owned()
 }
 
-fn offer_command(hang: &Hang) -> Row {
+fn offer_command(hang: &Hang, run_command: &str) -> Row {
     // The node is certainly still up just before the waits were observed.
     let millis = (hang.observed_at.as_nanos() / Span::from_millis(1).as_nanos()).saturating_sub(1);
     let option = format!("--exec {}@{}.{:03}s", hang.node, millis / 1_000, millis % 1_000);
     match hang.stack_dump {
         Some(StackDump { signal, pid, variable }) => {
             let variable = variable.map(|variable| format!("--env {variable} ")).unwrap_or_default();
-            Row::command("stacks", &format!("rerun with {variable}{option} 'kill -{signal} {pid}'"))
+            Row::command("stacks", &format!("{run_command} {variable}{option} 'kill -{signal} {pid}'"))
         }
-        None => Row::command("look", &format!("rerun with {option} 'ls -l $RUMORMILL_DATA'")),
+        None => Row::command("look", &format!("{run_command} {option} 'ls -l $RUMORMILL_DATA'")),
     }
 }

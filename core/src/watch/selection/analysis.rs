@@ -22,6 +22,8 @@ use crate::workload::ReadOrWrite;
 const FEW_WRITES: usize = 6;
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;
+/// Time after which an error is taken for the timeout of a client program, and not for an answer of its server.
+pub const MIN_HANG: Span = Span::from_millis(450);
 
 /// A request with its outcome. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
@@ -206,7 +208,14 @@ impl<'a> Analysis<'a> {
         let earlier = self.requests[..=last].iter().rev().filter(|request| request.node == node);
         let stuck =
             earlier.take_while(|request| request.access != access || outcome(request) != Some(Outcome::Ok));
-        stuck.filter(|request| matches!(outcome(request), None | Some(Outcome::TimedOut))).last()
+        let has_hung = |request: &&Request| match outcome(request) {
+            None | Some(Outcome::TimedOut) => true,
+            Some(Outcome::Error(_)) => request
+                .end
+                .is_some_and(|end| self.entries[end].at.since(self.entries[request.invoke].at) >= MIN_HANG),
+            Some(Outcome::Ok | Outcome::Dropped) => false,
+        };
+        stuck.filter(has_hung).last()
     }
 
     /// Returns whether a message lacks the followed values, although its sender has one and its receiver has none.

@@ -1,11 +1,12 @@
 //! Faults in plain words, such as "n4 is cut off" and "the network heals".
 
 use crate::base::id::{NodeId, NodeSet};
-use crate::base::ratio::Rate;
+use crate::base::ratio::{Chance, Rate};
 use crate::base::text::truncate_chars;
 use crate::base::time::Offset;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Group, Partition, Skew};
+use crate::sim::network::LinkOverride;
 use crate::watch::descriptions::fault_without_index;
 
 const MAX_NODES_CHARS: usize = 40;
@@ -27,10 +28,13 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         FaultKind::Hold { from, to } => {
             format!("messages from {} to {} are held back", names(from), names(to))
         }
-        FaultKind::Link(_) => format!("the network gets worse: {}", fault_without_index(fault)),
+        FaultKind::Link(change) => describe_links(change, cluster),
         FaultKind::Skew(skew) => describe_skew(skew),
         FaultKind::Busy(busy) => format!("{} slow: an input every {}", subject(&busy.nodes), busy.every),
-        FaultKind::Disk(_) => fault_without_index(fault),
+        FaultKind::Disk(disks) => match disks.sync.filter(|_| !disks.fails) {
+            Some(time) => format!("a sync of {} takes about {}", names(&disks.nodes), time.typical()),
+            None => fault_without_index(fault),
+        },
         FaultKind::PauseClients(nodes) => format!("the clients of {} are paused", names(nodes)),
         FaultKind::CutClients(cut) => cut.describe(),
         FaultKind::Action(_) => fault_without_index(fault),
@@ -66,6 +70,26 @@ pub(super) fn describe_deviation(deviation: &Deviation) -> Option<String> {
         }
         Deviation::Lose(_) | Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => None,
     }
+}
+
+/// Returns words such as "messages from n0 take about 500ms".
+fn describe_links(change: &LinkOverride, cluster: &[NodeId]) -> String {
+    let end = |word: &str, nodes: &Option<NodeSet>| {
+        nodes.as_ref().map(|nodes| format!(" {word} {}", names(nodes))).unwrap_or_default()
+    };
+    let links = match &change.between {
+        Some([a, b]) if a == b && cluster.iter().all(|node| a.contains(*node)) => " between nodes".to_owned(),
+        Some([a, b]) if a == b => format!(" among {}", names(a)),
+        Some([a, b]) => format!(" between {} and {}", names(a), names(b)),
+        None => end("from", &change.from) + &end("to", &change.to),
+    };
+    let percent = |chance: Chance| (chance.as_f64() * 1e6).round() / 1e4;
+    let effects = [
+        change.latency.map(|latency| format!("take about {}", latency.typical())),
+        change.loss.map(|loss| format!("get lost ({} %)", percent(loss))),
+        change.duplicate.map(|duplicate| format!("arrive twice ({} %)", percent(duplicate))),
+    ];
+    format!("messages{links} {}", Vec::from_iter(effects.into_iter().flatten()).join(" or "))
 }
 
 fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {

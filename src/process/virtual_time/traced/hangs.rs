@@ -103,14 +103,22 @@ impl TracedMachines {
             let lasted = node_time.as_nanos().saturating_sub(waiter.since?);
             Some(Time::from_nanos(now.as_nanos().saturating_sub(lasted)))
         };
+        // An older wait looks like that of an idle thread, unless several others have since got stuck behind it.
+        let is_followed = |waiter: &Waiter| {
+            let is_later =
+                |other: &&Waiter| other.futex == waiter.futex && find_start(other) >= Some(last_good);
+            waiter.futex.is_some() && waiters.iter().filter(is_later).count() > 1
+        };
         let mut counted = Vec::new();
         for waiter in &waiters {
             let holds_mutex = waiters.iter().any(|other| find_holder(&other.blocker) == Some(waiter.kind));
             let Some(weight) = holds_mutex.then_some(Weight::Certain).or(weigh(&waiter.blocker)) else {
                 continue;
             };
-            let is_telling =
-                |start: Time| start + MIN_WAIT <= now && (weight == Weight::Certain || start >= last_good);
+            let is_telling = |start: Time| {
+                start + MIN_WAIT <= now
+                    && (weight == Weight::Certain || start >= last_good || is_followed(waiter))
+            };
             if holds_mutex || find_start(waiter).is_none_or(is_telling) {
                 counted.push((weight, waiter));
             }
