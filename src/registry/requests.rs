@@ -12,6 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::placeholder::Stub;
 use crate::base::id::Members;
 use crate::base::rng::Key;
+use crate::base::rounded::format_time;
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::deployment::REQUESTS;
@@ -117,8 +118,7 @@ impl Workload for Requests {
         });
         let (mut judged, ok_count) =
             (Judged::new(Vec::from_iter(problem)), history.iter().filter(is_ok).count());
-        if judged.problems.is_empty() && has_only_failed(history, run_context) {
-            let text = "every request of the load failed, also while there was no fault";
+        if let Some(text) = find_standstill(history, run_context).filter(|_| judged.problems.is_empty()) {
             judged.problems.push(Problem::new(ProblemKind::NothingWasAnswered, text));
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         } else if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
@@ -130,12 +130,25 @@ impl Workload for Requests {
     }
 }
 
-/// Returns whether no request of the load has succeeded, although several ended before the first fault.
-fn has_only_failed(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> bool {
+/// Describes a load that has stopped succeeding for good, if several of its failures came before the first fault.
+///
+/// After a success, a refusal may be right, as when a shop is sold out. So then only requests with an unknown outcome count.
+fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> Option<String> {
     let first_fault =
         run_context.fault_log.periods().iter().map(|fault| fault.from).min().unwrap_or(Time::MAX);
-    let load = || history.iter().filter(|entry| entry.phase == Phase::Storm);
-    let undisturbed =
-        load().filter(|entry| entry.outcome != Outcome::Open && entry.completed.at < first_fault);
-    undisturbed.count() >= MIN_FAILED_REQUESTS && !load().any(|entry| matches!(entry.outcome, Outcome::Ok(_)))
+    let load = Vec::from_iter(history.iter().filter(|entry| entry.phase == Phase::Storm));
+    let last_success = load.iter().rposition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+    let counts = |entry: &&&EntryOf<Requests>| match entry.outcome {
+        Outcome::Info(_) => entry.completed.at < first_fault,
+        Outcome::Fail(_) => entry.completed.at < first_fault && last_success.is_none(),
+        Outcome::Ok(_) | Outcome::Open => false,
+    };
+    let rest = &load[last_success.map_or(0, |index| index + 1)..];
+    (rest.iter().filter(counts).count() >= MIN_FAILED_REQUESTS).then(|| {
+        let since = last_success.map(|_| format!(" from {} on", format_time(rest[0].invoked.at)));
+        format!(
+            "every request of the load{} failed, also while there was no fault",
+            since.unwrap_or_default()
+        )
+    })
 }

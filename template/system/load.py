@@ -5,5 +5,6 @@ import sys
 
 for number in range(int(sys.argv[2])):
     print(json.dumps({"type": "add", "name": f"name-{number}"}))
-# A final request is sent after the faults, and is repeated until it succeeds.
+# A final request is sent after the faults, and is repeated until it succeeds. A write shows that the server still accepts them.
+print(json.dumps({"type": "add", "name": "last", "final": True}))
 print(json.dumps({"type": "list", "final": True}))

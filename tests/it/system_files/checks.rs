@@ -149,3 +149,37 @@ fn a_load_of_which_every_request_fails_proves_nothing_unless_it_is_tiny() {
     assert_says(&run(&workspace, "test --save two.json"), 0, &["PASS"]);
     assert_says(&run(&workspace, "regress two.json --neighbours 1"), 0, &["PASS"]);
 }
+
+#[test]
+fn a_load_that_hangs_for_good_without_a_fault_proves_nothing_but_one_that_is_refused_passes() {
+    for (code, status, text) in [(13, 2, "s on failed, also while there was no fault"), (11, 0, "PASS")] {
+        let stops = format!(
+            r#"case $request in *put*[12][0-9]*) echo "{{\"type\": \"error\", \"code\": {code}}}";; *) echo "{{}}";; esac"#
+        );
+        let clients = CLIENTS.replace(r#"echo "{}""#, &stops);
+        let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{clients}[checks]\nc = 'true'")) else {
+            return;
+        };
+        assert_says(&run(&workspace, "test --rate 10"), status, &[text]);
+    }
+}
+
+#[test]
+fn a_kill_that_must_hit_a_rare_file_operation_moves_to_the_first_one() {
+    let rotates = "cd $RUMORMILL_DATA; ! ls new.* || exit 1; while sleep 0.2; do : >new.$((n+=1)); sleep 0.004; mv new.$n log; done";
+    let Some(workspace) = system(&format!("[roles.db]\nrun = '{rotates}'\nready = 'true'")) else { return };
+    // Each pause delays all later rotations.
+    let mut faults =
+        ["0.31s", "0.87s"].map(|at| json!({"at": at, "for": "0.23s", "fault": {"pause": ["db"]}})).to_vec();
+    workspace.write("s.json", json!({"name": "s", "faults": faults}).to_string());
+    assert_says(&run(&workspace, "run s.json --trace t.jsonl"), 0, &["PASS"]);
+    let trace = workspace.read("t.jsonl");
+    let creation = trace.lines().find(|line| line.contains("new.6")).unwrap();
+    let at =
+        serde_json::from_str::<serde_json::Value>(creation).unwrap()["at_ns"].as_u64().unwrap() + 2_000_000;
+    faults.push(json!({"at": format!("{at}ns"), "for": "0.1s", "fault": {"kill": ["db"]}}));
+    workspace.write("s.json", json!({"name": "s", "faults": faults}).to_string());
+    let output = run(&workspace, "shrink s.json --budget 60runs");
+    assert_says(&output, 0, &["server exited, after a kill of db"]);
+    assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1);
+}
