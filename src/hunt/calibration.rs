@@ -26,15 +26,15 @@ const MIN_RATE: f64 = 2.0;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Pace {
     /// From the loss of a node until the others serve without it. `None` if they do not.
-    pub(crate) failover: Option<Span>,
+    pub(crate) failover_ns: Option<u64>,
     /// From its return until the next success. `None` after a failover, or without a success.
-    pub(crate) restart: Option<Span>,
+    pub(crate) restart_ns: Option<u64>,
 }
 
 impl Pace {
     /// Returns the unit of the rules, in whole tenths of a second. The longest faults then outlast a failover.
     pub(crate) fn to_unit(self) -> Span {
-        let seconds = self.failover.or(self.restart).unwrap_or_default().as_secs_f64();
+        let seconds = Span::from_nanos(self.failover_ns.or(self.restart_ns).unwrap_or(0)).as_secs_f64();
         let unit = (3.0 * seconds).min(2.0 * seconds + 2.0);
         Span::from_millis((unit * 10.0).round() as u64 * 100).max(MIN_UNIT)
     }
@@ -101,7 +101,8 @@ impl RequestLog {
         let failover = self.find_failover(absent, outage);
         let served =
             self.requests.values().filter_map(|request| request.served).filter(|at| *at >= outage.end);
-        Pace { failover, restart: served.min().filter(|_| failover.is_none()).map(|at| at.since(outage.end)) }
+        let restart = served.min().filter(|_| failover.is_none()).map(|at| at.since(outage.end));
+        Pace { failover_ns: failover.map(Span::as_nanos), restart_ns: restart.map(Span::as_nanos) }
     }
 
     /// A failover is over when each other node that serves at all has begun to serve several requests in a row.
@@ -176,7 +177,7 @@ mod tests {
         });
         let pace = RequestLog { requests: requests.enumerate().collect(), ..RequestLog::default() }
             .measure(NodeId(0), &(at(2)..at(11)));
-        (pace.failover.map(Span::as_secs_f64), pace.restart.map(Span::as_secs_f64))
+        [pace.failover_ns, pace.restart_ns].map(|time| time.map(|nanos| nanos as f64 / 1e9)).into()
     }
 
     #[test]

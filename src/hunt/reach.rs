@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
+use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -16,6 +17,9 @@ use crate::workload::ReadOrWrite;
 
 /// Time for which a node must be the busiest before that counts. Among equal nodes another one leads at almost every message.
 const MIN_LEAD: Span = Span::from_millis(500);
+
+/// Number of messages per node that must arrive meanwhile. Equal nodes that talk rarely lead for long by chance.
+const MIN_LEAD_MESSAGES: u64 = 8;
 
 /// Faults that are alike for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -84,19 +88,25 @@ pub(crate) struct Reach {
     pub(crate) faults: BTreeMap<FaultGroup, u64>,
     /// How often, after all faults so far had ended, a further write was sent and succeeded.
     pub(crate) recoveries: u64,
-    /// How often another node became the busiest and stayed so for [`MIN_LEAD`], after the first fault of a run.
+    /// How often another node became the busiest and stayed so for [`MIN_LEAD`] and [`MIN_LEAD_MESSAGES`], after the first fault of a run.
     pub(crate) busiest_changes: u64,
     pub(crate) requests: u64,
     /// The requests that succeeded, or got an error that tells the state.
     pub(crate) served: u64,
     /// For each condition or pattern that should occur sometimes, the number of runs with it.
     pub(crate) seen: BTreeMap<String, u64>,
+    /// For each action that was drawn, how often its command has succeeded.
+    pub(crate) actions: BTreeMap<String, u64>,
 }
 
 impl Reach {
     pub(crate) fn add(&mut self, other: &Reach) {
         other.faults.iter().for_each(|(group, count)| *self.faults.entry(*group).or_default() += count);
         other.seen.iter().for_each(|(name, count)| *self.seen.entry(name.clone()).or_default() += count);
+        other
+            .actions
+            .iter()
+            .for_each(|(name, count)| *self.actions.entry(name.clone()).or_default() += count);
         self.recoveries += other.recoveries;
         self.busiest_changes += other.busiest_changes;
         self.requests += other.requests;
@@ -116,6 +126,9 @@ pub(crate) struct ReachCounter {
     /// The latest node that was the busiest for long enough, and since when the present one is.
     leader: NodeId,
     leads_since: Time,
+    /// The messages that have arrived since then, and how many make a lead count.
+    lead_messages: u64,
+    min_lead_messages: u64,
     active_faults: usize,
     has_had_fault: bool,
     /// The writes that were sent since all faults have ended. `None` if no recovery is awaited.
@@ -131,6 +144,8 @@ impl ReachCounter {
             finder,
             leader: first,
             leads_since: Time::ZERO,
+            lead_messages: 0,
+            min_lead_messages: MIN_LEAD_MESSAGES * u64::from(scenario.nodes),
             active_faults: 0,
             has_had_fault: false,
             later_writes: None,
@@ -146,6 +161,10 @@ impl ReachCounter {
             if effect == FaultEffect::TookEffect {
                 *self.reach.faults.entry(FaultGroup::of(&fault.fault)).or_default() += 1;
             }
+            if let FaultKind::Action(action) = &fault.fault {
+                *self.reach.actions.entry(printable(&action.name)).or_default() +=
+                    u64::from(effect == FaultEffect::TookEffect);
+            }
         }
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
         Reach { seen: seen.collect(), ..self.reach }
@@ -159,15 +178,17 @@ impl Observer for ReachCounter {
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         let busiest = self.finder.busiest();
-        if busiest != self.leader && now.since(self.leads_since) >= MIN_LEAD {
+        let has_led = now.since(self.leads_since) >= MIN_LEAD && self.lead_messages >= self.min_lead_messages;
+        if busiest != self.leader && has_led {
             self.leader = busiest;
             self.reach.busiest_changes += u64::from(self.has_had_fault);
         }
         self.finder.find(event);
         if self.finder.busiest() != busiest {
-            self.leads_since = now;
+            (self.leads_since, self.lead_messages) = (now, 0);
         }
         match *event {
+            TraceEvent::Deliver(..) => self.lead_messages += 1,
             TraceEvent::FaultBegins(..) => {
                 (self.active_faults, self.has_had_fault, self.later_writes) =
                     (self.active_faults + 1, true, None);

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::calibration::Pace;
 use super::reach::{FaultGroup, Reach};
-use crate::base::time::Span;
 use crate::workload::Verdict;
 
 /// The version of the JSON.
@@ -51,9 +50,9 @@ pub(crate) struct Settings {
     #[serde(flatten)]
     pub(crate) pace: Pace,
     /// `--nemesis-interval`.
-    pub(crate) unit: Span,
-    /// `--time-limit`, in seconds.
-    pub(crate) time_limit: f64,
+    pub(crate) unit_ns: u64,
+    /// `--time-limit`.
+    pub(crate) time_limit_ns: u64,
     /// `--rate`.
     pub(crate) rate: f64,
 }

@@ -127,7 +127,8 @@ fn a_hunt_prints_the_command_that_shrinks_its_stored_failure_further() {
 fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
     let workspace = Workspace::new();
     let output = run(&workspace, "hunt -w lin-kv --node-count 3 --for 0.1s --jobs 2");
-    assert_says(&output, 0, &["no failure in", "that took effect", "since a failover took"]);
+    assert_says(&output, 0, &["no failure in", "that took effect", "the others served"]);
+    assert!(output.stdout.lines().count() <= 8, "{output:?}");
     assert_eq!(workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout, output.stdout);
 }
 
@@ -243,4 +244,32 @@ fn a_setting_with_which_a_server_does_not_start_is_a_failure() {
         2,
         "{codes:?}"
     );
+}
+
+#[test]
+fn a_hunt_names_the_action_that_never_succeeds() {
+    let text = "settle = '1s'\n[roles.db]\nrun = 'sleep 1000'\nready = 'true'\n[actions]\ngood = 'true'\ntypo = 'false'";
+    let Some(workspace) = system(text) else { return };
+    let output = run(&workspace, "hunt --seeds 0..3 --nemesis action");
+    assert_eq!(output.row("never seen"), "a success of the action typo: this PASS says nothing about that");
+}
+
+#[test]
+fn if_a_failover_is_slow_every_other_run_begins_with_one() {
+    // The nodes refuse requests for 6 s after the outage of the calibration has begun.
+    let client = r#"while read -r request; do case $(($(date +%s) - $(date -d 2030-01-01 +%s))) in
+        [3-8]) echo '{"type": "error", "code": 11}';; *) echo '{}';; esac; done"#;
+    let Some(workspace) = system(&format!(
+        "settle = '1s'\n[roles.db]\ncount = 2\nrun = 'sleep 1000'\nready = 'true'\n[clients]\nrun = '''{client}'''\nrate = 2\n\
+         requests = '''f() {{ seq -f '{{\"type\": \"put\", \"n\": %g}}' $2; }}; f'''"
+    )) else {
+        return;
+    };
+    let recoveries = [0, 1].map(|seed| {
+        let options = format!(
+            "--seed {seed} --start-date 2030-01-01 --nemesis kill --nemesis-delay 19.9 --time-limit 20"
+        );
+        run(&workspace, &format!("hunt {options} --json")).json()["reached"]["recoveries"].clone()
+    });
+    assert_eq!(recoveries, [0, 1]);
 }

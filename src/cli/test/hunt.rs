@@ -30,6 +30,7 @@ use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
+use crate::sim::fault::Fault;
 use crate::sim::{MultiObserver, Observer};
 use crate::sweep::manifest::format_seeds;
 use crate::sweep::shard::Shard;
@@ -123,6 +124,8 @@ struct Hunt<'a> {
     interrupt: &'a Interrupt,
     result: HuntResult,
     failed_runs: FailedRuns,
+    /// An outage that causes a failover, with which the runs of odd seeds begin.
+    opening: Option<Fault>,
 }
 
 pub(in crate::cli) fn hunt(
@@ -157,6 +160,7 @@ fn run_hunt(
         interrupt,
         result: HuntResult::new(String::new()),
         failed_runs: FailedRuns::default(),
+        opening: None,
     };
     let loaded = hunt.load()?;
     (hunt.result.subject, suite.name) = (describe_subject(&loaded.scenario), loaded.scenario.name.clone());
@@ -237,7 +241,12 @@ impl<'a> Hunt<'a> {
         // The date depends on the day on which a shard runs.
         let undated = serde_json::to_string(&Scenario { start_date: None, program: None, ..base.clone() });
         self.result.scenario = Some(format!("{:016x}", stable_hash(&undated.map_err(Failure::internal)?)));
-        let run = |seed| run_once(protocol, &Scenario { seed, ..base.clone() }, None);
+        let opening = self.opening.take();
+        let run = |seed| {
+            let mut scenario = Scenario { seed, ..base.clone() };
+            scenario.faults.extend(opening.clone().filter(|_| seed % 2 == 1));
+            run_once(protocol, &scenario, None)
+        };
         let (_, count) = batch.run_with_remarks(
             run,
             |run| run.failure.is_some(),

@@ -7,6 +7,7 @@ use rumormill_core::internal::WarningTopic;
 use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
 use crate::base::text::format_count;
+use crate::base::time::Span;
 use crate::hunt::reach::Reach;
 use crate::hunt::result::{Finding, HuntResult, Settings};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
@@ -14,8 +15,29 @@ use crate::report::warnings;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
+/// Maximum length of a pass, in lines.
+const MAX_PASS_LINES: usize = 8;
+
+/// Number of kinds of faults that a shortened report names.
+const MIN_NAMED_FAULTS: usize = 3;
+
+/// How much of its rows a report has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Length {
+    Full,
+    /// Without the rarer kinds of faults, and without the settings, which the same command derives again.
+    Shortened,
+}
+
 /// Returns the report. `cost` is the time that the hunt took, and `commands` are its last rows.
 pub(crate) fn format_hunt(result: &HuntResult, terminal: Terminal, cost: &str, commands: Vec<Row>) -> String {
+    let lay_out = |terminal, length| lay_out(result, terminal, cost, &commands, length);
+    let is_long = result.verdict() == Verdict::Pass
+        && lay_out(Terminal::PIPE, Length::Full).lines().count() > MAX_PASS_LINES;
+    lay_out(terminal, if is_long { Length::Shortened } else { Length::Full })
+}
+
+fn lay_out(result: &HuntResult, terminal: Terminal, cost: &str, commands: &[Row], length: Length) -> String {
     let (runs, mut screen) = (format_count(result.runs, "run"), Screen::new(terminal));
     let outcome = match result.failures.len() {
         0 => format!("no failure in {runs}"),
@@ -37,7 +59,7 @@ pub(crate) fn format_hunt(result: &HuntResult, terminal: Terminal, cost: &str, c
         screen.add_rows(finding.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
     }
     screen.blank();
-    screen.add_rows(list_rows(result).into_iter().chain(commands));
+    screen.add_rows(list_rows(result, length).into_iter().chain(commands.iter().cloned()));
     screen.finish()
 }
 
@@ -68,38 +90,43 @@ fn count_recoveries(reach: &Reach) -> String {
     format!("{} {}", reach.recoveries, if reach.recoveries == 1 { "recovery" } else { "recoveries" })
 }
 
-fn list_rows(result: &HuntResult) -> Vec<Row> {
+fn list_rows(result: &HuntResult, length: Length) -> Vec<Row> {
     let reach = &result.reached;
     let mut faults = Vec::from_iter(&reach.faults);
     faults.sort_by_key(|(_, count)| Reverse(**count));
-    let faults: Vec<String> = faults
+    let mut faults: Vec<String> = faults
         .iter()
         .map(|(group, count)| format!("{count} {}", group.names()[usize::from(**count != 1)]))
         .collect();
+    if length == Length::Shortened && faults.len() > MIN_NAMED_FAULTS {
+        faults.splice(MIN_NAMED_FAULTS.., ["...".to_owned()]);
+    }
     let tried =
         format!("{} that took effect: {}", format_count(reach.fault_count(), "fault"), faults.join(", "));
     let seen = reach.seen.iter().filter(|(_, count)| **count > 0);
     let seen = seen.map(|(name, count)| format!("{name} in {}", format_count(*count, "run")));
     let changes = (reach.busiest_changes > 0)
         .then(|| format!("{} of the busiest node", format_count(reach.busiest_changes, "change")));
-    let unseen = join_facts(reach.seen.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name));
+    let unseen = reach.seen.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.clone());
+    let failed = reach.actions.iter().filter(|(_, count)| **count == 0);
+    let unseen = join_facts(unseen.chain(failed.map(|(name, _)| format!("a success of the action {name}"))));
     let caveat = if result.verdict() == Verdict::Pass { ": this PASS says nothing about that" } else { "" };
-    let served = format_percent(reach.served as f64 / reach.requests.max(1) as f64);
+    let served = (reach.requests > 0).then(|| {
+        let share = format_percent(reach.served as f64 / reach.requests as f64);
+        format!("{share} of {} succeeded", format_count(reach.requests, "request"))
+    });
+    let recoveries = (!faults.is_empty()).then(|| count_recoveries(reach));
+    let reached = join_facts(served.into_iter().chain(recoveries).chain(changes).chain(seen));
     let unknown = result
         .first_unknown
         .as_ref()
         .map(|cause| format!("{}, first: {cause}", format_count(result.unknown, "run")));
     let rows = [
         ("tried", (!faults.is_empty()).then_some(tried)),
-        (
-            "reached",
-            (!faults.is_empty())
-                .then(|| join_facts([count_recoveries(reach)].into_iter().chain(changes).chain(seen))),
-        ),
+        ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
-        ("requests", (reach.requests > 0).then(|| format!("{served} of {} succeeded", reach.requests))),
         ("no verdict", unknown),
-        ("each run", result.settings.as_ref().map(describe_settings)),
+        ("each run", result.settings.as_ref().filter(|_| length == Length::Full).map(describe_settings)),
     ];
     let warning = result
         .warning
@@ -113,13 +140,15 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .collect()
 }
 
-fn describe_settings(Settings { pace, unit, time_limit, rate }: &Settings) -> String {
-    let cause = match (pace.failover, pace.restart) {
-        (Some(time), _) => format!(", since a failover took {}", format_span(time)),
-        (None, Some(time)) => {
-            format!(", since there was no failover, and a restart took {}", format_span(time))
-        }
+fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate }: &Settings) -> String {
+    let format = |nanos: u64| format_span(Span::from_nanos(nanos));
+    let cause = match (pace.failover_ns, pace.restart_ns) {
+        (Some(time), _) => format!("the others served {} after a node's loss", format(time)),
+        (None, Some(time)) => format!("no failover, and a restart took {}", format(time)),
         (None, None) => String::new(),
     };
-    format!("{time_limit} s with {rate} requests/s, and faults on a scale of {}{cause}", format_span(*unit))
+    join_facts([
+        format!("{}, {rate} requests/s, unit of faults {}", format(*time_limit_ns), format(*unit_ns)),
+        cause,
+    ])
 }

@@ -30,6 +30,9 @@ const OUTAGE_SECONDS: [u64; 2] = [12, 72];
 /// Seconds of the outage of a node without peers.
 const SHORT_OUTAGE_SECONDS: [u64; 1] = [1];
 
+/// From this unit on, a run has room for so few rounds that most would have no failover. Then every other one begins with one.
+const SLOW_UNIT: Span = Span::from_secs(10);
+
 /// Lets requests overlap in most runs, whatever their rate.
 const BATCHES: &str = "load_ranges.batch=[1,8]";
 
@@ -81,13 +84,19 @@ impl Hunt<'_> {
                     return Ok(false);
                 };
                 pace = log.measure(node, &(start..end));
+                let may_be_absent =
+                    loaded.scenario.system.iter().any(|system| system.optional.contains(node));
+                if pace.failover_ns.is_some() && pace.to_unit() >= SLOW_UNIT && !may_be_absent {
+                    self.opening =
+                        Some(Fault { at: start, lasts: Some(pace.to_unit()), fault: fault.clone() });
+                }
                 let (has_failed, has_requests) = (run.failure.is_some(), run.reach.requests > 0);
                 if has_failed {
                     self.add(run);
                 }
                 if has_failed && fail_fast {
                     return Ok(false);
-                } else if has_failed || !has_requests || pace.failover.is_some() {
+                } else if has_failed || !has_requests || pace.failover_ns.is_some() {
                     break;
                 }
             }
@@ -104,7 +113,8 @@ impl Hunt<'_> {
         faults.nemesis_delay.get_or_insert((unit.as_secs_f64() / 2.0).min(time_limit / 8.0));
         // The user's own `--set` comes later, and so replaces this.
         self.test.overrides.set.insert(0, BATCHES.to_owned());
-        self.result.settings = Some(Settings { pace, unit, time_limit, rate });
+        let (unit_ns, time_limit_ns) = (unit.as_nanos(), (time_limit * 1e9).round() as u64);
+        self.result.settings = Some(Settings { pace, unit_ns, time_limit_ns, rate });
         Ok(true)
     }
 
