@@ -35,18 +35,14 @@ pub(super) enum Cut {
     Effective,
     /// Keeps only the cited requests, and this many before and after each beginning and end of a fault. Ends the storm after them.
     NearFaults(usize),
-    /// Removes the last `1 / n` of the faults, and at least one. The run up to them stays as it was.
-    LastFaults(usize),
     /// Moves the last `count` faults to an earlier file operation like the one that they follow, and shortens the storm by as much.
     Earlier { count: usize, skipped: usize },
-    /// Ends the storm when its faults have ended.
-    AfterFaults,
 }
 
 impl Cut {
     /// Returns whether the cut rests on no evidence.
     pub(super) fn is_guess(self) -> bool {
-        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_) | Cut::LastFaults(_))
+        matches!(self, Cut::Beginning(_) | Cut::End(_) | Cut::NearFaults(_))
     }
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
@@ -83,19 +79,8 @@ impl Cut {
                 ))
             }
             Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
-            Cut::LastFaults(n) => {
-                let mut starts = Vec::from_iter(scenario.faults.iter().map(|fault| fault.at));
-                starts.sort_unstable();
-                let first_removed = starts[starts.len().checked_sub((starts.len() / n).max(1))?];
-                let mut cut = scenario.clone();
-                cut.faults.retain(|fault| fault.at < first_removed);
-                cut
-            }
             Cut::Earlier { count, skipped } => {
                 clues.record.landmarks.advance_faults(scenario, count, skipped)?
-            }
-            Cut::AfterFaults => {
-                cut_at(scenario, round_up(scenario.faults.iter().filter_map(end_of).max()?, 1))
             }
             Cut::AtViolation => until_violation(scenario.clone()),
             Cut::Beginning(n) => {

@@ -6,9 +6,12 @@ use std::sync::Arc;
 
 use super::times::{cut_at, load_start, storm_end};
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::FileOperation;
+
+/// Maximum time from a landmark to a fault that may depend on it.
+const MAX_DELAY: Span = Span::from_millis(50);
 
 #[derive(Clone, Debug)]
 struct Landmark {
@@ -30,7 +33,7 @@ impl Landmarks {
 
     /// Moves the last `count` faults from the landmark that they follow to the first of its kind, after `skipped` others of that kind.
     ///
-    /// The requests and faults before it stay, so the run gets there as it did. Returns `None` if that landmark is not earlier.
+    /// The requests and faults before it stay, so the run gets there as it did. Returns `None` if there are no two such landmarks.
     pub(super) fn advance_faults(
         &self,
         scenario: &Scenario,
@@ -43,7 +46,7 @@ impl Landmarks {
         let start = moved.first()?.at;
         let mut earlier =
             self.0.iter().filter(|landmark| (load_start(scenario)..=start).contains(&landmark.at));
-        let old = earlier.next_back()?;
+        let old = earlier.next_back().filter(|landmark| start.since(landmark.at) <= MAX_DELAY)?;
         let new = earlier.filter(|other| other.node == old.node && other.kind == old.kind).nth(skipped)?;
         let advance = |time: Time| new.at + time.since(old.at);
         kept.retain(|fault| fault.at < new.at);
