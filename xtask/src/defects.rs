@@ -34,7 +34,7 @@ pub enum Column {
     Swarm,
 }
 
-/// Measures the missing cells of these rows and columns; an empty list means all. Then writes the page from all results.
+/// Measures the missing cells of these rows and columns; an empty list means all. Then writes the page, if none is missing.
 ///
 /// # Errors
 /// If a server cannot be installed, or a command ends without a report.
@@ -63,7 +63,12 @@ fn build_program() -> Result<PathBuf> {
 }
 
 fn write_page(servers: &Path) -> Result<()> {
-    let tables = table::format(|number, column| Cell::new(servers, number, column).read());
+    let read = |number, column| Cell::new(servers, number, column).read();
+    let tables = table::format(read);
+    if tables.contains(table::NOT_MEASURED) {
+        println!("{tables}\n{PAGE} stays as it is until all cells are measured");
+        return Ok(());
+    }
     let page = std::fs::read_to_string(root().join(PAGE))?;
     Ok(std::fs::write(root().join(PAGE), section::replace_output_of(&page, "cargo xtask defects", &tables))?)
 }

@@ -95,6 +95,9 @@ impl Cell<'_> {
         result.cpu_seconds += run_with_cpu_limit(shell.stdout(File::create(&json)?), seconds_left)?;
         let report: serde_json::Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();
         result.runs += report["runs"].as_u64().ok_or(format!("{line}: there is no report"))?;
+        if report["runs"] != 0 && report["unknown"] == report["runs"] {
+            return Err(format!("{line}: no run has a verdict").into());
+        }
         // Only JUnit has the kinds of problems for both commands.
         let junit = std::fs::read_to_string(junit)?;
         let failures = junit.split("<failure ").skip(1);

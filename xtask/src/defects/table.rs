@@ -8,7 +8,7 @@ const RESULTS: &str = "| | failure | kind | fails | `hunt` | `swarm` | control |
 const INPUTS: &str = "\n## The files\n\nThey are in `examples/servers`. `SERVERS` is the checkout's `target/servers`.\n\n\
                       | | file | fails with | control | added with knowledge of the failure |\n|---|---|---|---|---|\n";
 
-const NOT_MEASURED: &str = "not measured";
+pub(super) const NOT_MEASURED: &str = "not measured";
 
 /// `read` returns the result for the number of a row and a column.
 pub(super) fn format(read: impl Fn(usize, Column) -> Option<Measurement>) -> String {
