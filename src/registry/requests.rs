@@ -134,8 +134,10 @@ impl Workload for Requests {
 ///
 /// After a success, a refusal may be right, as when a shop is sold out. So then only requests with an unknown outcome count.
 fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> Option<String> {
-    let first_fault =
-        run_context.fault_log.periods().iter().map(|fault| fault.from).min().unwrap_or(Time::MAX);
+    // The log of faults lacks the outages that deviations cause.
+    let outages = run_context.crashes.iter().chain(run_context.wipes).map(|(_, at)| *at);
+    let starts = run_context.fault_log.periods().into_iter().map(|fault| fault.from);
+    let first_fault = starts.chain(outages).min().unwrap_or(Time::MAX);
     let load = Vec::from_iter(history.iter().filter(|entry| entry.phase == Phase::Storm));
     let last_success = load.iter().rposition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     let counts = |entry: &&&EntryOf<Requests>| match entry.outcome {

@@ -52,7 +52,7 @@ fn take_offer(workspace: &Workspace, report: &CommandOutput) -> CommandOutput {
 fn a_hang_in_python_names_the_peer_and_offers_the_stacks() {
     let Some(workspace) = workspace("python3", 2, &[]) else { return };
     let server = "python3 -S silent_peer.py";
-    let report = run(&workspace, server, "");
+    let report = run(&workspace, server, "-- unused");
     expect!["n0 hangs since `add 2` at N s: N thread waiting for a reply from n1:7000; N threads waiting for a lock or a condition since N s; ..."].assert_eq(&read_hang(&report));
     let stacks = take_offer(&workspace, &report);
     assert!(stacks.stderr.contains("silent_peer.py\", line 19 in serve"), "{stacks:?}");

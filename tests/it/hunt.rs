@@ -260,16 +260,16 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
     let client = r#"while read -r request; do case $(($(date +%s) - $(date -d 2030-01-01 +%s))) in
         [3-8]) echo '{"type": "error", "code": 11}';; *) echo '{}';; esac; done"#;
     let Some(workspace) = system(&format!(
-        "settle = '1s'\n[roles.db]\ncount = 2\nrun = 'sleep 1000'\nready = 'true'\n[clients]\nrun = '''{client}'''\nrate = 2\n\
+        "settle = '1s'\n[logs]\nsometimes = {{ late = 'starts at 19' }}\n\
+         [roles.db]\ncount = 2\nrun = 'date \"+starts at %S\"; sleep 1000'\nready = 'true'\n[clients]\nrun = '''{client}'''\nrate = 2\n\
          requests = '''f() {{ seq -f '{{\"type\": \"put\", \"n\": %g}}' $2; }}; f'''"
     )) else {
         return;
     };
-    let recoveries = [0, 1].map(|seed| {
-        let options = format!(
-            "--seed {seed} --start-date 2030-01-01 --nemesis kill --nemesis-delay 19.9 --time-limit 20"
-        );
-        run(&workspace, &format!("hunt {options} --json")).json()["reached"]["recoveries"].clone()
+    // The outage lasts from 3 s for a unit of 16 s. All other faults end before 16 s.
+    let late_starts = [0, 1].map(|seed| {
+        let options = format!("--seed {seed} --start-date 2030-01-01 --nemesis kill --time-limit 20");
+        run(&workspace, &format!("hunt {options} --json")).json()["reached"]["seen"]["late"].clone()
     });
-    assert_eq!(recoveries, [0, 1]);
+    assert_eq!(late_starts, [0, 1]);
 }

@@ -56,11 +56,13 @@ fn offer_command(hang: &Hang, run_command: &str) -> Row {
     // The node is certainly still up just before the waits were observed.
     let millis = (hang.observed_at.as_nanos() / Span::from_millis(1).as_nanos()).saturating_sub(1);
     let option = format!("--exec {}@{}.{:03}s", hang.node, millis / 1_000, millis % 1_000);
-    match hang.stack_dump {
+    let (label, options) = match hang.stack_dump {
         Some(StackDump { signal, pid, variable }) => {
             let variable = variable.map(|variable| format!("--env {variable} ")).unwrap_or_default();
-            Row::command("stacks", &format!("{run_command} {variable}{option} 'kill -{signal} {pid}'"))
+            ("stacks", format!("{variable}{option} 'kill -{signal} {pid}'"))
         }
-        None => Row::command("look", &format!("{run_command} {option} 'ls -l $RUMORMILL_DATA'")),
-    }
+        None => ("look", format!("{option} 'ls -l $RUMORMILL_DATA'")),
+    };
+    // The command may end with the arguments of the tested program.
+    Row::command(label, &run_command.replacen(" run ", &format!(" run {options} "), 1))
 }

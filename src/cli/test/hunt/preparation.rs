@@ -109,6 +109,7 @@ impl Hunt<'_> {
         let rate = given_rate.unwrap_or_else(|| calm.measure_cost().to_rate(time_limit));
         let (faults, clients) = (&mut self.test.scenario.faults, &mut self.test.scenario.clients);
         (clients.time_limit, clients.rate) = (Some(time_limit), Some(rate));
+        self.opening.take_if(|_| faults.nemesis_delay.is_some());
         (faults.nemesis, faults.nemesis_interval) = (kinds, Some(unit.as_secs_f64()));
         faults.nemesis_delay.get_or_insert((unit.as_secs_f64() / 2.0).min(time_limit / 8.0));
         // The user's own `--set` comes later, and so replaces this.
