@@ -56,6 +56,8 @@ rumormill_core::identifiers! {
         NotReady = "server did not start",
         SetupFailed = "setup failed",
         ServerEnded = "server exited",
+        /// Threads of a server stay busy in turns. They may wait for a timer, which cannot expire meanwhile.
+        Spins = "threads spin",
         /// A process of a system has died of a signal such as SIGSEGV.
         FatalSignal = "fatal signal",
         /// A line matches a pattern of `logs.never`.
@@ -141,6 +143,7 @@ impl ViolationKind {
             | Self::TooLong
             | Self::WrongTimers
             | Self::Hangs
+            | Self::Spins
             | Self::TakesMemory
             | Self::PrintsBetweenSteps
             | Self::NotStarted => MaelstromBehaviour::Undetected,
@@ -162,7 +165,7 @@ impl ViolationKind {
 pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
     !matches!(
         ViolationKind::from_id(&problem.kind),
-        Some(ViolationKind::NotStarted | ViolationKind::NoSuccess)
+        Some(ViolationKind::NotStarted | ViolationKind::NoSuccess | ViolationKind::Spins)
     )
 }
 

@@ -92,6 +92,11 @@ impl Tracer {
         Progress::Busy
     }
 
+    /// Returns whether a thread has computed for so long that it was preempted for another one.
+    pub fn has_preempted(&self) -> bool {
+        self.node.notes.has_caveat(Caveat::Preempted)
+    }
+
     /// Carries out an action, and returns the next one for the same thread.
     fn perform(&mut self, id: ThreadId, action: Action) -> Action {
         let node = &mut self.node;

@@ -209,6 +209,7 @@ impl Servers {
         let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
         let shell = &mut self.machines.processes[&node];
         let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
+        let spins = failure == ProcessFailure::Hangs && shell.tracer.has_preempted();
         shell.process.stderr_log.flush();
         let log = shell.process.stderr_log.last_lines();
         let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
@@ -227,8 +228,15 @@ impl Servers {
         }
         let (kind, text) = if self.run.boot_time.is_none() {
             (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))
+        } else if spins {
+            let text = format!(
+                "at {}, threads of {node} began to compute without end, so virtual time stands still; if they poll for work, turn that off",
+                format_time(now)
+            );
+            (ViolationKind::Spins, text)
         } else {
-            let restart = if start_count > 1 && !server.is_ready { " after its restart" } else { "" };
+            let restart =
+                if start_count > 1 && !server.is_ready && end.is_some() { " after its restart" } else { "" };
             (
                 ViolationKind::ServerEnded,
                 format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)),

@@ -136,7 +136,8 @@ pub(super) static ROWS: [Row; 16] = [
         system: "postgres/rumormill.toml",
         failing: setting("15", "--env SYNCHRONOUS_COMMIT=off"),
         control: Some(setting("synchronous commits", "")),
-        problems: &["value lost", "reads disagree on the order"],
+        // A commit that was read and then lost also shows as a cycle.
+        problems: &["value lost", "reads disagree on the order", "long fork", "write skew"],
         knowledge: "",
     },
     Row {
