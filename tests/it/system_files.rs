@@ -70,7 +70,7 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
     assert_says(
         &run(&workspace, "test --time-limit 1"),
         0,
-        &["checks passed nothing-lost", "never seen recovery"],
+        &["checks passed nothing-lost", "never seen reload"],
     );
 
     let right = workspace.read("server.py");
