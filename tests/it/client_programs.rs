@@ -207,6 +207,9 @@ fn grace_forgives_only_the_writes_just_before_a_power_loss() {
         run(&workspace, &format!("{SHORT_TEST} --rate 30 {crash} --client 'python3 -S lazy.py' {options}"))
     };
     assert_says(&test("--grace 1s -- 0.6"), 0, &["forgiven"]);
+    let while_down = r#"--set 'faults=[{"at": "1.9s", "for": "20ms", "fault": {"kill": ["n0"]}},
+        {"at": "1.91s", "for": "1ms", "fault": {"crash": ["n0"]}}]'"#;
+    assert_says(&test(&format!("{while_down} --grace 1s -- 0.6")), 0, &["forgiven"]);
     let output = test("--grace 1s -- 100");
     assert_says(&output, 1, &["value", "--grace=1s"]);
     assert!(workspace.read(output.row("saved")).contains(r#""grace": "1s""#));

@@ -399,7 +399,7 @@ impl ExternalProtocol {
             has_deviations,
             has_client_programs: has_clients,
         };
-        let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim));
+        let mut summary = self.judge.judge_with_grace(scenario, observed, &self.grace(&sim, storm_end));
         untouched_faults.extend(state.lock().list_untouched_faults());
         untouched_faults.sort_unstable();
         let mut evidence = EngineEvidence {
@@ -490,12 +490,19 @@ impl ExternalProtocol {
     }
 
     /// Returns how much the programs of a run may lose.
-    fn grace(&self, sim: &Sim<'_, ExternalNode>) -> Grace {
+    fn grace(&self, sim: &Sim<'_, ExternalNode>, storm_end: Time) -> Grace {
         let Some(period) = self.pool.system.disk.as_ref().and_then(|disk| disk.grace) else {
             return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
         };
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
-        Grace { period, power_losses: crashes.map(|(_, at)| *at).collect() }
+        // A node that has been killed does not go down again, but its disk loses power all the same.
+        let members = sim.fault_history().members;
+        let is_power_loss = |fault: &&Fault| matches!(&fault.fault, FaultKind::Crash(nodes) if members.iter().any(|node| nodes.contains(node)));
+        let starts =
+            sim.faults().iter().filter(is_power_loss).map(|fault| fault.at).filter(|at| *at < storm_end);
+        let mut power_losses = Vec::from_iter(crashes.map(|(_, at)| *at).chain(starts));
+        power_losses.sort_unstable();
+        Grace { period, power_losses }
     }
 }
 
