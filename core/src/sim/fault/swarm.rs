@@ -23,6 +23,11 @@ const MAX_FAULTS_OF_A_KIND: u32 = 512;
 /// With the kinds "reactive" and "swarm", one in this many seeds is left to the swarm.
 const SWARM_SHARE: u64 = 3;
 
+/// Returns how long there are faults. The last quarter of the storm has none, so that clients get responses that reveal the damage.
+fn to_fault_window(storm_length: Span) -> Span {
+    Span::from_nanos(storm_length.as_nanos() / 4 * 3)
+}
+
 impl Nemesis {
     /// Returns the kinds that "swarm" and "reactive" choose from.
     fn kinds_to_mix(&self) -> Vec<NemesisKind> {
@@ -48,18 +53,30 @@ impl Nemesis {
         effects.into_iter().collect()
     }
 
-    /// Draws the faults that accompany reactive ones. A third of the seeds have a swarm of the kinds that no rule stands for, and another
-    /// third only actions, which give the rules their cues.
+    /// Draws the faults that accompany reactive ones. A third of the seeds have a swarm of the kinds that no rule stands for.
+    ///
+    /// Independently, two thirds have about one to eight actions in each unit. They give the rules their cues, and many failures need several in a row.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
-        let mut kinds = self.kinds_to_mix();
-        let third = Key::new(seed, "backdrop").stream().below(3);
-        kinds.retain(|kind| {
-            Effect::of(*kind).is_none() && (third == 0 || (third == 1 && *kind == NemesisKind::Action))
-        });
-        if kinds.is_empty() {
-            return Vec::new();
+        let (mut kinds, stream) = (self.kinds_to_mix(), &mut Key::new(seed, "backdrop").stream());
+        let has_swarm = stream.below(3) == 0;
+        let has_actions = stream.below(3) > 0 && kinds.contains(&NemesisKind::Action);
+        kinds.retain(|kind| Effect::of(*kind).is_none() && *kind != NemesisKind::Action);
+        let mut faults = Vec::new();
+        if has_swarm && !kinds.is_empty() {
+            faults = Nemesis { kinds, ..*self }.draw_swarm(seed, storm_length, members);
         }
-        Nemesis { kinds, ..*self }.draw_swarm(seed, storm_length, members)
+        if has_actions {
+            let interval = Span::from_nanos(self.interval.as_nanos() / 4);
+            let often = Nemesis { kinds: Vec::new(), interval, max_faults: None, ..*self };
+            faults.extend(often.draw_series(
+                NemesisKind::Action,
+                to_fault_window(storm_length),
+                members,
+                stream,
+            ));
+            faults.sort_by_key(|fault| fault.at);
+        }
+        faults
     }
 
     /// Picks a random subset of the fault kinds, and draws a series of faults for each.
@@ -69,8 +86,7 @@ impl Nemesis {
         let mut kinds = self.kinds_to_mix();
         stream.shuffle(&mut kinds);
         kinds.truncate(1 + stream.below(kinds.len() as u64) as usize);
-        // The last quarter of the storm has no faults, so that clients get responses that reveal the damage.
-        let fault_window = Span::from_nanos(storm_length.as_nanos() / 4 * 3);
+        let fault_window = to_fault_window(storm_length);
         let mut faults = Vec::new();
         for kind in kinds {
             if kind == NemesisKind::Churn {
