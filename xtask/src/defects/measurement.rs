@@ -28,6 +28,9 @@ const RESULT: &str = "result.json";
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Measurement {
     pub(super) runs: u64,
+    /// How many of them had no verdict.
+    #[serde(default)]
+    pub(super) unknown: u64,
     pub(super) cpu_seconds: f64,
     /// The kinds of problems of the runs that failed.
     pub(super) problems: BTreeSet<String>,
@@ -94,10 +97,10 @@ impl Cell<'_> {
         let seconds_left = CPU_SECONDS - result.cpu_seconds;
         result.cpu_seconds += run_with_cpu_limit(shell.stdout(File::create(&json)?), seconds_left)?;
         let report: serde_json::Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();
-        result.runs += report["runs"].as_u64().ok_or(format!("{line}: there is no report"))?;
-        if report["runs"] != 0 && report["unknown"] == report["runs"] {
-            return Err(format!("{line}: no run has a verdict").into());
-        }
+        // `test` prints no report if the time ends during its first seed.
+        let runs = report["runs"].as_u64().or((result.cpu_seconds >= CPU_SECONDS).then_some(0));
+        result.runs += runs.ok_or(format!("{line}: there is no report"))?;
+        result.unknown += report["unknown"].as_u64().unwrap_or(0);
         // Only JUnit has the kinds of problems for both commands.
         let junit = std::fs::read_to_string(junit)?;
         let failures = junit.split("<failure ").skip(1);

@@ -35,23 +35,29 @@ pub(super) fn format(read: impl Fn(usize, Column) -> Option<Measurement>) -> Str
     results + &inputs
 }
 
-fn format_search(row: &Row, Measurement { runs, cpu_seconds, problems }: &Measurement) -> String {
+fn format_search(row: &Row, measurement: &Measurement) -> String {
+    let Measurement { runs, cpu_seconds, problems, .. } = measurement;
     let (published, others): (Vec<&str>, _) =
         problems.iter().map(String::as_str).partition(|it| row.is_published(it));
     let others = if others.is_empty() { String::new() } else { format!("; other: {}", others.join(", ")) };
     if published.is_empty() {
-        format!("**missed** in {runs} runs{others}")
+        format!("**missed** in {}{others}", format_runs(measurement))
     } else {
         format!("{cpu_seconds:.0} s, run {runs}{others}")
     }
 }
 
-fn format_control(Measurement { runs, problems, .. }: &Measurement) -> String {
+fn format_control(measurement: &Measurement) -> String {
+    let (runs, problems) = (format_runs(measurement), &measurement.problems);
     if problems.is_empty() {
-        format!("no failure in {runs} runs")
+        format!("no failure in {runs}")
     } else {
-        format!("**{}** in {runs} runs", Vec::from_iter(problems.iter().cloned()).join(", "))
+        format!("**{}** in {runs}", Vec::from_iter(problems.iter().cloned()).join(", "))
     }
+}
+
+fn format_runs(Measurement { runs, unknown, .. }: &Measurement) -> String {
+    if *unknown == 0 { format!("{runs} runs") } else { format!("{runs} runs, {unknown} without a verdict") }
 }
 
 fn format_variant(variant: &Variant) -> String {
