@@ -514,7 +514,9 @@ impl Nodes for Servers {
             entry.phase == Phase::Final && !matches!(entry.outcome, Outcome::Ok(_))
         };
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
-        self.explain_outcomes(ended, &unanswered)
+        let mut warnings = self.explain_outcomes(ended, &unanswered);
+        warnings.extend(self.find_unproven_recovery(history).filter(|_| unanswered.is_empty()));
+        warnings
     }
 }
 

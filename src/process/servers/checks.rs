@@ -22,7 +22,7 @@ use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{CheckFailure, CheckProgress};
 use crate::process::virtual_time::stepped_process::StepInput;
 use crate::report::error_lines::exit_cause;
-use crate::workload::{Entry, Problem};
+use crate::workload::{Entry, Phase, Problem};
 
 /// Virtual time between two looks at whether a check has ended.
 const POLL_INTERVAL: Span = Span::from_millis(50);
@@ -63,6 +63,11 @@ impl Servers {
             return CheckProgress::Waits(self.checks.waits_until);
         }
         let Some((name, check)) = self.present_check() else { return CheckProgress::Passed };
+        if self.checks.history.is_none()
+            && let Some(time) = self.delay_first_check(history, now)
+        {
+            return CheckProgress::Waits(time);
+        }
         let Some((first_begun, begun)) = self.checks.begun.filter(|_| !self.checks.results.is_empty()) else {
             self.checks.history.get_or_insert_with(|| to_history_lines(history));
             self.begin_check(check, now);
@@ -105,6 +110,19 @@ impl Servers {
             self.checks.begun = None;
         }
         CheckProgress::Waits(now)
+    }
+
+    /// Returns until when the first check waits for work that is late: requests that had to wait for their client, and actions.
+    fn delay_first_check(&self, history: &[Entry<Body, Body>], now: Time) -> Option<Time> {
+        let late =
+            history.iter().filter(|entry| entry.phase == Phase::Storm && entry.invoked.at > self.storm_end);
+        let settled = late.map(|entry| entry.completed.at).fold(self.storm_end, Time::max) + self.settle;
+        let has_task = |node: NodeId| self.nodes[node.index()].running_task_count > 0 && !self.is_gone(node);
+        if now < settled {
+            Some(settled)
+        } else {
+            (now < settled + MAX_WAIT && self.run.members.iter().any(has_task)).then(|| now + POLL_INTERVAL)
+        }
     }
 
     fn begin_check(&mut self, check: &Check, now: Time) {

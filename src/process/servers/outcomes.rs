@@ -1,17 +1,20 @@
 //! Why requests of client programs had no success. A client may fail while a fault lasts, so this is reported only if it explains a result.
 
-use rumormill_core::internal::WarningKind;
+use rumormill_core::internal::{WarningKind, WarningTopic};
 
 use super::Servers;
 use super::readiness::describe_listeners;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_time;
-use crate::base::text::format_count;
+use crate::base::text::{format_count, printable};
 use crate::base::time::{Span, Time};
+use crate::process::external_node::Body;
+use crate::process::line::type_tag;
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::Warnings;
+use crate::workload::{Entry, Outcome};
 
 /// Virtual time without faults after which a run ends, if requests have failed and no client has printed a response.
 const MAX_SILENCE: Span = Span::from_secs(10);
@@ -39,6 +42,7 @@ enum Concern {
     ClientExits,
     ServerErrors,
     UnfinishedUpgrade,
+    UnprovenRecovery,
 }
 
 /// How the requests of a run have ended.
@@ -137,6 +141,34 @@ impl Servers {
         );
         let (node, logs) = (*node, vec![(format!("The stderr of {client} ends with"), log.clone())]);
         self.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
+    }
+
+    /// Returns a warning if requests of a type still fail after the faults, and no later one succeeds.
+    ///
+    /// It is no failure, because the system may only recover slowly. Built-in workloads need none: their recovery is probed.
+    pub(super) fn find_unproven_recovery(
+        &self,
+        history: &[Entry<Body, Body>],
+    ) -> Option<(String, WarningKind)> {
+        self.deployment.clients.requests.as_ref()?;
+        let healed = self.faults.iter().map(|fault| fault.period(self.storm_end).1).max()?;
+        let mut failure_counts: IndexMap<String, u64> = IndexMap::default();
+        for entry in history.iter().filter(|entry| entry.invoked.at >= healed) {
+            let count = failure_counts.entry(type_tag(&entry.request.text)).or_default();
+            match entry.outcome {
+                Outcome::Ok(_) => *count = 0,
+                Outcome::Info(_) => *count += 1,
+                // A refusal may be right, as when a shop is sold out.
+                Outcome::Fail(_) | Outcome::Open => {}
+            }
+        }
+        let (tag, count) =
+            failure_counts.into_iter().find(|(_, count)| *count >= MIN_FAILURES_FOR_WARNING)?;
+        let tag = printable(&tag);
+        let text = format!(
+            "not checked: whether `{tag}` works again. The last {count} failed after the faults; add a final `{tag}`"
+        );
+        Some((text, WarningKind::about(WarningTopic::LeftOut, &Concern::UnprovenRecovery)))
     }
 
     /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.

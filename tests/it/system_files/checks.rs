@@ -75,6 +75,26 @@ fn replicas_may_lag_but_not_differ() {
 }
 
 #[test]
+fn checks_wait_for_requests_that_are_sent_late_and_for_actions() {
+    let check = "[checks]\nidle = { on = 'db', run = 'test ! -e busy' }";
+    // Each request takes a second, so the client falls behind. Its work goes on after the response.
+    let client =
+        r#"run = 'while read -r request; do sleep 1; touch busy; (sleep 0.5; rm busy) & echo "{}"; done'"#;
+    let requests = r#"requests = '''f() { seq -f '{"type": "put", "n": %g}' "$2"; }; f'''"#;
+    let Some(backlog) = system(&format!("[roles.db]\n[clients]\n{client}\n{requests}\n{check}")) else {
+        return;
+    };
+    assert_says(&run(&backlog, "test"), 0, &["checks passed idle"]);
+
+    let action = "[actions]\nslow = 'touch busy; sleep $TIME; rm -f busy'";
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{action}\n{check}")) else { return };
+    let codes = [20, 100].map(|time| {
+        run(&workspace, &format!("test --nemesis action --nemesis-interval 0.5 --env TIME={time}")).code
+    });
+    assert_eq!(codes, [0, 1]);
+}
+
+#[test]
 fn a_final_request_must_succeed() {
     let client = r#"run = '''while read -r r; do case $r in *get*) echo '{"type": "error", "code": 13}';; *) echo '{"msg_id": "a"}';; esac; done'''"#;
     let clients: Vec<&str> =
@@ -162,6 +182,20 @@ fn a_load_that_hangs_for_good_without_a_fault_proves_nothing_but_one_that_is_ref
         };
         assert_says(&run(&workspace, "test --rate 10"), status, &[text]);
     }
+}
+
+#[test]
+fn a_pass_names_the_requests_that_never_work_again_after_a_fault() {
+    let fails = r#"n=$((n+1)); case $request in *put*) test $n -gt 9 -a $n -le $LAST;; *) false;; esac && echo "{\"type\": \"error\", \"code\": 13}" || echo "{}""#;
+    let clients = CLIENTS.replace(r#"echo "{}""#, fails);
+    let text = format!("[roles.db]\n{IDLE}{clients}rate = 10\n[checks]\nc = 'true'");
+    let Some(workspace) = system(&text) else { return };
+    let kill = json!({"at": "0.1s", "for": "0.1s", "fault": {"kill": ["db"]}});
+    workspace.write("s.json", json!({"name": "s", "faults": [kill]}).to_string());
+    let [stuck, recovered] = [1000, 14].map(|last| run(&workspace, &format!("run s.json --env LAST={last}")));
+    assert_says(&stuck, 0, &["not checked: whether `put` works again", "add a final `put`"]);
+    assert_says(&recovered, 0, &["PASS"]);
+    assert!(!recovered.stdout.contains("not checked"), "{}", recovered.stdout);
 }
 
 #[test]
