@@ -22,6 +22,9 @@ const EVENTS_OF_STARTS: f64 = 6_000.0;
 /// The least number of requests per second. With fewer, a recovery is noticed late.
 const MIN_RATE: f64 = 2.0;
 
+/// A stress run has this many times the requests of another run. It has no restarts, so it then costs about as much.
+const STRESS_FACTOR: f64 = 3.0;
+
 /// How long the system took to serve again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Pace {
@@ -63,6 +66,25 @@ impl Cost {
     }
 }
 
+/// The load of the runs without faults, which keeps all clients busy.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Stress {
+    pub(crate) time_limit_ns: u64,
+    pub(crate) rate: f64,
+}
+
+impl Stress {
+    /// Returns the load for clients that can send `capacity` requests per second. `time_limit` and `rate` are those of the other runs.
+    ///
+    /// Returns `None` if those already keep the clients busy half of the time.
+    pub(crate) fn new(capacity: f64, time_limit: f64, rate: f64) -> Option<Stress> {
+        let count = STRESS_FACTOR * time_limit * rate;
+        let high_rate = capacity.min(count).ceil();
+        let seconds = (count / high_rate).ceil().min(time_limit);
+        (high_rate > 2.0 * rate).then_some(Stress { time_limit_ns: (seconds * 1e9) as u64, rate: high_rate })
+    }
+}
+
 /// A sum of periods, with the number of their events.
 #[derive(Clone, Copy, Debug, Default)]
 struct Activity {
@@ -83,6 +105,8 @@ struct Request {
 pub(crate) struct RequestLog {
     requests: IndexMap<usize, Request>,
     open_count: usize,
+    /// The sum of the times for which requests were open.
+    open_seconds: f64,
     latest_event: Time,
     /// While no request is open, and while any is.
     idle: Activity,
@@ -94,6 +118,11 @@ impl RequestLog {
         let per_idle_second = self.idle.events / self.idle.seconds.max(1.0);
         let of_requests = self.busy.events - per_idle_second * self.busy.seconds;
         Cost { per_request: of_requests / self.requests.len().max(1) as f64, per_idle_second }
+    }
+
+    /// Returns the requests per second that this many clients send if none is ever idle. It is infinite if responses take no time.
+    pub(crate) fn measure_capacity(&self, client_count: u32) -> f64 {
+        f64::from(client_count) * self.requests.len().max(1) as f64 / self.open_seconds
     }
 
     /// Returns how the system has dealt with the outage of a node.
@@ -141,7 +170,9 @@ impl Observer for RequestLog {
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         let activity = if self.open_count == 0 { &mut self.idle } else { &mut self.busy };
-        activity.seconds += now.since(std::mem::replace(&mut self.latest_event, now)).as_secs_f64();
+        let seconds = now.since(std::mem::replace(&mut self.latest_event, now)).as_secs_f64();
+        self.open_seconds += seconds * self.open_count as f64;
+        activity.seconds += seconds;
         activity.events += 1.0;
         let has_ended = matches!(event, TraceEvent::Response(..) | TraceEvent::TimedOut(..));
         self.open_count = self.open_count.saturating_sub(usize::from(has_ended));
@@ -186,6 +217,15 @@ mod tests {
         assert_eq!(
             [rate(5.0, 0.0), rate(20.0, 0.0), rate(80.0, 0.0), rate(80.0, 2_600.0)],
             [60.0, 30.0, 15.0, 40.0]
+        );
+    }
+
+    #[test]
+    fn a_stress_run_has_three_times_the_requests_if_the_clients_can_send_them() {
+        let loads = [f64::INFINITY, 100.0, 50.0, 40.0].map(|capacity| Stress::new(capacity, 10.0, 20.0));
+        assert_eq!(
+            loads.map(|load| load.map(|load| (load.time_limit_ns / 1_000_000_000, load.rate))),
+            [Some((1, 600.0)), Some((6, 100.0)), Some((10, 50.0)), None]
         );
     }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::calibration::Pace;
+use super::calibration::{Pace, Stress};
 use super::reach::{FaultGroup, Reach};
 use crate::workload::Verdict;
 
@@ -22,7 +22,7 @@ pub(crate) struct HuntResult {
     pub(crate) subject: String,
     /// `None` if the hunt ended before it knew them.
     pub(crate) settings: Option<Settings>,
-    /// A hash of the scenario that all seeds share, if any has run.
+    /// A hash of the scenarios that the seeds share, if any has run.
     pub(crate) scenario: Option<String>,
     /// Number of shards that a merged hunt lacks.
     pub(crate) missing_shards: u64,
@@ -31,6 +31,9 @@ pub(crate) struct HuntResult {
     /// The ranges of seeds, such as "0..212".
     pub(crate) seeds: Vec<String>,
     pub(crate) runs: u64,
+    /// How many of them are stress runs that have a verdict.
+    #[serde(default)]
+    pub(crate) judged_stress_runs: u64,
     /// Number of runs without a verdict.
     pub(crate) unknown: u64,
     /// The cause of the first of them.
@@ -55,6 +58,8 @@ pub(crate) struct Settings {
     pub(crate) time_limit_ns: u64,
     /// `--rate`.
     pub(crate) rate: f64,
+    /// `None` if there are no stress runs.
+    pub(crate) stress: Option<Stress>,
 }
 
 /// Runs that fail in the same way, and have the faults that one of them needs.
@@ -91,6 +96,7 @@ impl HuntResult {
             shards: Vec::new(),
             seeds: Vec::new(),
             runs: 0,
+            judged_stress_runs: 0,
             unknown: 0,
             first_unknown: None,
             warned: 0,
@@ -121,6 +127,7 @@ impl HuntResult {
         self.shards.extend(other.shards);
         self.seeds.extend(other.seeds);
         self.runs += other.runs;
+        self.judged_stress_runs += other.judged_stress_runs;
         self.unknown += other.unknown;
         self.warned += other.warned;
         self.scenario = self.scenario.take().or(other.scenario);
@@ -143,6 +150,8 @@ impl HuntResult {
             Some("shards are missing")
         } else if self.unknown == self.runs {
             Some("no run had a verdict")
+        } else if self.unknown + self.judged_stress_runs == self.runs {
+            Some("only stress runs had a verdict, and they have no faults")
         } else if self.reached.fault_count() == 0 {
             Some("no fault took effect")
         } else {

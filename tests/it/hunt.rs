@@ -273,3 +273,36 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
     });
     assert_eq!(late_starts, [0, 1]);
 }
+
+#[test]
+fn every_fourth_seed_is_a_stress_run_unless_the_load_is_given() {
+    let Some(workspace) = system(
+        r#"settle = '1s'
+        [roles.db]
+        run = 'sleep 1000'
+        ready = 'true'
+        [clients]
+        count = 2
+        run = 'while read -r request; do echo "{}"; done'
+        requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''
+        [checks]
+        load = 'test $(wc -l < $RUMORMILL_HISTORY) -lt $MOST'"#,
+    ) else {
+        return;
+    };
+    let hunt = |options| run(&workspace, &format!("hunt --nemesis pause --budget 0s {options}"));
+    let result = hunt("--seeds 1..4 --env MOST=1000 --json").json();
+    let failure = &result["failures"][0];
+    assert_eq!([&failure["seed"], &failure["runs"], &failure["faults"]], [&json!(2), &json!(1), &json!([])]);
+    assert_eq!(hunt("--seed 2 --env MOST=1000 --rate 5 --json").json()["failures"], json!([]));
+    assert_says(&hunt("--seed 2 --env MOST=9000"), 2, &["only stress runs had a verdict", "1800 requests/s"]);
+}
+
+#[test]
+fn most_reactive_seeds_have_several_actions_in_each_unit() {
+    let text = "settle = '1s'\n[roles.db]\nrun = 'sleep 1000'\nready = 'true'\n[actions]\ntidy = 'true'";
+    let Some(workspace) = system(text) else { return };
+    let options = "--seeds 0..6 --nemesis reactive,pause,action --nemesis-interval 1 --time-limit 10 --json";
+    let count = run(&workspace, &format!("hunt {options}")).json()["reached"]["actions"]["tidy"].clone();
+    assert!(count.as_u64().unwrap() > 6 * 7, "{count}");
+}

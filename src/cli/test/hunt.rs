@@ -1,6 +1,6 @@
 //! `hunt`: chooses the faults, times and load of a test itself, runs seeds for a while, and shrinks each different failure.
 //!
-//! A run is that of `test` with the options that the calibration has chosen.
+//! A run is that of `test` with the options that the calibration has chosen. Some are [`stress`] runs, with other options.
 
 use std::io::Write;
 use std::ops::Range;
@@ -39,6 +39,7 @@ use crate::workload::Verdict;
 mod failures;
 mod output;
 mod preparation;
+mod stress;
 
 use failures::{FailedRun, FailedRuns};
 pub(in crate::cli) use output::{is_stored_hunt, merge};
@@ -110,6 +111,7 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
 struct HuntedRun {
     reach: Reach,
     busiest: NodeId,
+    is_stress: bool,
     /// The cause, if the verdict is unknown.
     unknown: Option<String>,
     warning: Option<String>,
@@ -126,6 +128,8 @@ struct Hunt<'a> {
     failed_runs: FailedRuns,
     /// An outage that causes a failover, with which the runs of odd seeds begin.
     opening: Option<Fault>,
+    /// The scenario of the stress runs.
+    stress: Option<Scenario>,
 }
 
 pub(in crate::cli) fn hunt(
@@ -161,6 +165,7 @@ fn run_hunt(
         result: HuntResult::new(String::new()),
         failed_runs: FailedRuns::default(),
         opening: None,
+        stress: None,
     };
     let loaded = hunt.load()?;
     (hunt.result.subject, suite.name) = (describe_subject(&loaded.scenario), loaded.scenario.name.clone());
@@ -238,11 +243,19 @@ impl<'a> Hunt<'a> {
     fn run_seeds(&mut self, batch: &Batch<'_>) -> Result<Range<u64>, Failure> {
         let loaded = self.load()?;
         let (protocol, base) = (loaded.protocol(), &loaded.scenario);
+        let (opening, stress) = (self.opening.take(), self.stress.take());
         // The date depends on the day on which a shard runs.
-        let undated = serde_json::to_string(&Scenario { start_date: None, program: None, ..base.clone() });
+        let to_undated =
+            |scenario: &Scenario| Scenario { start_date: None, program: None, ..scenario.clone() };
+        let undated = serde_json::to_string(&(to_undated(base), stress.as_ref().map(to_undated)));
         self.result.scenario = Some(format!("{:016x}", stable_hash(&undated.map_err(Failure::internal)?)));
-        let opening = self.opening.take();
         let run = |seed| {
+            if let Some(stress) = stress.as_ref().filter(|_| stress::is_stress_seed(seed)) {
+                let run = run_once(protocol, &Scenario { seed, ..stress.clone() }, None)?;
+                // Its many successes would hide that the runs with faults have hardly any.
+                let reach = Reach { requests: 0, served: 0, ..run.reach };
+                return Ok(HuntedRun { reach, is_stress: true, ..run });
+            }
             let mut scenario = Scenario { seed, ..base.clone() };
             scenario.faults.extend(opening.clone().filter(|_| seed % 2 == 1));
             run_once(protocol, &scenario, None)
@@ -262,6 +275,7 @@ impl<'a> Hunt<'a> {
         let result = &mut self.result;
         result.runs += 1;
         result.unknown += u64::from(run.unknown.is_some());
+        result.judged_stress_runs += u64::from(run.is_stress && run.unknown.is_none());
         result.first_unknown = result.first_unknown.take().or(run.unknown);
         result.warned += u64::from(run.warning.is_some());
         result.warning = result.warning.take().or(run.warning);
@@ -295,5 +309,5 @@ fn run_once(
         Box::new(FailedRun::new(fingerprint, explicit, &report, reach.faults.keys().copied().collect()))
     });
     let unknown = (summary.verdict == Verdict::Unknown).then(|| report.describe_cause());
-    Ok(HuntedRun { reach, busiest, unknown, warning: find_omission(&summary), failure })
+    Ok(HuntedRun { reach, busiest, is_stress: false, unknown, warning: find_omission(&summary), failure })
 }

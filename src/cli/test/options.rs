@@ -7,7 +7,7 @@ use crate::base::byte_size::ByteSize;
 use crate::cli::load;
 
 // Doc comments on these structs would become the text of the command.
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 pub(super) struct ScenarioArgs {
     /// The workload, such as broadcast. `list` shows all of them. A system file has its own.
     #[arg(short, long, value_name = "NAME", required_unless_present = "system")]
@@ -25,7 +25,7 @@ pub(super) struct ScenarioArgs {
     pub(super) transactions: TransactionArgs,
 }
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Nodes and network")]
 pub(super) struct NetworkArgs {
     /// Number of nodes (default: 5; with --server 3; with only --client 1).
@@ -34,9 +34,9 @@ pub(super) struct NetworkArgs {
     /// Mean latency between nodes: 100 or 100ms. The default is 0. With --server it is 1, and applies to clients, too.
     #[arg(long, value_name = "TIME", value_parser = load::parse_millis, allow_hyphen_values = true)]
     pub(super) latency: Option<f64>,
-    /// Distribution of the latency: constant, uniform (from 0 to twice the mean) or exponential.
-    #[arg(long, value_enum, hide_possible_values = true, default_value_t = Distribution::Constant)]
-    pub(super) latency_dist: Distribution,
+    /// Distribution of the latency: constant (the default), uniform (from 0 to twice the mean) or exponential.
+    #[arg(long, value_enum, hide_possible_values = true)]
+    pub(super) latency_dist: Option<Distribution>,
     /// Topology that defines each node's neighbours: line, grid, tree, tree2, tree3, tree4, ring or total, or an object as in
     /// scenario files, such as {"random-regular": 8}.
     #[arg(long, value_name = "SHAPE", default_value = "grid")]
@@ -54,7 +54,7 @@ pub(super) struct NetworkArgs {
     pub(super) profile: Option<ProfileName>,
 }
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Clients")]
 pub(super) struct ClientArgs {
     /// Maximum number of requests per second from all clients together; 0 for none (default: 5). The report shows the rate that was reached.
@@ -90,7 +90,7 @@ pub(super) struct ClientArgs {
     pub(super) workers: Option<Workers>,
 }
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Faults")]
 pub(super) struct FaultArgs {
     /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
@@ -107,7 +107,7 @@ pub(super) struct FaultArgs {
     pub(super) nemesis_delay: Option<f64>,
 }
 
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Transactions")]
 pub(super) struct TransactionArgs {
     /// Consistency models that transactions must satisfy, separated by commas, such as strict-serializable.

@@ -221,7 +221,7 @@ impl Args {
 
     fn latency(&self) -> Value {
         let mean = self.latency_millis();
-        match self.scenario.network.latency_dist {
+        match self.scenario.network.latency_dist.unwrap_or(Distribution::Constant) {
             Distribution::Constant => json!({ "constant": nanos(mean * 1e6) }),
             Distribution::Uniform => json!({ "uniform": { "min": "0s", "max": nanos(2.0 * mean * 1e6) } }),
             Distribution::Exponential => json!({ "exponential": { "mean": nanos(mean * 1e6) } }),

@@ -140,7 +140,7 @@ fn list_rows(result: &HuntResult, length: Length) -> Vec<Row> {
         .collect()
 }
 
-fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate }: &Settings) -> String {
+fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate, stress }: &Settings) -> String {
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
     let cause = match (pace.failover_ns, pace.restart_ns) {
         (Some(time), _) => format!("the others served {} after a node's loss", format(time)),
@@ -150,5 +150,8 @@ fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate }: &Settings)
     join_facts([
         format!("{}, {rate} requests/s, unit of faults {}", format(*time_limit_ns), format(*unit_ns)),
         cause,
+        stress.map_or_else(String::new, |load| {
+            format!("stress runs: {}, {} requests/s, no faults", format(load.time_limit_ns), load.rate)
+        }),
     ])
 }

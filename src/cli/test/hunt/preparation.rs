@@ -112,10 +112,15 @@ impl Hunt<'_> {
         self.opening.take_if(|_| faults.nemesis_delay.is_some());
         (faults.nemesis, faults.nemesis_interval) = (kinds, Some(unit.as_secs_f64()));
         faults.nemesis_delay.get_or_insert((unit.as_secs_f64() / 2.0).min(time_limit / 8.0));
+        let is_load_open = given_limit.is_none()
+            && given_rate.is_none()
+            && clients.availability.is_none()
+            && self.test.overrides.set.is_empty();
         // The user's own `--set` comes later, and so replaces this.
         self.test.overrides.set.insert(0, BATCHES.to_owned());
         let (unit_ns, time_limit_ns) = (unit.as_nanos(), (time_limit * 1e9).round() as u64);
-        self.result.settings = Some(Settings { pace, unit_ns, time_limit_ns, rate });
+        let stress = if is_load_open { self.prepare_stress(&calm, time_limit, rate)? } else { None };
+        self.result.settings = Some(Settings { pace, unit_ns, time_limit_ns, rate, stress });
         Ok(true)
     }
 
