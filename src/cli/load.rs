@@ -307,6 +307,10 @@ fn load_with<'a>(
     if let Some((deployment, options)) =
         program::system_file().zip(program::in_virtual_time()).filter(|_| has_program)
     {
+        if system_file::omits_final_requests(&document, deployment) {
+            let text = "`operations` also replaces the final requests; list those in `system.final_requests`";
+            named_file::print_once(format!("note: {text}"));
+        }
         system_file::fit_scenario(&mut document, deployment, &options.env)?;
     }
     let date_assignment = choose_start_date(&document);

@@ -131,6 +131,15 @@ pub(super) fn apply_variables(deployment: &mut Deployment, options: &[String]) {
     }
 }
 
+/// Returns whether a scenario lists its requests in place of the file's load, and says nothing about final ones. A saved scenario has roles.
+pub(super) fn omits_final_requests(document: &Document, deployment: &Deployment) -> bool {
+    let has = |path| has_key(document, path);
+    deployment.clients.requests.is_some()
+        && has("operations")
+        && !has("system.final_requests")
+        && !has("system.roles")
+}
+
 /// Gives a scenario the nodes, checks and variables of the file. `options` are the values of `--env`.
 pub(super) fn fit_scenario(
     document: &mut Document,

@@ -199,6 +199,18 @@ fn a_pass_names_the_requests_that_never_work_again_after_a_fault() {
 }
 
 #[test]
+fn a_scenario_that_lists_operations_is_told_that_it_has_no_final_requests() {
+    let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{CLIENTS}")) else { return };
+    let operations = json!([{"at": "0.1s", "client": 0, "node": "db", "request": {"type": "put", "n": 1}}]);
+    let mut scenario = json!({"name": "s", "operations": operations});
+    workspace.write("without.json", scenario.to_string());
+    scenario["system"] = json!({"final_requests": [{"type": "get"}]});
+    workspace.write("with.json", scenario.to_string());
+    let notes = ["without", "with"].map(|name| run(&workspace, &format!("run {name}.json")).stderr);
+    assert_eq!(notes.map(|note| note.contains("list those in `system.final_requests`")), [true, false]);
+}
+
+#[test]
 fn a_kill_that_must_hit_a_rare_file_operation_moves_to_the_first_one() {
     let rotates = "cd $RUMORMILL_DATA; ! ls new.* || exit 1; while sleep 0.2; do : >new.$((n+=1)); sleep 0.004; mv new.$n log; done";
     let Some(workspace) = system(&format!("[roles.db]\nrun = '{rotates}'\nready = 'true'")) else { return };
