@@ -5,7 +5,7 @@ use std::ops::{Range, RangeInclusive};
 use rumormill_core::internal::describes_state;
 use serde::{Deserialize, Serialize};
 
-use crate::base::hash::IndexMap;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::sim::{Observer, TraceEvent};
@@ -24,6 +24,12 @@ const MIN_RATE: f64 = 2.0;
 
 /// A stress run has this many times the requests of another run. It has no restarts, so it then costs about as much.
 const STRESS_FACTOR: f64 = 3.0;
+
+/// A response is late if it takes this much longer than twice the slowest one in `WARM_PERIOD`.
+const LATENESS: Span = Span::from_millis(100);
+
+/// Time before an outage in which responses count as normal. Earlier ones may have waited for the first election.
+const WARM_PERIOD: Span = Span::from_secs(1);
 
 /// How long the system took to serve again.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -134,6 +140,25 @@ impl RequestLog {
         Pace { failover_ns: failover.map(Span::as_nanos), restart_ns: restart.map(Span::as_nanos) }
     }
 
+    /// Returns whether another node has behaved differently during an outage: it has failed a request or served it late, or has begun to serve.
+    pub(crate) fn has_disturbance(&self, absent: NodeId, outage: &Range<Time>) -> bool {
+        let (mut slowest, mut serving, mut failing) = (Span::ZERO, IndexSet::default(), IndexSet::default());
+        for request in self.requests.values().filter(|request| request.sent < outage.start) {
+            if request.served.is_some() { &mut serving } else { &mut failing }.insert(request.node);
+            let is_warm = request.sent + WARM_PERIOD >= outage.start;
+            if let Some(at) = request.served.filter(|at| is_warm && *at < outage.start) {
+                slowest = slowest.max(at.since(request.sent));
+            }
+        }
+        let during = |request: &&Request| request.node != absent && outage.contains(&request.sent);
+        self.requests.values().filter(during).any(|request| match request.served {
+            // The failures of a node that has them anyway say nothing.
+            None => !failing.contains(&request.node),
+            Some(_) if failing.contains(&request.node) && !serving.contains(&request.node) => true,
+            Some(at) => at > request.sent + slowest + slowest + LATENESS,
+        })
+    }
+
     /// A failover is over when each other node that serves at all has begun to serve several requests in a row.
     fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Span> {
         let mut by_node: IndexMap<NodeId, Vec<Request>> = IndexMap::default();
@@ -195,20 +220,34 @@ impl Observer for RequestLog {
 mod tests {
     use super::*;
 
-    /// Each text is a node, with a request in each second: `+` is served at once. n0 is away from 2 s to 11 s.
-    fn measure(nodes: &[&str]) -> (Option<f64>, Option<f64>) {
-        let at = |second: usize| Time::ZERO + Span::from_secs(second as u64);
+    fn at(second: usize) -> Time {
+        Time::ZERO + Span::from_secs(second as u64)
+    }
+
+    /// Each text is a node, with a request in each second: `+` is served at once, and `~` after a second. n0 is away from 2 s to 11 s.
+    fn to_log(nodes: &[&str]) -> RequestLog {
         let requests = (0..).zip(nodes).flat_map(|(node, text)| {
             let to_request = move |(second, mark)| Request {
                 node: NodeId(node),
                 sent: at(second),
-                served: (mark == '+').then(|| at(second)),
+                served: "+~".find(mark).map(|delay| at(second + delay)),
             };
             text.chars().enumerate().map(to_request)
         });
-        let pace = RequestLog { requests: requests.enumerate().collect(), ..RequestLog::default() }
-            .measure(NodeId(0), &(at(2)..at(11)));
+        RequestLog { requests: requests.enumerate().collect(), ..RequestLog::default() }
+    }
+
+    fn measure(nodes: &[&str]) -> (Option<f64>, Option<f64>) {
+        let pace = to_log(nodes).measure(NodeId(0), &(at(2)..at(11)));
         [pace.failover_ns, pace.restart_ns].map(|time| time.map(|nanos| nanos as f64 / 1e9)).into()
+    }
+
+    #[test]
+    fn an_outage_disturbs_a_node_that_fails_or_is_late_or_begins_to_serve() {
+        let is_disturbed =
+            |node| to_log(&["++.........++", node]).has_disturbance(NodeId(0), &(at(2)..at(11)));
+        assert_eq!(["+++.+++++++++", "~++~+++++++++", ".....++++++++"].map(is_disturbed), [true; 3]);
+        assert_eq!(["+++++++++++.+", "+.++.+++.++++", "............."].map(is_disturbed), [false; 3]);
     }
 
     #[test]

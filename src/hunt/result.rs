@@ -38,6 +38,9 @@ pub(crate) struct HuntResult {
     pub(crate) unknown: u64,
     /// The cause of the first of them.
     pub(crate) first_unknown: Option<String>,
+    /// Whether threads of a server have computed without end in one of them. That may be a bug, so the hunt does not pass.
+    #[serde(default)]
+    pub(crate) spins: bool,
     /// Number of runs that passed although their judge left something out, and what that was in the first.
     pub(crate) warned: u64,
     pub(crate) warning: Option<String>,
@@ -99,6 +102,7 @@ impl HuntResult {
             judged_stress_runs: 0,
             unknown: 0,
             first_unknown: None,
+            spins: false,
             warned: 0,
             warning: None,
             complete: true,
@@ -134,6 +138,7 @@ impl HuntResult {
         self.settings = self.settings.or(other.settings);
         self.first_unknown = self.first_unknown.take().or(other.first_unknown);
         self.warning = self.warning.take().or(other.warning);
+        self.spins |= other.spins;
         self.complete &= other.complete;
         self.reached.add(&other.reached);
         other.failures.into_iter().for_each(|finding| self.add_failure(finding));
@@ -148,6 +153,8 @@ impl HuntResult {
             Some("the hunt was interrupted")
         } else if self.missing_shards > 0 {
             Some("shards are missing")
+        } else if self.spins {
+            Some("a server computed without end, so it polls or hangs")
         } else if self.unknown == self.runs {
             Some("no run had a verdict")
         } else if self.unknown + self.judged_stress_runs == self.runs {

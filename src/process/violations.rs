@@ -56,7 +56,7 @@ rumormill_core::identifiers! {
         NotReady = "server did not start",
         SetupFailed = "setup failed",
         ServerEnded = "server exited",
-        /// Threads of a server stay busy in turns. They may wait for a timer, which cannot expire meanwhile.
+        /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
         Spins = "threads spin",
         /// A process of a system has died of a signal such as SIGSEGV.
         FatalSignal = "fatal signal",
@@ -175,6 +175,11 @@ pub(crate) fn is_start_failure(problem: &Problem) -> bool {
         ViolationKind::from_id(&problem.kind),
         Some(ViolationKind::NotReady | ViolationKind::SetupFailed)
     )
+}
+
+/// Returns whether a problem means that a server's threads kept virtual time from passing. They may poll, or be in an endless loop.
+pub(crate) fn is_spin(problem: &Problem) -> bool {
+    ViolationKind::from_id(&problem.kind) == Some(ViolationKind::Spins)
 }
 
 /// Returns whether an overloaded machine can explain a problem.

@@ -275,6 +275,53 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
 }
 
 #[test]
+fn a_hunt_times_the_loss_of_another_server_if_nobody_misses_the_busiest() {
+    // Without messages the first node counts as the busiest. Requests need only `db`.
+    let client = r#"import socket, sys
+for line in sys.stdin:
+    try:
+        socket.create_connection(("db", 80), 0.2).close()
+        print("{}", flush=True)
+    except OSError:
+        print('{"type": "error", "code": 11}', flush=True)"#;
+    let server = r#"import socket, time
+time.sleep(2)
+listener = socket.create_server(("", 80))
+while True:
+    listener.accept()[0].close()"#;
+    let Some(workspace) = system(
+        r#"settle = '3s'
+        [roles.idle]
+        count = 2
+        run = 'sleep 1000'
+        ready = 'true'
+        [roles.db]
+        run = 'python3 server.py'
+        [clients]
+        talk_to = 'idle'
+        run = 'python3 client.py'
+        rate = 5
+        requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''"#,
+    ) else {
+        return;
+    };
+    workspace.write("client.py", client);
+    workspace.write("server.py", server);
+    let result = run(&workspace, "hunt --seed 0 --nemesis kill --time-limit 1 --json").json();
+    assert!(result["settings"]["restart_ns"].as_u64() >= Some(2_000_000_000), "{result}");
+}
+
+#[test]
+fn a_thread_that_spins_while_another_sleeps_is_neither_a_failure_nor_a_pass() {
+    let Some(workspace) = system("[roles.db]\nrun = 'python3 server.py'\nready = 'true'") else { return };
+    let server = "import threading, time\nthreading.Thread(target=time.sleep, args=[1000]).start()\ntime.sleep(2)\nwhile True: pass";
+    workspace.write("server.py", server);
+    let output = run(&workspace, "hunt --seeds 0..1");
+    assert_says(&output, 2, &["so it polls or hangs", "threads of db began to compute", "(calibration)"]);
+    assert_eq!(output.stdout.matches("proves nothing").count(), 1, "{output:?}");
+}
+
+#[test]
 fn every_fourth_seed_is_a_stress_run_unless_the_load_is_given() {
     let Some(workspace) = system(
         r#"settle = '1s'

@@ -10,7 +10,7 @@ use super::{ForkPoint, Tracer, descriptors};
 use crate::Caveat;
 use crate::ptrace::tracee::{RESTART_ALWAYS, TraceStop, is_at_entry};
 use crate::scheduler::caller::Caller;
-use crate::scheduler::queues::{Action, ThreadId, WaitKind};
+use crate::scheduler::queues::{Action, Thread, ThreadId, WaitKind};
 use crate::scheduler::stalls::Stalls;
 use crate::scheduler::{self, long_calls, processes, signals};
 use crate::system::proc::{find_field, read_cpu_time_and_wait, read_proc};
@@ -92,9 +92,16 @@ impl Tracer {
         Progress::Busy
     }
 
-    /// Returns whether a thread has computed for so long that it was preempted for another one.
-    pub fn has_preempted(&self) -> bool {
+    /// Returns whether a thread that does not stop computing may be polling for another one, which needs virtual time to pass.
+    ///
+    /// That is so if threads have been preempted for each other, or if another thread of its process waits for a deadline or a sync.
+    pub fn may_poll_for_thread(&self) -> bool {
+        let threads = || self.node.scheduler.threads.values();
+        let needs_time = |thread: &Thread| matches!(thread.wait, Some((_, Some(_)) | (WaitKind::Sync, _)));
         self.node.notes.has_caveat(Caveat::Preempted)
+            || threads()
+                .filter(|busy| busy.wait.is_none())
+                .any(|busy| threads().any(|other| other.pid == busy.pid && needs_time(other)))
     }
 
     /// Carries out an action, and returns the next one for the same thread.

@@ -114,6 +114,7 @@ struct HuntedRun {
     is_stress: bool,
     /// The cause, if the verdict is unknown.
     unknown: Option<String>,
+    spins: bool,
     warning: Option<String>,
     failure: Option<Box<FailedRun>>,
 }
@@ -277,6 +278,7 @@ impl<'a> Hunt<'a> {
         result.unknown += u64::from(run.unknown.is_some());
         result.judged_stress_runs += u64::from(run.is_stress && run.unknown.is_none());
         result.first_unknown = result.first_unknown.take().or(run.unknown);
+        result.spins |= run.spins;
         result.warned += u64::from(run.warning.is_some());
         result.warning = result.warning.take().or(run.warning);
         result.reached.add(&run.reach);
@@ -308,6 +310,20 @@ fn run_once(
         let explicit = recorder.finish(scenario, Some(&summary)).scenario;
         Box::new(FailedRun::new(fingerprint, explicit, &report, reach.faults.keys().copied().collect()))
     });
-    let unknown = (summary.verdict == Verdict::Unknown).then(|| report.describe_cause());
-    Ok(HuntedRun { reach, busiest, is_stress: false, unknown, warning: find_omission(&summary), failure })
+    let place = if is_trial { "calibration".to_owned() } else { format!("seed {}", scenario.seed) };
+    let unknown =
+        (summary.verdict == Verdict::Unknown).then(|| format!("{} ({place})", report.explain_unknown()));
+    #[cfg(unix)]
+    let spins = summary.problems.iter().any(crate::process::is_spin);
+    #[cfg(not(unix))]
+    let spins = false;
+    Ok(HuntedRun {
+        reach,
+        busiest,
+        is_stress: false,
+        unknown,
+        spins,
+        warning: find_omission(&summary),
+        failure,
+    })
 }

@@ -208,8 +208,8 @@ impl Servers {
     pub(super) fn report_server_failure(&mut self, node: NodeId, now: Time, failure: ProcessFailure) {
         let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
         let shell = &mut self.machines.processes[&node];
+        let spins = failure == ProcessFailure::Hangs && shell.tracer.may_poll_for_thread();
         let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
-        let spins = failure == ProcessFailure::Hangs && shell.tracer.has_preempted();
         shell.process.stderr_log.flush();
         let log = shell.process.stderr_log.last_lines();
         let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);

@@ -129,6 +129,12 @@ impl Report<'_> {
         }
     }
 
+    /// Returns why the verdict is unknown, as a part of a sentence.
+    pub(crate) fn explain_unknown(&self) -> String {
+        let first = self.summary.problems.first().map(|problem| problem.text.trim_end_matches('.'));
+        truncate_chars(first.unwrap_or_else(|| self.why_nothing_to_judge()), MAX_PROBLEM_CHARS).into_owned()
+    }
+
     pub(crate) fn seed(&self) -> u64 {
         self.scenario.seed
     }

@@ -1,6 +1,4 @@
-//! The first runs of a hunt, and the options that it derives from them: one without faults, and one without the busiest node.
-
-use std::ops::Range;
+//! The first runs of a hunt, and the options that it derives from them: one without faults, and then without a node that matters.
 
 use rumormill_core::internal::FaultScope;
 
@@ -21,6 +19,11 @@ use crate::workload::FaultClass;
 /// Seconds of requests without faults: in the first run, and before and after the outage in the second.
 const CALM_SECONDS: u64 = 3;
 
+const OUTAGE_START: Time = Time::from_nanos(CALM_SECONDS * 1_000_000_000);
+
+/// Maximum number of servers that are taken away in turn, as long as the clients of the others notice nothing.
+const MAX_TRIED_SERVERS: usize = 4;
+
 /// Maximum number of requests in each of these runs.
 const TRIAL_REQUESTS: f64 = 250.0;
 
@@ -35,6 +38,16 @@ const SLOW_UNIT: Span = Span::from_secs(10);
 
 /// Lets requests overlap in most runs, whatever their rate.
 const BATCHES: &str = "load_ranges.batch=[1,8]";
+
+/// What the outage of one node has shown.
+#[derive(Default)]
+struct OutageTrial {
+    pace: Pace,
+    /// Whether it has made a difference to requests. Otherwise the pace says nothing about the system.
+    is_noticed: bool,
+    has_failed: bool,
+    spins: bool,
+}
 
 impl Hunt<'_> {
     /// Completes the options. Returns whether the hunt goes on. `loaded` is the scenario of the options as they were given.
@@ -66,41 +79,27 @@ impl Hunt<'_> {
             self.add(run);
             return Ok(false);
         }
-        let mut pace = Pace::default();
-        if let Some((node, fault)) =
-            choose_outage(&loaded.scenario, run.busiest, &drawn_kinds).filter(|_| given_unit.is_none())
-        {
+        let mut slowest: Option<Pace> = None;
+        let outages = list_outages(&loaded.scenario, run.busiest, &drawn_kinds);
+        for (node, fault) in outages.into_iter().filter(|_| given_unit.is_none()) {
             status.show(&format!("measuring how long the system takes to do without {node}"));
-            let has_peers = system_file().map_or(loaded.scenario.nodes > 1, |file| {
-                file.nodes_of(file.role_of(node), &file.members()).len() > 1
-            });
-            for &seconds in if has_peers { &OUTAGE_SECONDS[..] } else { &SHORT_OUTAGE_SECONDS } {
-                let Range { start, end } = Time::ZERO + Span::from_secs(CALM_SECONDS)
-                    ..Time::ZERO + Span::from_secs(CALM_SECONDS + seconds);
-                let outage = Fault { at: start, lasts: Some(end.since(start)), fault: fault.clone() };
-                let Some((run, log)) =
-                    self.run_trial(seconds + 3 * CALM_SECONDS, given_rate, Some(outage))?
-                else {
-                    return Ok(false);
-                };
-                pace = log.measure(node, &(start..end));
-                let may_be_absent =
-                    loaded.scenario.system.iter().any(|system| system.optional.contains(node));
-                if pace.failover_ns.is_some() && pace.to_unit() >= SLOW_UNIT && !may_be_absent {
-                    self.opening =
-                        Some(Fault { at: start, lasts: Some(pace.to_unit()), fault: fault.clone() });
-                }
-                let (has_failed, has_requests) = (run.failure.is_some(), run.reach.requests > 0);
-                if has_failed {
-                    self.add(run);
-                }
-                if has_failed && fail_fast {
-                    return Ok(false);
-                } else if has_failed || !has_requests || pace.failover_ns.is_some() {
-                    break;
-                }
+            let Some(trial) = self.try_outage(&loaded.scenario, node, &fault, given_rate)? else {
+                return Ok(false);
+            };
+            if trial.has_failed && fail_fast {
+                return Ok(false);
+            }
+            // A later node may be a proxy, whose restart says nothing about a failover behind it.
+            let is_telling = trial.is_noticed && (slowest.is_none() || trial.pace.failover_ns.is_some());
+            if slowest.is_none_or(|pace| trial.pace.to_unit() > pace.to_unit()) {
+                slowest = Some(trial.pace);
+                self.opening = choose_opening(&loaded.scenario, node, fault, trial.pace);
+            }
+            if trial.has_failed || trial.spins || is_telling {
+                break;
             }
         }
+        let pace = slowest.unwrap_or_default();
 
         let unit =
             given_unit.map_or_else(|| pace.to_unit(), |seconds| Span::from_nanos((seconds * 1e9) as u64));
@@ -145,6 +144,39 @@ impl Hunt<'_> {
         kinds
     }
 
+    /// Takes a node away for longer and longer, until there is a failover. Returns `None` after a signal.
+    fn try_outage(
+        &mut self,
+        scenario: &Scenario,
+        node: NodeId,
+        fault: &FaultKind,
+        rate: Option<f64>,
+    ) -> Result<Option<OutageTrial>, Failure> {
+        let has_peers = system_file()
+            .map_or(scenario.nodes > 1, |file| file.nodes_of(file.role_of(node), &file.members()).len() > 1);
+        let mut trial = OutageTrial::default();
+        for &seconds in if has_peers { &OUTAGE_SECONDS[..] } else { &SHORT_OUTAGE_SECONDS } {
+            let period = OUTAGE_START..OUTAGE_START + Span::from_secs(seconds);
+            let outage =
+                Fault { at: period.start, lasts: Some(Span::from_secs(seconds)), fault: fault.clone() };
+            let Some((run, log)) = self.run_trial(seconds + 3 * CALM_SECONDS, rate, Some(outage))? else {
+                return Ok(None);
+            };
+            let has_requests = run.reach.requests > 0;
+            trial.pace = log.measure(node, &period);
+            trial.is_noticed |= trial.pace.failover_ns.is_none() || log.has_disturbance(node, &period);
+            (trial.has_failed, trial.spins) = (run.failure.is_some(), run.spins);
+            if trial.has_failed || trial.spins {
+                self.add(run);
+                break;
+            }
+            if !has_requests || trial.pace.failover_ns.is_some() {
+                break;
+            }
+        }
+        Ok(Some(trial))
+    }
+
     /// Makes a run with requests for this many seconds, and with one fault at most. Returns `None` after a signal.
     fn run_trial(
         &mut self,
@@ -168,11 +200,32 @@ impl Hunt<'_> {
     }
 }
 
-/// Returns the node to take away, and a fault of these kinds that does so.
-fn choose_outage(scenario: &Scenario, busiest: NodeId, kinds: &[NemesisKind]) -> Option<(NodeId, FaultKind)> {
+/// Returns the outage with which every other run begins, if the failover after it is slow.
+fn choose_opening(scenario: &Scenario, node: NodeId, fault: FaultKind, pace: Pace) -> Option<Fault> {
+    let may_be_absent = scenario.system.iter().any(|system| system.optional.contains(node));
+    (pace.failover_ns.is_some() && pace.to_unit() >= SLOW_UNIT && !may_be_absent).then(|| Fault {
+        at: OUTAGE_START,
+        lasts: Some(pace.to_unit()),
+        fault,
+    })
+}
+
+/// Returns the nodes to take away one after another, each with a fault of these kinds that does so.
+///
+/// The busiest node comes first. Among servers it may be a replica that no request needs, so one node of each role follows, and then the others.
+fn list_outages(scenario: &Scenario, busiest: NodeId, kinds: &[NemesisKind]) -> Vec<(NodeId, FaultKind)> {
     let members = scenario.members();
     let scope = system_file().map_or_else(|| FaultScope::all(&members), |file| file.to_scope(&members));
-    let node = if scope.nodes.contains(busiest) { busiest } else { scope.nodes.iter().next()? };
+    let mut nodes = Vec::from_iter(scope.nodes.iter());
+    let is_first_of_role = |node| {
+        system_file().is_some_and(|file| file.nodes_of(file.role_of(node), &members).first() == Some(&node))
+    };
+    nodes.sort_by_cached_key(|&node| (node != busiest, !is_first_of_role(node)));
+    let outages = nodes.into_iter().filter_map(|node| Some((node, choose_outage(&scope, node, kinds)?)));
+    outages.take(if system_file().is_some() { MAX_TRIED_SERVERS } else { 1 }).collect()
+}
+
+fn choose_outage(scope: &FaultScope, node: NodeId, kinds: &[NemesisKind]) -> Option<FaultKind> {
     let (nodes, has) = (NodeSet::from_nodes([node]), |wanted: &[NemesisKind]| {
         kinds.iter().any(|kind| wanted.contains(kind))
     });
@@ -187,5 +240,5 @@ fn choose_outage(scenario: &Scenario, busiest: NodeId, kinds: &[NemesisKind]) ->
             Some(scope.peers_of(node)).filter(|peers| !peers.is_empty() && has(&[NemesisKind::Partition]))?;
         FaultKind::Partition(Partition::Groups(vec![Group::Nodes(nodes), Group::Nodes(peers)]))
     };
-    Some((node, fault))
+    Some(fault)
 }
