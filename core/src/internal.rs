@@ -33,7 +33,9 @@ pub use crate::run::summary::programs::{
     Forwarding, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     format_stderr_tail,
 };
-pub use crate::run::summary::{describes_state, excuse_refusals, resolve_citation, synopsis};
+pub use crate::run::summary::{
+    describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
+};
 pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
 use crate::scenario::document::Document;

@@ -5,7 +5,7 @@ use rumormill_core::internal::{
 };
 
 use super::sized_values::to_sized_text;
-use super::violations::{is_caused_by_node, maelstrom_aborts, maelstrom_mutes};
+use super::violations::{maelstrom_aborts, maelstrom_mutes, to_verdict};
 use super::virtual_time::SharedRunState;
 use super::{Body, ExternalNode, Observed};
 use crate::base::byte_size::ByteSize;
@@ -169,7 +169,10 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     ) -> Summary {
         let mut summary =
             self.judge_with_grace(scenario, observed, &Grace { period: grace, power_losses: Vec::new() });
-        add_violations(&mut summary, violations);
+        if !violations.is_empty() {
+            summary.verdict = to_verdict(&violations);
+        }
+        list_violations(&mut summary, violations);
         summary
     }
 
@@ -232,8 +235,8 @@ fn to_sized_body<W: Workload>(mut request: W::Request, sizes: Option<&ValueSizes
     Body::new(request.body())
 }
 
-/// Adds the protocol violations of a run to the judge's summary, and adjusts the verdicts to them.
-pub(super) fn add_violations(summary: &mut Summary, violations: Vec<Problem>) {
+/// Adds the protocol violations of a run to the judge's summary, with what Maelstrom would make of them.
+pub(super) fn list_violations(summary: &mut Summary, violations: Vec<Problem>) {
     let has_violation = |has_kind: fn(&Problem) -> bool| violations.iter().any(has_kind);
     // In Maelstrom, a node that exits or does not start aborts the whole test.
     summary.aborts = has_violation(maelstrom_aborts);
@@ -241,9 +244,6 @@ pub(super) fn add_violations(summary: &mut Summary, violations: Vec<Problem>) {
     summary.mutes = !summary.aborts && has_violation(maelstrom_mutes);
     if summary.mutes {
         summary.maelstrom = Verdict::Unknown;
-    }
-    if !violations.is_empty() {
-        summary.verdict = if has_violation(is_caused_by_node) { Verdict::Fail } else { Verdict::Unknown };
     }
     summary.problems.splice(..0, violations);
 }

@@ -8,7 +8,7 @@ use rumormill_core::internal::WarningKind;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
-use crate::workload::{Evidence, Problem};
+use crate::workload::{Evidence, Problem, Verdict};
 
 rumormill_core::identifiers! {
     /// A kind of violation. Its identifier becomes [`Problem::kind`], and so a part of stored fingerprints.
@@ -159,6 +159,11 @@ impl ViolationKind {
             self
         }
     }
+}
+
+/// Returns the verdict of a run that has these problems: unknown if no node is to blame for any of them.
+pub(super) fn to_verdict(problems: &[Problem]) -> Verdict {
+    if problems.iter().any(is_caused_by_node) { Verdict::Fail } else { Verdict::Unknown }
 }
 
 /// Returns whether a problem is the node's fault, and not that of the system or of the test.

@@ -45,10 +45,12 @@ mod processor;
 mod resolve;
 pub(super) mod run_state;
 mod scenarios;
+mod single_run;
 pub(super) mod stepped_process;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) mod traced;
+mod verdict;
 mod worker;
 
 /// Where programs cannot be traced, a probe only says so. Lockstep is then the only way to run a program.

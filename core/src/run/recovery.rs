@@ -144,12 +144,19 @@ impl Recovery {
 
     /// Fails the run if the check has failed. Adds a row if it has failed or succeeded.
     pub fn judge(&self, summary: &mut Summary) {
+        if self.has_failed() {
+            summary.verdict = Verdict::Fail;
+        }
+        self.list_findings(summary);
+    }
+
+    /// Adds the problems of the check and its row to a summary, and leaves the verdict to the caller.
+    pub fn list_findings(&self, summary: &mut Summary) {
         if !self.has_failed() {
             let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
             summary.rows.extend(self.has_succeeded.then_some(row));
             return;
         }
-        summary.verdict = Verdict::Fail;
         summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
         summary.problems.splice(..0, self.problems.iter().map(|(problem, _)| problem.clone()));
         for (problem, evidence) in &self.problems {

@@ -33,7 +33,7 @@ pub(crate) mod programs;
 pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
 pub(super) use final_answers::FinalAnswers;
-pub use final_answers::{describes_state, excuse_refusals};
+pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
 
 /// The judged result of a run.
 #[derive(Clone, Debug)]
@@ -125,7 +125,8 @@ impl Summary {
     /// Returns the number of new warnings.
     pub(super) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
         let earlier_count = self.warnings.len();
-        self.require_final_answers(scenario);
+        let excused = require_final_answers(self, scenario);
+        add_warnings(self, excused);
         let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
         // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
         let to_warning =

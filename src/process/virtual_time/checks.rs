@@ -1,11 +1,12 @@
 //! The last steps of the run of a system file: its final requests, and its checks.
 
-use rumormill_core::internal::{EndedCluster, Ordeal, ProblemKind};
+use rumormill_core::internal::{EndedCluster, Ordeal, ProblemKind, Recovery, WarningKind, WarningTopic};
 
 use super::nodes::{CheckFailure, CheckProgress, SharedRunState};
 use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::Span;
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, REQUESTS};
+use crate::process::system::System;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
 use crate::scenario::Scenario;
 use crate::sim::Setup;
@@ -34,13 +35,42 @@ pub(super) fn aim_final_requests(
     }
 }
 
+/// A run whose final requests have ended.
+pub(super) struct EndedRun<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) system: &'a System,
+    pub(super) judge: &'a dyn ErasedWorkload,
+    pub(super) ordeal: &'a Ordeal,
+    pub(super) state: &'a SharedRunState,
+}
+
+impl EndedRun<'_> {
+    /// Checks that the cluster has recovered, and then runs the checks of a system file.
+    pub(super) fn check(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Recovery {
+        let EndedRun { scenario, system, judge, ordeal, state } = *self;
+        let mut recovery = judge.check_recovery(scenario, ordeal, cluster);
+        let Some(deployment) = system.file() else { return recovery };
+        if recovery.has_failed() {
+            return recovery;
+        }
+        let is_excused = |node| may_stay_unready(node, deployment, scenario, ordeal);
+        let omission = match run_checks(state, judge, cluster, &is_excused) {
+            Some(problem) => {
+                recovery.stop_at(cluster.now(), Vec::from_iter(problem));
+                (deployment.checks.is_empty() && scenario.workload.name == REQUESTS)
+                    .then_some("the responses and the data; add [checks] to the system file")
+            }
+            None => Some("the checks of the system file, which take too many events"),
+        };
+        let warning = omission
+            .map(|text| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text)));
+        recovery.warning = recovery.warning.or(warning);
+        recovery
+    }
+}
+
 /// Returns whether a right node may never get ready again, given what has happened to its role or to one that it starts after.
-pub(super) fn may_stay_unready(
-    node: NodeId,
-    deployment: &Deployment,
-    scenario: &Scenario,
-    ordeal: &Ordeal,
-) -> bool {
+fn may_stay_unready(node: NodeId, deployment: &Deployment, scenario: &Scenario, ordeal: &Ordeal) -> bool {
     let own = deployment.role_of(node);
     let earlier = deployment.role(own).after.iter().map(|name| deployment.find_role(Some(name)));
     earlier.chain([own]).any(|role| {
@@ -51,7 +81,7 @@ pub(super) fn may_stay_unready(
 }
 
 /// Runs the checks. Returns the problem that the first failing one has found, or `None` if the simulation has stopped.
-pub(super) fn run_checks(
+fn run_checks(
     state: &SharedRunState,
     judge: &dyn ErasedWorkload,
     cluster: &mut dyn EndedCluster<Body, Body>,

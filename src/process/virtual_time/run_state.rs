@@ -196,8 +196,16 @@ impl RunState {
         self.incidents.quotes.extend(quote.filter(|quote| !quote.lines.is_empty()));
     }
 
+    /// Adds the evidence of the violations. One that has stopped the run knows its node, so its evidence replaces that of the simulator.
+    pub(super) fn add_evidence_to(&self, summary: &mut Summary) {
+        for (problem, evidence) in self.violations.evidence() {
+            summary.set_evidence(problem, evidence);
+        }
+        self.blame_command_peers(summary);
+    }
+
     /// Makes the node that a failed command last talked to the offending one. A command may ignore the node that it was given.
-    pub(super) fn blame_command_peers(&self, summary: &mut Summary) {
+    fn blame_command_peers(&self, summary: &mut Summary) {
         for problem in summary.problems.clone() {
             let Some(evidence) = summary.evidence_of(&problem) else { continue };
             let peer = evidence.offending_operation().and_then(|run| self.command_peers.get(&run.client));

@@ -10,7 +10,7 @@ use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::node::ErrorCode;
 use crate::run::shrink::dead_links;
-use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
+use crate::run::warnings::{WarningKind, WarningTopic};
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::Override;
@@ -25,6 +25,8 @@ pub(in crate::run) struct FinalAnswers {
     request: &'static str,
     /// Whether the workload has a final request, but no node was sent one.
     is_unasked: bool,
+    /// Whether the missing answers have been judged.
+    is_judged: bool,
     /// Whether any final request succeeded.
     has_success: bool,
     /// The nodes whose final requests all failed, each with the reason for its last one. Nodes that were asked to leave are not listed.
@@ -93,69 +95,74 @@ impl Summary {
         self.set_evidence(problem.clone(), request.unwrap_or_else(|| Evidence::at(self.ended, Vec::new())));
         self.problems.push(problem);
     }
+}
 
-    /// Fails the run if a node gave no answer to its final request although it could have. Warns of the other nodes without an answer.
-    pub(super) fn require_final_answers(&mut self, scenario: &Scenario) {
-        let FinalAnswers { request, is_unasked, has_success, failures } = &self.stats.final_answers.clone();
-        // Missing answers may be a consequence of another problem. The built-in judges also report them in their own terms.
-        if self.stats.final_answers.is_complete()
-            || self.verdict == Verdict::Fail
-            || !self.problems.is_empty()
-        {
-            return;
-        }
-        let faults = PermanentFaults::new(scenario, &self.faults);
-        if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
-            self.verdict = Verdict::Unknown;
-            let text = "all nodes are down or paused forever, so none was asked for its final state";
-            self.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
-            return;
-        }
-        let (mut excused, mut refusing) = (Vec::new(), Vec::new());
-        for (node, reason) in failures {
-            match reason {
-                Reason::Rejected(error) if describes_state(error.code) => refusing.push(*node),
-                _ if faults.excuses(*node) => excused.push(*node),
-                Reason::Rejected(error) => {
-                    let code = error.code.number();
-                    let text =
-                        format!("{node} answered its final `{request}` with error {code}, not with a result");
-                    self.add_missing_answer(ProblemKind::Silent, text, Some(*node));
-                }
-                Reason::TimedOut | Reason::NoAnswer => {
-                    let text = format!("{node} did not answer its final `{request}`");
-                    self.add_missing_answer(ProblemKind::Silent, text, Some(*node));
-                }
-            }
-        }
-        if !self.problems.is_empty() {
-            self.verdict = Verdict::Fail;
-            return;
-        }
-        let mut warnings = Vec::new();
-        if !excused.is_empty() {
-            let text = format!(
-                "{} did not answer the final `{request}`, which permanent faults may have made impossible",
-                abbreviate_nodes(&excused)
-            );
-            if *has_success || !refusing.is_empty() {
-                let kind = WarningKind::about(WarningTopic::LeftOut, &Excuse::PermanentFaults);
-                warnings.push((format!("{text}. The verdict covers only the other nodes"), kind));
-            } else {
-                self.verdict = Verdict::Unknown;
-                self.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
-            }
-        }
-        if !refusing.is_empty() {
-            let text = format!(
-                "{} answered the final `{request}` with an error about the state, such as 20. The verdict covers this only if the judge \
-                 looks at failed requests",
-                abbreviate_nodes(&refusing)
-            );
-            warnings.push((text, WarningKind::about(WarningTopic::LeftOut, &Excuse::ErrorAboutState)));
-        }
-        add_warnings(self, warnings);
+/// Fails the run if a node gave no answer to its final request although it could have. Returns warnings about the other nodes without an answer.
+///
+/// A second call does nothing.
+pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
+    let FinalAnswers { request, is_unasked, is_judged, has_success, failures } =
+        &summary.stats.final_answers.clone();
+    // Missing answers may be a consequence of another problem. The built-in judges also report them in their own terms.
+    if *is_judged
+        || summary.stats.final_answers.is_complete()
+        || summary.verdict == Verdict::Fail
+        || !summary.problems.is_empty()
+    {
+        return Vec::new();
     }
+    summary.stats.final_answers.is_judged = true;
+    let faults = PermanentFaults::new(scenario, &summary.faults);
+    if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
+        summary.verdict = Verdict::Unknown;
+        let text = "all nodes are down or paused forever, so none was asked for its final state";
+        summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
+        return Vec::new();
+    }
+    let (mut excused, mut refusing) = (Vec::new(), Vec::new());
+    for (node, reason) in failures {
+        match reason {
+            Reason::Rejected(error) if describes_state(error.code) => refusing.push(*node),
+            _ if faults.excuses(*node) => excused.push(*node),
+            Reason::Rejected(error) => {
+                let code = error.code.number();
+                let text =
+                    format!("{node} answered its final `{request}` with error {code}, not with a result");
+                summary.add_missing_answer(ProblemKind::Silent, text, Some(*node));
+            }
+            Reason::TimedOut | Reason::NoAnswer => {
+                let text = format!("{node} did not answer its final `{request}`");
+                summary.add_missing_answer(ProblemKind::Silent, text, Some(*node));
+            }
+        }
+    }
+    if !summary.problems.is_empty() {
+        summary.verdict = Verdict::Fail;
+        return Vec::new();
+    }
+    let mut warnings = Vec::new();
+    if !excused.is_empty() {
+        let text = format!(
+            "{} did not answer the final `{request}`, which permanent faults may have made impossible",
+            abbreviate_nodes(&excused)
+        );
+        if *has_success || !refusing.is_empty() {
+            let kind = WarningKind::about(WarningTopic::LeftOut, &Excuse::PermanentFaults);
+            warnings.push((format!("{text}. The verdict covers only the other nodes"), kind));
+        } else {
+            summary.verdict = Verdict::Unknown;
+            summary.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
+        }
+    }
+    if !refusing.is_empty() {
+        let text = format!(
+            "{} answered the final `{request}` with an error about the state, such as 20. The verdict covers this only if the judge \
+                 looks at failed requests",
+            abbreviate_nodes(&refusing)
+        );
+        warnings.push((text, WarningKind::about(WarningTopic::LeftOut, &Excuse::ErrorAboutState)));
+    }
+    warnings
 }
 
 /// Lets a run pass whose only problem is that some nodes refused their final request with a definite error, as the followers of a server

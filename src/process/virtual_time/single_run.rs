@@ -1,0 +1,465 @@
+//! The steps of one run of external programs: begin, simulate, judge the history, check the recovery, and explain the result.
+//!
+//! The steps only collect findings. The module `verdict` decides what they mean together.
+
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+use rumormill_core::internal::{
+    Hang, HeldEvents, ListedFaults, LogSink, Ordeal, ProgramIncidents, Reactor, Recovery, WithoutLogs,
+    add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults, run_with_guard,
+    set_disk_counters, stop_evidence, with_next_observer, with_reactor,
+};
+use rumormill_linux::system::shortage;
+
+use super::SpawnMode;
+use super::checks::{EndedRun, aim_final_requests};
+use super::hung_requests::fails_by_silence;
+use super::inspected_run::{self, InspectionFeed};
+use super::message_nodes::MessageNodes;
+use super::nodes::{FaultFeed, ProgramDiagnostics, SharedRunState, Warnings};
+use super::run_state::RunState;
+use super::scenarios::ExternalProtocol;
+use super::storm::MessageStormLimit;
+use super::verdict::Findings;
+use crate::base::id::{Members, NodeId};
+use crate::base::rng::Reseed;
+use crate::base::time::{Span, Time};
+use crate::cancellation::Cancellation;
+use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
+use crate::process::forwarding::find_forwarding;
+use crate::process::sized_values::CopyCounter;
+use crate::process::system::System;
+use crate::process::{ExternalNode, Observed};
+use crate::run::{FinishedRun, Summary, catch_node_panic};
+use crate::scenario::Scenario;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
+use crate::watch::recording::{Observations, Recorder, Recording};
+use crate::watch::traffic::Traffic;
+use crate::watch::transcript::Window;
+use crate::workload::{Problem, Verdict};
+
+/// Time that a node has to replicate a value after acknowledging it. If the node crashes sooner, losing the value is forgiven.
+const REPLICATION_GRACE: Span = Span::from_secs(1);
+
+/// Maximum number of events simulated after the end of a run, to detect nodes that never stop sending.
+const MAX_EVENTS_AFTER_RUN: u64 = 20_000;
+
+/// Number of events at one virtual instant after which the simulator checks for a livelock. An external program needs some microseconds for
+/// each line, so a livelock is found within seconds.
+const LIVELOCK_CHECK_EVENTS: u64 = 100_000;
+
+type Simulation<'a> = Sim<'a, ExternalNode>;
+
+/// What a run yields besides its summary and its events.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Extras<'a> {
+    /// The time in which injection points are recorded.
+    pub(super) injection_window: Option<&'a Range<Time>>,
+    pub(super) log: Option<&'a Arc<dyn LogSink>>,
+}
+
+/// The inputs of a run.
+pub(super) struct SingleRun<'a> {
+    pub(super) protocol: &'a ExternalProtocol,
+    pub(super) scenario: &'a Scenario,
+    pub(super) reseed: Option<Reseed>,
+    pub(super) extras: Extras<'a>,
+    pub(super) spawn_mode: SpawnMode,
+}
+
+/// The outputs of a run.
+pub(super) struct RunResult {
+    pub(super) summary: Summary,
+    pub(super) injection_points: Vec<InjectionPoint>,
+    /// The system's error if there were too few processes, files or memory.
+    pub(super) shortage: Option<io::Error>,
+}
+
+/// A run at time 0. Its servers have booted, or have failed to.
+struct Start {
+    setup: Setup<ExternalNode>,
+    reactor: Option<Reactor>,
+    guard: Guard,
+}
+
+/// Decides after each event whether a run must stop.
+struct Guard {
+    state: SharedRunState,
+    boot_problem: Option<Problem>,
+    cancellation: Cancellation,
+    storm_limit: MessageStormLimit,
+}
+
+/// What is known about a run after its last final request.
+struct Simulated {
+    state: SharedRunState,
+    guard: Guard,
+    members: Members,
+    /// Number of faults that were drawn beforehand. Reactive ones follow them.
+    planned_count: usize,
+    has_deviations: bool,
+    storm_end: Time,
+    settled: Time,
+    abort_reason: Option<Problem>,
+    recording: Recording,
+    traffic: Option<Traffic<'static>>,
+    copy_counter: Option<CopyCounter>,
+}
+
+/// What explains a verdict, and has no part in it.
+struct Explanations {
+    incidents: ProgramIncidents,
+    /// The violations of the process protocol that fail no run.
+    tolerated_violations: Vec<String>,
+    warnings: Warnings,
+    hang: Option<Hang>,
+    sends_forever: bool,
+}
+
+impl Guard {
+    fn find_reason_to_stop(&mut self, sim: &Simulation<'_>) -> Option<Problem> {
+        let sent_bytes = self.state.lock().run().sent_bytes;
+        (self.cancellation.check())
+            .or_else(|| self.boot_problem.clone())
+            .or_else(|| self.storm_limit.check(sim, sent_bytes))
+            .or_else(|| self.state.lock().find_reason_to_stop(sim.now()))
+            .or_else(|| inspected_run::find_end(&self.state, sim.now()))
+    }
+}
+
+impl SingleRun<'_> {
+    pub(super) fn run(&self, mut observer: Option<&mut dyn Observer>) -> RunResult {
+        let start = self.begin();
+        let mut held =
+            if observer.is_some() { HeldEvents::new(&start.setup.members) } else { HeldEvents::default() };
+        let (mut sim, mut run) = self.simulate(start, reborrow(&mut observer), held.as_observer());
+        let injection_points = self.list_injection_points(&mut sim);
+
+        let (mut summary, mut warnings) = self.judge_history(&sim, &run);
+        let recovery = self.check_recovery(&mut sim, &mut run, summary.verdict, &mut warnings);
+        let may_hang = fails_by_silence(&summary) || recovery.has_failed();
+        let hang = if may_hang { run.state.find_hang(sim.history(), sim.now()) } else { None };
+        self.finish_inspection(&mut sim, &mut run);
+
+        let ProgramDiagnostics { problems, warnings: tolerated_violations, incidents, shortage } =
+            run.state.finish();
+        let sends_forever = self.sends_forever(sim, &run, &recovery);
+        run.state.lock().run().add_evidence_to(&mut summary);
+
+        let check_count = self.system().file().map_or(0, |deployment| deployment.checks.len());
+        let findings = Findings {
+            abort_reason: run.abort_reason.clone(),
+            violations: problems,
+            recovery: &recovery,
+            has_unfinished_checks: self.is_complete(&run) && incidents.passed_checks.len() < check_count,
+        };
+        warnings.extend(findings.decide(&mut summary, self.scenario));
+
+        let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
+        let mut summary = self.explain(summary, run, explanations);
+        recovery.extend_run(&mut summary, held, reborrow(&mut observer));
+        if let Some(hang) = &summary.programs.hang {
+            hang.waits.iter().for_each(|wait| observer.see(hang.observed_at, &wait.as_event()));
+        }
+        RunResult { summary, injection_points, shortage: shortage::take().or(shortage) }
+    }
+
+    fn system(&self) -> &'static System {
+        &self.protocol.pool.system
+    }
+
+    /// Returns whether the run has reached its end, and its verdict is wanted.
+    fn is_complete(&self, run: &Simulated) -> bool {
+        run.abort_reason.is_none() && self.extras.injection_window.is_none()
+    }
+
+    /// Draws requests and faults, creates the nodes, and boots their servers.
+    fn begin(&self) -> Start {
+        let ExternalProtocol { pool, judge, .. } = *self.protocol;
+        let system = self.system();
+        let cancellation = Cancellation::new();
+
+        let (resolved, preparation_error) = self.protocol.resolve_with_error(self.scenario).unzip();
+        let mut setup =
+            Setup { reseed: self.reseed, ..judge.setup(resolved.as_ref().unwrap_or(self.scenario)) };
+        if let Some((deployment, resolved)) = system.file().zip(resolved.as_ref()) {
+            aim_final_requests(&mut setup, deployment, resolved);
+            // The digest tells n0..n1 from n0 and n1, but a saved scenario has a name for each.
+            setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
+        }
+        let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
+        let reactor = Reactor::new(self.scenario.nemesis.as_ref(), &setup, scope);
+
+        let launcher = pool.launcher(&setup.members);
+        let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
+        run.inspection = pool.replace_inspection(None);
+        if reactor.is_some() {
+            run.expect_delays();
+        }
+        if let Some(error) = preparation_error.flatten() {
+            run.report_preparation_error(error);
+        }
+        let (setup, boot_problem) = match launcher {
+            Ok(launcher) => launcher.begin_run(run, setup, self.scenario),
+            Err(error) => {
+                (Setup { config: MessageNodes::share(run, Box::new(error), &setup), ..setup }, None)
+            }
+        };
+
+        let storm_limit = MessageStormLimit::new(setup.members.present_count());
+        let guard = Guard { state: setup.config.clone(), boot_problem, cancellation, storm_limit };
+        Start { setup, reactor, guard }
+    }
+
+    /// Runs the load, the faults and the final requests. The returned simulation can go on, and then reports to `next_observer`.
+    fn simulate<'n>(
+        &self,
+        start: Start,
+        mut observer: Option<&mut dyn Observer>,
+        next_observer: Option<&'n mut dyn Observer>,
+    ) -> (Simulation<'n>, Simulated) {
+        let Start { setup, reactor, mut guard } = start;
+        let Setup { storm_end, end: settled, .. } = setup;
+        let scenario = self.scenario;
+        let state = setup.config.clone();
+        let members = setup.members.clone();
+        let planned_count = setup.faults.len();
+        let has_deviations = !setup.deviations.is_empty();
+
+        // External programs report no events, so the values that a node holds are derived from its messages and reads.
+        let mut recorder = WithoutLogs(Recorder::for_page(Window::NONE));
+        let mut traffic = scenario
+            .measures_bytes()
+            .then(|| Traffic::new(scenario.nodes, setup.network.regions.clone(), None));
+        let mut fault_feed = reactor.is_some().then_some(FaultFeed { state: &state, planned_count });
+        let mut inspection_feed = state.lock().run().inspection.is_some().then_some(InspectionFeed(&state));
+        let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
+        let mut observers = MultiObserver(vec![&mut recorder]);
+        observers.0.extend(as_observer(&mut traffic));
+        observers.0.extend(as_observer(&mut fault_feed));
+        observers.0.extend(as_observer(&mut inspection_feed));
+        observers.0.extend(as_observer(&mut copy_counter));
+        observers.0.extend(reborrow(&mut observer));
+
+        let mut sim =
+            with_reactor(Sim::new(setup, ()), reactor).with_livelock_threshold(LIVELOCK_CHECK_EVENTS);
+        if let Some(window) = self.extras.injection_window {
+            sim = sim.record_points_in(window.clone());
+        }
+        let mut find_stop = |sim: &Simulation<'_>| guard.find_reason_to_stop(sim);
+        let FinishedRun { sim, problem: abort_reason, .. } =
+            run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut find_stop));
+        let sim = with_next_observer(sim, next_observer);
+
+        let recording = recorder.0.finish();
+        let run = Simulated {
+            state,
+            guard,
+            members,
+            planned_count,
+            has_deviations,
+            storm_end,
+            settled,
+            abort_reason,
+            recording,
+            traffic,
+            copy_counter,
+        };
+        (sim, run)
+    }
+
+    fn list_injection_points(&self, sim: &mut Simulation<'_>) -> Vec<InjectionPoint> {
+        let mut points = sim.injection_points().to_vec();
+        if let Some(deployment) = self.system().file() {
+            points.retain(|point| deployment.allows_fault_at(point.decided.what));
+        }
+        points
+    }
+
+    /// Returns what the workload's judge says about the history, with the figures of the run, and the warnings about its clients.
+    fn judge_history(&self, sim: &Simulation<'_>, run: &Simulated) -> (Summary, Warnings) {
+        let ListedFaults { faults, cut_by, untouched: mut untouched_faults } =
+            list_faults(sim, run.planned_count);
+        let observed = Observed {
+            history: sim.history().to_vec(),
+            counters: sim.counters(),
+            ended: sim.now(),
+            members: run.list_served_members(),
+            cut_by,
+            faults,
+            wipes: run.list_wipes(sim),
+            observations: Observations::from_recording(&run.recording),
+            crashes: run.list_outages_with_disk(sim).to_vec(),
+        };
+        let mut summary = Summary {
+            storm_end: run.storm_end,
+            settled: run.settled,
+            digest: sim.final_digest(),
+            missed: sim.missed_deviations(),
+            aimed_hits: aimed_hits(sim),
+            disk: sim.disk_counters(),
+            ..self.protocol.judge.judge_with_grace(self.scenario, observed, &self.grace(sim, run.storm_end))
+        };
+
+        untouched_faults.extend(run.state.lock().list_untouched_faults());
+        untouched_faults.sort_unstable();
+        let with_evidence = |reason: &Problem| (reason.clone(), stop_evidence(sim, reason, run.settled));
+        let evidence = EngineEvidence {
+            operation_indices: sim.operation_indices(),
+            problems: run.abort_reason.iter().map(with_evidence).collect(),
+            untouched_faults,
+            warning_kinds: run.state.lock().run().violations.warning_kinds(),
+        };
+        evidence.add_to(&mut summary);
+
+        let mut warnings = Warnings::new();
+        if self.system().has_client_programs() {
+            warnings.extend(excuse_refusals(&mut summary));
+        }
+        warnings.extend(run.state.lock().explain_clients(sim.history(), sim.now()));
+        (summary, warnings)
+    }
+
+    /// Lets a run that has not failed go on, to see whether its cluster has recovered. Updates the warnings about its clients.
+    fn check_recovery(
+        &self,
+        sim: &mut Simulation<'_>,
+        run: &mut Simulated,
+        judged: Verdict,
+        warnings: &mut Warnings,
+    ) -> Recovery {
+        if !self.is_complete(run) || judged == Verdict::Fail {
+            return Recovery::default();
+        }
+        let ordeal = Ordeal {
+            members: run.list_served_members(),
+            faults: sim.faults().to_vec(),
+            wipes: run.list_wipes(sim),
+            storm_end: run.storm_end,
+            has_deviations: run.has_deviations,
+            has_client_programs: self.system().has_client_programs(),
+        };
+        let Simulated { state, guard, .. } = run;
+        let ended = EndedRun {
+            scenario: self.scenario,
+            system: self.system(),
+            judge: self.protocol.judge,
+            ordeal: &ordeal,
+            state,
+        };
+        let mut find_stop =
+            |sim: &Simulation<'_>| state.first_violation().or_else(|| guard.find_reason_to_stop(sim));
+        let mut recovery = state
+            .check_recovery(|| check_simulation(sim, Some(&mut find_stop), &|cluster| ended.check(cluster)));
+
+        if recovery.has_failed() {
+            *warnings = state.lock().explain_clients(sim.history(), sim.now());
+        }
+        warnings.extend(recovery.warning.take());
+        recovery
+    }
+
+    /// Lets the command of `--exec` end, if there is one, and hands its results to the pool.
+    fn finish_inspection(&self, sim: &mut Simulation<'_>, run: &mut Simulated) {
+        let Simulated { state, guard, abort_reason, .. } = run;
+        let mut find_stop =
+            |sim: &Simulation<'_>| abort_reason.clone().or_else(|| guard.find_reason_to_stop(sim));
+        if let Some(inspection) = inspected_run::finish(sim, state, &mut find_stop) {
+            self.protocol.pool.replace_inspection(Some(inspection));
+        }
+    }
+
+    /// Returns whether the nodes never stop sending. This changes the state of the simulation, and so is the last use of it.
+    fn sends_forever(&self, mut sim: Simulation<'_>, run: &Simulated, recovery: &Recovery) -> bool {
+        self.is_complete(run)
+            && !self.system().has_client_programs()
+            && !recovery.has_failed()
+            && catch_node_panic(|| sim.sends_forever(MAX_EVENTS_AFTER_RUN)).unwrap_or(false)
+    }
+
+    /// Adds figures, warnings, logs and the stories of lost values to a summary whose verdict is decided.
+    fn explain(&self, mut summary: Summary, run: Simulated, explanations: Explanations) -> Summary {
+        let Explanations { mut incidents, tolerated_violations, warnings, hang, sends_forever } =
+            explanations;
+        let scenario = self.scenario;
+        let mut nodes = run.state.lock();
+
+        let mut warnings = [nodes.machines().list_caveats(summary.verdict), warnings].concat();
+        let newer_warning_count = warnings.len() as u64;
+        nodes.machines().explain_exits(&mut summary, &mut warnings, &mut incidents);
+        summary.warnings = tolerated_violations;
+        add_warnings(&mut summary, warnings);
+
+        if let Some(copy_counter) = &run.copy_counter {
+            copy_counter.add_figures(&mut summary);
+        }
+        let disk_counters = summary.disk;
+        set_disk_counters(&mut summary, disk_counters);
+        summary.reached = std::mem::take(&mut nodes.run().reached);
+
+        if fails_by_silence(&summary) {
+            incidents.hang = hang;
+        }
+        incidents.has_client_programs = self.system().has_client_programs();
+        incidents.forwarding = find_forwarding(&summary, &run.recording, scenario);
+        summary.set_programs(incidents);
+
+        let mut summary = with_stories(summary, &run.recording, &run.members)
+            .with_traffic(run.traffic, scenario)
+            .check_endless_messages(|| sends_forever)
+            .with_warnings(newer_warning_count, scenario);
+        // No figure counts these warnings, because a bound on a figure can be what fails the run.
+        if summary.fingerprint(scenario).is_some() {
+            nodes.machines().explain_failure(&mut summary, scenario.seed);
+        }
+        summary
+    }
+
+    /// Returns how much the programs of a run may lose.
+    fn grace(&self, sim: &Simulation<'_>, storm_end: Time) -> Grace {
+        let Some(period) = self.system().disk.as_ref().and_then(|disk| disk.grace) else {
+            return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
+        };
+        let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
+        // A node that has been killed does not go down again, but its disk loses power all the same.
+        let members = sim.fault_history().members;
+        let is_power_loss = |fault: &&Fault| matches!(&fault.fault, FaultKind::Crash(nodes) if members.iter().any(|node| nodes.contains(node)));
+        let starts =
+            sim.faults().iter().filter(is_power_loss).map(|fault| fault.at).filter(|at| *at < storm_end);
+        let mut power_losses = Vec::from_iter(crashes.map(|(_, at)| *at).chain(starts));
+        power_losses.sort_unstable();
+        Grace { period, power_losses }
+    }
+}
+
+impl Simulated {
+    /// Returns the members that the workload may ask and judge.
+    fn list_served_members(&self) -> Members {
+        self.state.lock().list_served_members().unwrap_or_else(|| self.members.clone())
+    }
+
+    /// Returns when nodes went down and kept their data. Without simulated disks, only a `kill` keeps it.
+    fn list_outages_with_disk<'s>(&self, sim: &'s Simulation<'_>) -> &'s [(NodeId, Time)] {
+        if self.state.disks.is_some() { sim.crashes() } else { sim.kills() }
+    }
+
+    /// Returns when nodes lost their data, in order of time.
+    fn list_wipes(&self, sim: &Simulation<'_>) -> Vec<(NodeId, Time)> {
+        let with_disk = self.list_outages_with_disk(sim);
+        let mut wipes = sim.wipes().to_vec();
+        wipes.extend(sim.crashes().iter().filter(|crash| !with_disk.contains(crash)));
+        wipes.sort_by_key(|(node, time)| (*time, *node));
+        wipes
+    }
+}
+
+fn as_observer(observer: &mut Option<impl Observer>) -> Option<&mut dyn Observer> {
+    observer.as_mut().map(|observer| observer as &mut dyn Observer)
+}
+
+fn reborrow<'a>(observer: &'a mut Option<&mut dyn Observer>) -> Option<&'a mut dyn Observer> {
+    observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer)
+}

@@ -1,0 +1,47 @@
+//! Decides the verdict of a run of programs in virtual time. It sees only findings, and no process or simulation.
+
+use rumormill_core::internal::{Recovery, require_final_answers};
+
+use super::nodes::Warnings;
+use crate::process::erased_workload::list_violations;
+use crate::process::violations::to_verdict;
+use crate::run::Summary;
+use crate::scenario::Scenario;
+use crate::workload::{Problem, Verdict};
+
+/// All that counts for the verdict of a run, besides what the judge says about its history.
+pub(super) struct Findings<'a> {
+    /// The problem that has stopped the run before its end.
+    pub(super) abort_reason: Option<Problem>,
+    /// What programs have done wrong, such as a crash.
+    pub(super) violations: Vec<Problem>,
+    pub(super) recovery: &'a Recovery,
+    /// Whether a check of the system has not passed.
+    pub(super) has_unfinished_checks: bool,
+}
+
+impl Findings<'_> {
+    /// Gives the judge's summary the verdict and the problems of the whole run. Returns warnings about the nodes that it leaves out.
+    ///
+    /// The first of these that has a problem decides, because it may have caused the others: the programs, the recovery, the history, and
+    /// the final answers.
+    pub(super) fn decide(self, summary: &mut Summary, scenario: &Scenario) -> Warnings {
+        let Findings { abort_reason, mut violations, recovery, has_unfinished_checks } = self;
+        if let Some(reason) = abort_reason {
+            // The judge has seen only a part of a history.
+            summary.problems.clear();
+            violations.insert(0, reason);
+            violations.dedup();
+        }
+
+        summary.verdict = match summary.verdict {
+            _ if !violations.is_empty() => to_verdict(&violations),
+            _ if recovery.has_failed() => Verdict::Fail,
+            Verdict::Pass if has_unfinished_checks => Verdict::Unknown,
+            judged => judged,
+        };
+        recovery.list_findings(summary);
+        list_violations(summary, violations);
+        require_final_answers(summary, scenario)
+    }
+}
