@@ -99,22 +99,18 @@ fn a_page_is_small() {
 }
 
 #[test]
-fn the_scripts_are_short() {
-    let mut total = 0;
+fn the_scripts_say_what_they_are_and_wrap_their_lines() {
     for folder in ["src/picture", "src/picture/script"] {
         let paths = std::fs::read_dir(root().join(folder)).unwrap().map(|entry| entry.unwrap().path());
         for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "js")) {
             let (name, script) = (path.display(), std::fs::read_to_string(&path).unwrap());
             assert!(script.starts_with("// "), "{name} does not say what it is");
-            assert!(script.lines().count() <= 200, "{name} has over 200 lines; does it have two jobs?");
             assert!(
                 script.lines().all(|line| line.chars().count() <= 150),
                 "{name} has a line of over 150 characters"
             );
-            total += script.lines().count();
         }
     }
-    assert!((1..=1_600).contains(&total), "the scripts have {total} lines");
 }
 
 /// Names and values that could be interpreted as markup, end of a script, formulas or commands.

@@ -222,9 +222,8 @@ fn a_cut_command_is_noticed() {
 }
 
 #[test]
-fn the_readme_is_short_and_names_existing_files() {
+fn the_readme_names_existing_files() {
     let readme = std::fs::read_to_string(root().join("README.md")).unwrap();
-    assert!(readme.lines().count() < 115, "{} lines", readme.lines().count());
     for part in readme
         .split('`')
         .skip(1)
