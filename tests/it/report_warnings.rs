@@ -1,6 +1,7 @@
 //! Reports must not hide problems: slow values behind a median, storms without effect, clients without answers.
 
 use crate::program::{CommandOutput, Workspace};
+use crate::support::run_for;
 
 /// Runs a built-in scenario with some keys changed.
 fn run(scenario: &str, set: &[&str]) -> CommandOutput {
@@ -373,4 +374,12 @@ fn warnings_of_one_kind_are_counted_across_seeds_whatever_their_words() {
     let test = "test -w g-set --time-limit 2 --settle 0 --seeds 0..6 --client".split(' ');
     let output = Workspace::new().run_verbose(test.chain([client]));
     assert_eq!(output.in_one_line().matches("first: no `add` succeeded").count(), 1, "{output:?}");
+}
+
+#[test]
+fn each_warning_of_a_summary_has_its_topic() {
+    let scenario = r#"{ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "time_limit": "2s" } },
+        "nemesis": { "kinds": ["pause"], "interval": "1h", "delay": "1h" } }"#;
+    let summary = run_for(rumormill::protocol::all().find("gossip").unwrap().protocol, scenario);
+    assert_eq!(format!("{:?}", summary.warning_topics), "[Faults]", "{:?}", summary.warnings);
 }

@@ -65,6 +65,9 @@ pub struct Summary {
     /// The kind of each warning, by its text. A warning that has none is about the nodes, and is like no other.
     #[doc(hidden)]
     pub warning_kinds: IndexMap<String, WarningKind>,
+    /// What each of the `warnings` is about, in their order. Version 0.1.3 had it in place of `warning_kinds`.
+    #[doc(hidden)]
+    pub warning_topics: Vec<WarningTopic>,
     /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
     pub metrics: Vec<(Figure, Metric)>,
     /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
@@ -339,6 +342,7 @@ impl WorkloadResult {
             programs: programs::ProgramIncidents::default(),
             warnings,
             warning_kinds: IndexMap::default(),
+            warning_topics: Vec::new(),
             metrics,
             times,
             reached: Vec::new(),

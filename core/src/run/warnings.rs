@@ -63,6 +63,8 @@ pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (S
         summary.warnings.push(text.clone());
         summary.warning_kinds.insert(text, kind);
     }
+    let topic_of = |text| summary.warning_kinds.get(text).map_or(WarningTopic::Nodes, |kind| kind.topic);
+    summary.warning_topics = summary.warnings.iter().map(topic_of).collect();
 }
 
 /// When a nemesis could inject faults, and when the run left no more time for them.
