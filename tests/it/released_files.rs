@@ -78,7 +78,7 @@ fn files_of_every_release_give_the_same_results() {
     assert!(releases.len() >= 2);
     for release in &releases {
         for (command, code, expected) in &release.commands {
-            let has_program = command.contains("--virtual") || command.contains("--client");
+            let has_program = ["--virtual", "--client", "system"].iter().any(|word| command.contains(word));
             if has_program && skip_without(&[TRACING, "python3"]) {
                 continue;
             }
@@ -125,6 +125,45 @@ fn saved_failures_of_programs_still_fail() {
         let output = release.run(&format!("regress {arguments}"));
         let report = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.code() == Some(1) && report.contains(problem), "{arguments}: {output:?}");
+    }
+}
+
+#[test]
+fn saved_failures_of_a_system_fail_until_its_bugs_are_fixed() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+    let release = release_named("1bba223e");
+    for (file, problem) in [("saved/log.json", "stale lock"), ("saved/check.json", "has left a file")] {
+        let broken = release.run(&format!("regress {file} --system system"));
+        let report = String::from_utf8_lossy(&broken.stdout);
+        assert!(broken.status.code() == Some(1) && report.contains(problem), "{file}: {broken:?}");
+
+        let fixed = release.run(&format!("run {file} --system system --env BUGS=no --json"));
+        let report: serde_json::Value = serde_json::from_slice(&fixed.stdout).unwrap();
+        assert_eq!(report["verdict"], "pass", "{file}: {report}");
+    }
+}
+
+#[test]
+fn shards_of_a_hunt_keep_their_runs_and_failures_when_they_are_merged() {
+    let release = release_named("1bba223e");
+    for (name, verdict) in [("hunt", "fail"), ("system-hunt", "fail"), ("passed-hunt", "pass")] {
+        let count_runs = |shard: u32| {
+            let stored = release.read(&format!("{name}-{shard}/hunt.json"));
+            serde_json::from_str::<serde_json::Value>(&stored).unwrap()["runs"].as_u64().unwrap()
+        };
+        let runs = count_runs(1) + count_runs(2);
+        let output = release.run(&format!("merge {name}-1 {name}-2 --out {name} --json"));
+        let merged: serde_json::Value =
+            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{name}: {output:?}"));
+        assert!(merged["verdict"] == verdict && merged["runs"] == runs, "{name}: {merged}");
+
+        let failures = merged["failures"].as_array().unwrap();
+        assert_eq!(failures.is_empty(), verdict == "pass", "{name}: {merged}");
+        for failure in failures {
+            assert!(release.read(failure["file"].as_str().unwrap()).contains("\"faults\""), "{failure}");
+        }
     }
 }
 

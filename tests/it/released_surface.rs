@@ -13,12 +13,16 @@ use std::path::{Path, PathBuf};
 use options::Options;
 use scenarios::Scenarios;
 
+use crate::program::{PLACEHOLDERS, TRACING, skip_without};
 use crate::support::root;
 
 mod options;
 mod output;
 mod runs;
 mod scenarios;
+
+/// The beginning of the entries that only a run of traced programs writes.
+const TRACED_OUTPUT: &str = "output traced-";
 
 /// Advice about missing entries, by their first word.
 const ADVICE: &str = "\
@@ -114,15 +118,19 @@ fn entries(output: &BTreeSet<String>) -> BTreeSet<String> {
 fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
     let (mut options, scenarios) = (Options::current(), Scenarios::current());
     let (mut missing, mut runs) = (Vec::new(), Vec::new());
+    let skips_traced = list.contains(TRACED_OUTPUT) && skip_without(&[TRACING]);
     for entry in list.lines() {
+        if skips_traced && entry.starts_with(TRACED_OUTPUT) {
+            continue;
+        }
         let (kind, text) = entry.split_once(' ').unwrap();
         let reason = match kind {
             "option" => options.refusal(text),
             "scenario" => scenarios.refusal(text),
             "figure" => {
                 let names: Vec<&str> = text.split(' ').collect();
-                // This workload runs only with a traced client.
-                if names[1] != "command" {
+                // These workloads run only with a traced client.
+                if !PLACEHOLDERS.contains(&names[1]) {
                     runs.push(runs::figure(names[1], names[2]));
                 }
                 scenarios.refusal_of_figure(names[0], names[1], names[2])

@@ -59,6 +59,10 @@ BODIES = {
     "serde::ser::Serialize": "fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> { loop {} }",
     "serde::de::Deserialize<'de>": "fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> { loop {} }",
 }
+# Containers, and the methods that lead to their elements.
+ELEMENTS = {"Option": "iter_mut", "Vec": "iter_mut", "BTreeMap": "values_mut", "IndexMap": "values_mut"}
+# Traits that a program can use without a path to their type.
+DERIVED = ["Clone", "Copy", "Default", "Eq", "Ord", "PartialEq", "std::fmt::Debug", "std::fmt::Display", "std::hash::Hash"]
 # Traits that a type gets by implementing others.
 BLANKET = {"rumormill::node::Data"}
 
@@ -269,6 +273,19 @@ class Library:
     def any(self, lifetimes):
         return joined([lifetime["name"] for lifetime in lifetimes], "for<{}> ")
 
+    def type_if_named(self, of: dict) -> str:
+        """A type, or nothing if no path leads to a part of it."""
+        try:
+            return self.type(of)
+        except Unreachable:
+            return ""
+
+    def can_write(self, member: dict) -> bool:
+        """Whether all types of a method or a constant have paths."""
+        kind, inner = opened(member)
+        types = [inner["type"]] if kind == "assoc_const" else [*(of for _, of in inner["sig"]["inputs"]), inner["sig"]["output"]]
+        return all(self.type_if_named(of) for of in types if of)
+
     def type(self, of):
         kind, value = opened(of)
         match kind:
@@ -386,13 +403,35 @@ class Uses:
         scope, of = self.library.scope(item), own(item, path)
         kind, fields, is_whole = self.library.fields(item)
         for field in fields:
-            with self.names(f"{path}.{field['name']}"):
-                self.same("fields", scope, of, self.library.type(opened(field)[1]), f"&mut a0.{field['name']}")
+            self.use_field(field, scope, of, "a0")
         is_whole = is_whole and "non_exhaustive" not in json.dumps(item["attrs"])
         if kind != "named" and is_whole:
             self.build("structs", item, path, scope, of)
         elif is_whole and any(implements(self.library.item(one), "Default") for one in opened(item)[1]["impls"]):
             self.function("structs, some fields as in another", scope, [of], of, f"{path} {{ ..a0 }}")
+
+    def use_field(self, field: dict, scope: tuple, outermost: str, owner: str) -> None:
+        """Uses a field of the value `owner`, which a program reaches from a value `a0` of the type `outermost`."""
+        place = f"{owner}.{field['name']}"
+        try:
+            self.same("fields", scope, outermost, self.library.type(opened(field)[1]), f"&mut {place}")
+        except Unreachable:
+            self.use_unnamed_value(opened(field)[1], scope, outermost, place)
+
+    def use_unnamed_value(self, of: dict, scope: tuple, outermost: str, place: str) -> None:
+        """Uses a value whose type has no path. A program can still use its elements, its fields and its traits."""
+        named = of.get("resolved_path", {})
+        if step := ELEMENTS.get(named.get("path", "").split("::")[-1]):
+            element = plain(named["args"])[-1]["type"]
+            return self.use_unnamed_value(element, scope, outermost, f"(*{place}.{step}().next().unwrap())")
+        item = self.library.item(named.get("id"))
+        impls = [self.library.item(number) for number in opened(item)[1].get("impls", [])] if item else []
+        traits = [trait for trait in DERIVED if any(implements(one, trait.split("::")[-1]) for one in impls if one)]
+        body = f"fn has(_: &(impl {' + '.join(['Sized', *traits])})) {{}} has(&{place});"
+        self.function("values of types without a path", scope, [f"&mut {outermost}"], None, body)
+        if item and "struct" in item["inner"]:
+            for field in self.library.fields(item)[1]:
+                self.use_field(field, scope, outermost, place)
 
     def use_enum(self, item, path):
         scope, of = self.library.scope(item), own(item, path)
@@ -400,8 +439,12 @@ class Uses:
             name = f"{path}::{variant['name']}"
             kind, fields, _ = self.library.fields(variant)
             if kind != "named" or item["id"] in self.written_out:
-                with self.names(name):
+                try:
                     self.build("variants", variant, name, scope, of)
+                except Unreachable:
+                    for field in fields:
+                        place = f"(*match a0 {{ {name} {{ {field['name']}: it, .. }} => it, _ => loop {{}} }})"
+                        self.use_unnamed_value(opened(field)[1], scope, of, place)
                 continue
             names, same = [field["name"] for field in fields], []
             for field in fields:
@@ -442,7 +485,8 @@ class Uses:
         required = joined(["Sized", self.library.bounds(inner["bounds"])], between=" + ")
         self.function("traits that traits require", scope, ["Own"], f"impl {required}", "a0")
         for child in self.library.children(item):
-            self.use_member(child, f"<Own as {of}>", "Own", scope, "of traits")
+            with self.names(f"{path}::{child['name']}"):
+                self.use_member(child, f"<Own as {of}>", "Own", scope, "of traits")
         # Where every type has the trait, there is none to implement it for.
         if not any("generic" in opened(self.library.item(one))[1]["for"] for one in inner["implementations"]):
             self.implement("implemented traits", item, of, False)
@@ -472,6 +516,9 @@ class Uses:
                 types[child["name"]] = re.sub(r"<Self as .*?>::", "", self.library.bounds(inner["bounds"]))
                 items.append(f"type {child['name']} = {child['name']};")
             elif is_provided(child) and not is_full:
+                continue
+            elif is_provided(child) and not self.library.can_write(child):
+                # No program can replace this item, but it can replace the others.
                 continue
             elif kind == "assoc_const":
                 items.append(f"const {child['name']}: {self.library.type(inner['type'])} = panic!();")
@@ -551,8 +598,12 @@ class Uses:
         inner = opened(item)[1]
         chosen = [one.split(":")[0].removeprefix("const ") for one in self.library.scope(item)[0] if one[0] != "'"]
         parameters, conditions = self.library.scope(item, outer)
-        inputs = [self.library.type(of) for _, of in inner["sig"]["inputs"]]
-        output = self.library.type(inner["sig"]["output"]) if inner["sig"]["output"] else ""
+        # An argument whose type has no path is left to inference, and such a result is dropped.
+        inputs = [self.library.type_if_named(of) for _, of in inner["sig"]["inputs"]]
+        arguments = joined(f"a{place}" if of else "loop {}" for place, of in enumerate(inputs))
+        inputs = [of or "()" for of in inputs]
+        output = self.library.type_if_named(inner["sig"]["output"]) if inner["sig"]["output"] else ""
+        end = ";" if inner["sig"]["output"] and not output else ""
         if [name for name, _ in inner["sig"]["inputs"]][:1] == ["self"] and inputs[0][0] == "&":
             # A method borrows its result from `self`. Any other function has to say so.
             if re.search(r"&(?!')|'_", output) and inputs[0][1] != "'":
@@ -561,7 +612,7 @@ class Uses:
             lifetime = inputs[0][1:].split(" ")[0]
             output = re.sub(r"&(?!')", f"&{lifetime} ", output).replace("'_", lifetime)
         text = lambda part: re.sub(r"\bSelf\b", own, part)
-        call = f"{path}{joined(chosen, '::<{}>')}({joined(f'a{place}' for place in range(len(inputs)))})"
+        call = f"{path}{joined(chosen, '::<{}>')}({arguments}){end}"
         const = "const " if inner["header"]["is_const"] else ""
         self.function(what, (parameters, map(text, conditions)), map(text, inputs), text(output), call, const)
 

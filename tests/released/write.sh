@@ -9,11 +9,13 @@ program=$(realpath "$1")
 disk_program=$(realpath "$2")
 udp_node=$(realpath "$(dirname "$0")/udp_node.py")
 store=$(realpath "$(dirname "$0")/store.py")
+system=$(realpath "$(dirname "$0")/../fixtures/every_key")
 files=$(realpath -m "$3")/files
 [ ! -e "$files" ] || { echo "$files exists: files of a release are written once" >&2; exit 1; }
 mkdir -p "$files" && cd "$files"
 # Some of these runs fail on purpose. Saved failures must not describe the environment of this shell.
-run() { env -i PATH="$PATH" "$program" "$@" > /dev/null 2>&1 || [ $? -le 2 ]; }
+# A stored hunt has commands, which must not contain the program's folder.
+run() { env -i PATH="${program%/*}:$PATH" "${program##*/}" "$@" > /dev/null 2>&1 || [ $? -le 2 ]; }
 
 cat > lossy.json << 'END'
 {
@@ -108,6 +110,23 @@ save server -w g-set --settle 1 $crashes
 save disk -w g-set --settle 1 $crashes
 save command -w command $crashes
 save stall -w unique-ids --concurrency 4 --rate 100 --nemesis stall
+# System files, their saved failures, and the shards of hunts.
+cp -r "$system" system
+options+=([log]="--system system" [check]="--system system" [set]="--system system/set.toml" [transactions]="--system system/transactions.toml")
+save_of_system() { # NAME OPTION...
+  rm -rf failures
+  run test --seeds 0..20 --fail-fast --shrink --budget 1h "${@:2}" ${options[$1]}
+  mv failures/*.small.json "saved/$1.json"
+}
+save_of_system log --nemesis kill
+save_of_system check --nemesis action
+save_of_system set
+save_of_system transactions
+for part in 1 2; do
+  run hunt --system system --seeds 0..6 --budget 20runs --shard $part/2 --out system-hunt-$part
+  run hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1 --seeds 0..8 --shard $part/2 --out hunt-$part
+  run hunt -w lin-kv --node-count 3 --seeds 0..4 --shard $part/2 --out passed-hunt-$part
+done
 # A graph and a matrix: as files beside their scenarios, and copied into saved ones.
 printf 'source,target,latency_ms\nOslo,Rome,21\nRome,Lima,105\nLima,Apia,80\n' > links.csv
 printf 'round trip (ms),east,west\neast,2,70\nwest,72,3\n' > round-trips.csv
@@ -166,7 +185,9 @@ scratch=$(mktemp -d)
 cp -r . "$scratch/files" && cd "$scratch/files"
 for scenario in *.json; do open run "$scenario"; done
 open run saved/sockets.json $sockets
-for name in server disk command stall; do open run saved/$name.json ${options[$name]}; done
+for name in server disk command stall log check set transactions; do open run saved/$name.json ${options[$name]}; done
+for file in system/*.toml; do open check "$file"; done
+for name in hunt system-hunt passed-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
   open run saved/$name.json
   open sweep $name.json --seeds 0..2 --out $name

@@ -31,6 +31,15 @@ mod without_path_45521674;
 #[cfg(target_os = "linux")]
 #[path = "../../../83125b11/api.rs"]
 mod api_83125b11;
+#[cfg(target_os = "linux")]
+#[path = "../../../45521674/api_unnamed.rs"]
+mod api_unnamed_45521674;
+#[cfg(target_os = "linux")]
+#[path = "../../../83125b11/api_unnamed.rs"]
+mod api_unnamed_83125b11;
+#[cfg(target_os = "linux")]
+#[path = "../../../1bba223e/api.rs"]
+mod api_1bba223e;
 mod node;
 mod own_workload;
 
