@@ -2,19 +2,23 @@
 
 # format, lints, tests and documentation; .ci/run is the whole gate
 check:
-    cargo fmt --check && cargo clippy --workspace --all-targets -- -D warnings && cargo test --workspace && cargo xtask gate docs
+    cargo fmt --check && cargo clippy --workspace --all-targets -- -D warnings && cargo test --workspace && cargo test --test long && cargo xtask gate docs
 
-# the tests
+# the quick tests
 test:
     cargo test
 
+# the long suites of traced programs and of processes in real time
+long:
+    cargo test --test long
+
 # the tests with about ten times as many seeds
 thorough:
-    RUMORMILL_THOROUGH=1 cargo test --workspace
+    RUMORMILL_THOROUGH=1 cargo test --workspace && RUMORMILL_THOROUGH=1 cargo test --test long
 
 # update snapshots, pinned digests, the schema and the glossary, and show what changed
 bless:
-    UPDATE_EXPECT=1 cargo test --workspace; git diff --stat
+    UPDATE_EXPECT=1 cargo test --workspace; UPDATE_EXPECT=1 cargo test --test long; git diff --stat
 
 # run a scenario
 run SCENARIO:

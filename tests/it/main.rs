@@ -1,4 +1,6 @@
 //! Integration tests of the library and the program. Each module covers one feature.
+//!
+//! These tests are quick. A suite that starts many traced programs, or runs in real time, belongs to `tests/long/`.
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,
@@ -16,14 +18,10 @@ mod by_hand;
 #[cfg(unix)]
 mod ci;
 mod cli;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod client_programs;
 mod convergence;
 mod definitions;
 mod determinism;
 mod diagrams;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod differential;
 mod digests;
 mod disks;
 mod epidemic;
@@ -33,22 +31,13 @@ mod explore;
 #[cfg(unix)]
 mod fault_effects;
 mod fault_tolerance;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod file_operations;
 mod flood;
 #[cfg(unix)]
 mod foreign_texts;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod forked;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod forwarding;
 #[cfg(unix)]
 mod growth;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod hangs;
 mod histories;
 mod host;
-mod hunt;
 mod interrupted;
 mod liars;
 mod libraries;
@@ -63,20 +52,11 @@ mod node_logs;
 mod own_node;
 mod panic_hook;
 mod pictures;
-#[cfg(unix)]
-mod printed_commands;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod private_files;
-#[cfg(unix)]
-mod process;
+#[allow(unused, reason = "each target of tests uses a part of it")]
 mod program;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod program_disks;
 mod protocols;
 mod races;
 mod readme;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod recovery;
 mod regions;
 mod relay;
 mod released_files;
@@ -90,33 +70,13 @@ mod reports;
 mod saved;
 mod scenario;
 mod scenarios;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod servers;
 mod services;
 #[cfg(unix)]
 mod short_reports;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod shortages;
 mod shrink;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod sockets;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod stalls;
 mod stdio;
-#[cfg(unix)]
-mod stepped;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod stops;
 mod support;
 mod sweep;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod system_files;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod tested_program;
-#[cfg(unix)]
-mod threads;
 mod tidy;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod virtual_time;
 mod why;
 mod wording;

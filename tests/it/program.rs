@@ -299,6 +299,18 @@ impl CommandOutput {
     }
 }
 
+/// Asserts the exit code, and that stdout or stderr has each of the parts. Line breaks of stdout are ignored.
+#[track_caller]
+pub(crate) fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
+    let text = output.in_one_line() + &output.stderr;
+    assert!(
+        output.code == code && parts.iter().all(|part| text.contains(part)),
+        "{}{}",
+        output.stdout,
+        output.stderr
+    );
+}
+
 /// The protocols that only stand for programs of the user.
 pub(crate) const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
 

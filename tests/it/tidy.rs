@@ -56,9 +56,18 @@ fn files_named_in_the_pages_exist() {
         let text = std::fs::read_to_string(root().join(page)).unwrap();
         let quoted = text.split('`').skip(1).step_by(2);
         let paths = quoted.filter(|it| {
-            ["src/", "core/src/", "linux/src/", "tests/it/", "docs/", "scenarios/", "examples/"]
-                .iter()
-                .any(|top| it.starts_with(top))
+            [
+                "src/",
+                "core/src/",
+                "linux/src/",
+                "tests/it/",
+                "tests/long/",
+                "docs/",
+                "scenarios/",
+                "examples/",
+            ]
+            .iter()
+            .any(|top| it.starts_with(top))
         });
         for path in paths.filter(|path| !path.contains("NAME") && !path.contains('*') && !path.contains(' '))
         {

@@ -4,8 +4,7 @@
 
 use serde_json::{Value, json};
 
-use crate::client_programs::assert_says;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 use crate::support::root;
 
 fn with_fixtures(text: &str) -> String {

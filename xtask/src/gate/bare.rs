@@ -38,7 +38,7 @@ pub(super) fn run_tests() -> Outcome {
 }
 
 fn run_tests_in(folder: &Path) -> Outcome {
-    let (tests, tools) = (find_test_program()?, folder.join("bin"));
+    let tools = folder.join("bin");
     output(command("mkdir").args(["-m", "1777"]).arg(folder).arg(&tools))?;
     output(command("ln").args(["-sf", "-t"]).arg(&tools).args(list_tools()?))?;
     let launch = |launcher: &str| {
@@ -63,29 +63,38 @@ fn run_tests_in(folder: &Path) -> Outcome {
         .is_ok()
     };
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
-    let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
-    let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
-    let chosen = names.filter(|name| is_chosen(name));
-    let report = output(launch(launcher).arg(&tests).args(["--test-threads", "8", "--exact"]).args(chosen))?;
-    Ok(format!("with `{launcher}`: {}\n", report.trim_end().lines().last().unwrap_or_default()))
+    let mut results = String::new();
+    for target in ["it", "long"] {
+        let tests = find_test_program(target)?;
+        let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
+        let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
+        let chosen = names.filter(|name| is_chosen(target, name));
+        let report =
+            output(launch(launcher).arg(&tests).args(["--test-threads", "8", "--exact"]).args(chosen))?;
+        results += &format!(
+            "{target}, with `{launcher}`: {}\n",
+            report.trim_end().lines().last().unwrap_or_default()
+        );
+    }
+    Ok(results)
 }
 
 /// Returns whether the file of a test mentions Python. Those files start most programs, and their tests end at once if they are skipped.
-fn is_chosen(test: &str) -> bool {
+fn is_chosen(target: &str, test: &str) -> bool {
     let module = test.rsplit_once("::").map_or("main", |(module, _)| module);
-    let file = root().join("tests/it").join(module.replace("::", "/")).with_extension("rs");
+    let file = root().join("tests").join(target).join(module.replace("::", "/")).with_extension("rs");
     let source = std::fs::read_to_string(file).unwrap_or_default();
     module != SKIPPED_MODULE && (source.contains("python") || source.contains(".py"))
 }
 
-/// Returns the program of `tests/it`, which `cargo test` has built.
-fn find_test_program() -> Result<PathBuf, String> {
+/// Returns the program of a target of tests, which `cargo test` has built.
+fn find_test_program(target: &str) -> Result<PathBuf, String> {
     let messages =
-        output(command("cargo").args(["test", "--test", "it", "--no-run", "--message-format", "json"]))?;
+        output(command("cargo").args(["test", "--test", target, "--no-run", "--message-format", "json"]))?;
     let mut messages =
         messages.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     let artifact =
-        messages.find(|message| message["target"]["name"] == "it" && message["executable"].is_string());
+        messages.find(|message| message["target"]["name"] == target && message["executable"].is_string());
     artifact
         .and_then(|artifact| artifact["executable"].as_str().map(PathBuf::from))
         .ok_or("cargo has built no tests".to_owned())

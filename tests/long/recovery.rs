@@ -2,8 +2,7 @@
 
 use serde_json::Value as Json;
 
-use crate::client_programs::assert_says;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 /// A crash of n0 after the last request, so that only the final requests can show what it has done.
 const LAST_CRASH: &str = r#"--set 'faults=[{"at": "990ms", "for": "10ms", "fault": {"crash": ["n0"]}}]'"#;

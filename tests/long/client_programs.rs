@@ -1,6 +1,6 @@
 //! `--server`, `--ready`, `--setup`, `--client` and the workload `command`, with the server of tests/fixtures/set_server.py.
 
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 const SERVER: &str = "--server 'python3 -S set.py server'";
 const FORGETFUL_SERVER: &str = "--server 'python3 -S set.py server forgetful'";
@@ -20,17 +20,6 @@ fn run(workspace: &Workspace, arguments: &str) -> CommandOutput {
 /// Returns the option for one fault of n0.
 fn fault(kind: &str, at: &str, lasts: &str) -> String {
     format!(r#"--set 'faults=[{{"at": "{at}", "for": "{lasts}", "fault": {{"{kind}": ["n0"]}}}}]'"#)
-}
-
-#[track_caller]
-pub(crate) fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
-    let text = output.in_one_line() + &output.stderr;
-    assert!(
-        output.code == code && parts.iter().all(|part| text.contains(part)),
-        "{}{}",
-        output.stdout,
-        output.stderr
-    );
 }
 
 #[test]

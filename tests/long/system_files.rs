@@ -1,7 +1,6 @@
 //! `rumormill.toml`. Most systems here are shell commands, which start quickly. Those that need a network use tests/fixtures/set_server.py.
 
-use crate::client_programs::assert_says;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 mod checks;
 mod errors;

@@ -9,8 +9,7 @@ use rumormill::run::{explicit, of, read};
 use rumormill::strategy::storms;
 use serde_json::{Value, json};
 
-use crate::client_programs::assert_says;
-use crate::program::{CommandOutput, TRACING, Workspace, skip_without};
+use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 /// A hunt for a protocol that loses values in a partition or a crash.
 const FLOOD: &str = "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1";

@@ -1,0 +1,64 @@
+//! The long suites: traced programs, whole systems, and processes in real time. Run them with `cargo test --test long`.
+//!
+//! The gate always runs them, and plain `cargo test` does not. Each of their features also has a quick test in `tests/it/`.
+#![allow(
+    clippy::unwrap_used,
+    clippy::disallowed_methods,
+    clippy::print_stderr,
+    clippy::print_stdout,
+    reason = "a test may stop at what it did not expect, look at its environment and say what it sees"
+)]
+#![cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    allow(unused, reason = "the tests of traced programs are left out")
+)]
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod client_programs;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod differential;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod file_operations;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod forked;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod forwarding;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod hangs;
+mod hunt;
+#[cfg(unix)]
+mod printed_commands;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod private_files;
+#[cfg(unix)]
+mod process;
+#[path = "../it/program.rs"]
+#[allow(unused, reason = "each target of tests uses a part of it")]
+mod program;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod program_disks;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod recovery;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod servers;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod shortages;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod sockets;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod stalls;
+#[cfg(unix)]
+mod stepped;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod stops;
+#[path = "../it/support.rs"]
+#[allow(unused, reason = "each target of tests uses a part of it")]
+mod support;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod system_files;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod tested_program;
+#[cfg(unix)]
+mod threads;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod virtual_time;
