@@ -1,7 +1,9 @@
 //! Cancels runs of external programs on SIGINT or SIGTERM, since they may take minutes. Runs of built-in protocols are not cancelled.
 
+use std::io;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use rumormill_core::internal::ProblemKind;
 
@@ -17,9 +19,23 @@ pub(crate) fn has_cancelled() -> bool {
     HAS_CANCELLED.load(Ordering::SeqCst)
 }
 
+static SHORTAGE: OnceLock<Shortage> = OnceLock::new();
+
+/// A lack of processes, files or memory, because of which a program could not run.
+pub(crate) struct Shortage {
+    pub(crate) program: PathBuf,
+    pub(crate) error: &'static io::Error,
+}
+
+/// Returns the shortage that has cancelled all runs, if one has.
+pub(crate) fn shortage() -> Option<&'static Shortage> {
+    SHORTAGE.get()
+}
+
 /// Stops the command as a signal would, and discards the outcomes of the runs that are under way.
 #[cfg(unix)]
-pub(crate) fn cancel_all() {
+pub(crate) fn cancel_all(cause: Shortage) {
+    _ = SHORTAGE.set(cause);
     HAS_CANCELLED.store(true, Ordering::SeqCst);
     IS_REQUESTED.store(true, Ordering::SeqCst);
 }

@@ -95,15 +95,19 @@
 #[cfg(feature = "cli")]
 mod atomic_file;
 #[cfg(feature = "cli")]
+mod campaign;
+#[cfg(feature = "cli")]
 mod cancellation;
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "cli")]
 mod deployment;
 #[cfg(feature = "cli")]
+mod failure;
+#[cfg(feature = "cli")]
 mod history;
 #[cfg(feature = "cli")]
-mod hunt;
+mod interrupt;
 #[cfg(feature = "cli")]
 mod network_files;
 #[cfg(feature = "cli")]

@@ -8,6 +8,7 @@ use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
 use crate::base::figure::{Figure, Unit};
+use crate::campaign::subject::{RunningProgram, Subject};
 use crate::deployment::REQUESTS;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
@@ -41,6 +42,8 @@ pub struct ProtocolEntry {
     pub survives: &'static [FaultClass],
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
+    /// The program that `protocol` runs, if it is no node in Rust.
+    program: Option<&'static RunningProgram>,
     /// The figures of the workload. [`METRICS`] has the figures that every run has.
     pub figures: &'static [Figure],
     /// Returns the schemas of the settings of the protocol and of the workload.
@@ -53,6 +56,10 @@ pub struct ProtocolEntry {
 }
 
 impl ProtocolEntry {
+    pub(crate) fn subject(&self) -> Subject {
+        Subject { protocol: self.protocol, program: self.program }
+    }
+
     /// Returns whether the settings of the workload have this key.
     pub(crate) fn has_workload_setting(&self, key: &str) -> bool {
         let settings = schemars::generate::SchemaSettings::default().with(|it| it.inline_subschemas = true);
@@ -92,6 +99,20 @@ impl Protocols {
 
     #[cfg(unix)]
     rumormill_core::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
+
+    /// Replaces every protocol by a program that a command has started.
+    #[cfg(unix)]
+    pub(crate) fn with_running_program(mut self, program: &'static RunningProgram) -> Protocols {
+        for entry in &mut self.0 {
+            entry.program = Some(program);
+        }
+        self.with_program(program.pool)
+    }
+
+    /// Returns the program that has replaced the protocols, if any.
+    pub(crate) fn program(&self) -> Option<&'static RunningProgram> {
+        self.iter().next()?.program
+    }
 
     /// Replaces each protocol by what `wrap` makes of it.
     pub(crate) fn map(mut self, wrap: impl Fn(&'static dyn Protocol) -> &'static dyn Protocol) -> Protocols {
@@ -138,6 +159,7 @@ impl Registry for Protocols {
             workload_about: N::Workload::ABOUT,
             survives: N::Workload::SURVIVES,
             protocol: compiled.protocol,
+            program: None,
             figures: N::Workload::METRICS,
             schemas: compiled.schemas,
             serve: compiled.serve,

@@ -14,6 +14,7 @@ use crate::scenario::expect::valid_bounds;
 use crate::workload::Verdict;
 
 pub(crate) mod ci_log;
+pub(crate) mod commands;
 pub(crate) mod difference;
 mod edn;
 pub(crate) mod error_lines;
@@ -25,12 +26,12 @@ pub(crate) mod network;
 pub(crate) mod node_logs;
 pub(crate) mod sentence;
 pub(crate) mod short;
-mod storm;
+pub(crate) mod storm;
 mod summary;
 mod system;
 pub(crate) mod terminal;
 pub(crate) mod verbose;
-mod warnings;
+pub(crate) mod warnings;
 
 use expectations::Miss;
 use map::Results;

@@ -29,10 +29,8 @@ pub mod survey;
 pub mod table;
 mod tally;
 pub mod vary;
-mod verdict_count;
 
 pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
-pub(crate) use verdict_count::VerdictCount;
 
 // Names in earlier releases.
 #[doc(hidden)]

@@ -4,11 +4,11 @@ use std::io::Write;
 use std::path::Path;
 
 use super::load::{Overrides, load, load_document, read_scenario};
-use super::save::to_document;
-use super::tested_program::{note_unused, with_program};
+use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
 use crate::base::text::file_names::to_path;
 use crate::base::text::printable;
+use crate::campaign::findings::save::{to_document, with_program};
 use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
 use crate::scenario::document::Document;

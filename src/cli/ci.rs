@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::output_paths::{ReservedFile, check_conflicts};
-use super::progress::now;
 use super::summary::export;
 use super::{CliResult, Exit, Failure, program};
 use crate::base::text::format_count;
+use crate::campaign::progress::now;
 use crate::report::Report;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -105,7 +105,7 @@ impl Case {
         report: &Report<'_>,
         verdict: Verdict,
         elapsed: Duration,
-        rerun: fn(u64) -> String,
+        rerun: &dyn Fn(u64) -> String,
     ) -> Case {
         let commands = || vec![Row::command("rerun", &rerun(report.seed()))];
         let findings = || Findings { commands: commands(), ..Findings::default() };

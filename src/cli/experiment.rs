@@ -4,10 +4,10 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::output_paths::{ReservedFile, check_conflicts};
-use super::program::{StartDate, start_date};
 use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
+use crate::campaign::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
 const EXPORT_ALL: &str = "--export-all";
@@ -68,15 +68,15 @@ pub(super) fn command_for_charts(seeds: Option<&Range<u64>>) -> String {
 }
 
 /// Returns this process's command line with these seeds, and without the options that stop it early.
-pub(super) fn command_for_seeds(seeds: &Range<u64>, more_options: &str) -> String {
+pub(super) fn command_for_seeds(subject: Subject, seeds: &Range<u64>, more_options: &str) -> String {
     let words = command_without(&[&SEED_OPTIONS[..], &["--jobs"]].concat());
-    join_for_rerun(words, ["--seeds".to_owned(), format_seeds(seeds) + more_options])
+    join_for_rerun(subject, words, ["--seeds".to_owned(), format_seeds(seeds) + more_options])
 }
 
 /// Like [`command_for_seeds`], for the seeds of one shard or of all. It stores no result.
-pub(super) fn command_for_part(seeds: &Range<u64>) -> String {
+pub(super) fn command_for_part(subject: Subject, seeds: &Range<u64>) -> String {
     let words = command_without(&[&SEED_OPTIONS[..], &["--jobs", "--shard", "--out"]].concat());
-    join_for_rerun(words, ["--seeds".to_owned(), format_seeds(seeds)])
+    join_for_rerun(subject, words, ["--seeds".to_owned(), format_seeds(seeds)])
 }
 
 /// Like [`command_without`], but as one string, and with the program's file name instead of its path.
@@ -119,17 +119,17 @@ fn command_without(options: &[&str]) -> Vec<String> {
 }
 
 /// Returns this process's command line for a single seed. `other_options` are further options that it then must not have.
-pub(super) fn command_for_seed(other_options: &[&str], seed: u64) -> String {
+pub(super) fn command_for_seed(subject: Subject, other_options: &[&str], seed: u64) -> String {
     let words = command_without(&[&SEED_OPTIONS[..], &["--jobs"], other_options].concat());
-    join_for_rerun(words, ["--seed".to_owned(), seed.to_string()])
+    join_for_rerun(subject, words, ["--seed".to_owned(), seed.to_string()])
 }
 
 /// Adds an option to a command, and the date if it depends on the day. It removes `--verbose`, so that JSON reports and pages do not
 /// depend on that option.
-fn join_for_rerun(mut words: Vec<String>, option: [String; 2]) -> String {
+fn join_for_rerun(subject: Subject, mut words: Vec<String>, option: [String; 2]) -> String {
     let dashes_index = find_dashes(&words);
     let mut added = option.to_vec();
-    if let Some(StartDate::Default(date)) = start_date()
+    if let Some(date) = subject.implied_date()
         && !words[..dashes_index].iter().any(|word| word.contains("start_date="))
     {
         added.extend(["--start-date".to_owned(), date.to_string()]);

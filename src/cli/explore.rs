@@ -9,18 +9,20 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use super::early_stop::{StopArgs, seeds_from};
-use super::interrupt::Interrupt;
+use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario};
 use super::output_paths::{check_conflicts, stored_files};
 use super::page::Html;
-use super::progress::{ProgressBar, now};
+use super::progress::progress_output;
 use super::stored_sweep::resume_manifest;
 use super::sweep::restart_sweep;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
+use crate::campaign::progress::{ProgressBar, now};
+use crate::campaign::runner::seeds_from;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::terminal::Terminal;
@@ -199,8 +201,11 @@ pub(super) fn explore(
     if let Some(seeds) = args.seeds.as_ref().or(endless_seeds.as_ref()) {
         let counts = seeds::explore_seeds(args, &loaded, &bounds, seeds, &budget, &logs)?;
         drop(quiet);
-        let text =
-            if args.json { counts.to_json() } else { counts.to_text(&loaded.scenario, &bounds, terminal) };
+        let text = if args.json {
+            counts.to_json()
+        } else {
+            counts.to_text(loaded.subject(), &loaded.scenario, &bounds, terminal)
+        };
         print(out, &text)?;
         return Ok(crate::report::exit_code(counts.verdict()));
     }
@@ -281,7 +286,8 @@ fn run_remaining(
     let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
     let part_range = manifest.shard_seeds();
     let parts_per_level = part_range.end - part_range.start;
-    let mut bar = ProgressBar::new("parts", parts_per_level * points.len() as u64, stored_count);
+    let mut bar =
+        ProgressBar::new(progress_output(), "parts", parts_per_level * points.len() as u64, stored_count);
     for (deviations, point) in (0..).zip(&points) {
         let parts_before_level = parts_per_level * u64::from(deviations);
         let stored_in_level = stored_count.saturating_sub(parts_before_level).min(parts_per_level);

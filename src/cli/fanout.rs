@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
-use super::interrupt::Interrupt;
 use super::page::write_picture_file;
 use super::probability_format::{self, count_or_dash, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
@@ -14,8 +13,8 @@ use crate::base::text::{format_count, wrapped};
 use crate::base::topology::Topology;
 use crate::epidemic::min_fanout::{Criterion, MinFanout, min_fanout};
 use crate::epidemic::{Mode, NoAnswer, Sender, Setting, formula};
-use crate::picture::rumour::FORMULA_SERIES;
-use crate::picture::rumour::{FanoutSeries, sizes_with_answer};
+use crate::interrupt::Interrupt;
+use crate::picture::rumour::{FORMULA_SERIES, FanoutSeries, sizes_with_answer};
 use crate::report;
 
 mod on_links;

@@ -5,10 +5,11 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use super::page::{Annotations, Html, RunPage};
-use super::{CliResult, Failure, load, output_paths, print, shell_words, text_file};
+use super::{CliResult, Failure, output_paths, print, shell_words, text_file};
 use crate::base::text::file_names::from_os;
 use crate::base::value::Value;
 use crate::history::{History, MAX_BYTES, Rename, Settings, WorkloadKind, check_size, normalize_numbers};
+use crate::report::commands::program_path;
 use crate::report::short::HistoryReport;
 use crate::report::terminal::{Row, Terminal};
 use crate::watch::recording::Recorder;
@@ -157,7 +158,7 @@ impl Args {
             ));
         }
         words.extend(self.strict.then(|| "--strict".to_owned()));
-        format!("{} judge {}", load::program_path(), shell_words(&words))
+        format!("{} judge {}", program_path(), shell_words(&words))
     }
 }
 

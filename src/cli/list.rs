@@ -3,12 +3,11 @@
 use std::fmt::Write as _;
 use std::io::Write;
 
-use super::builtin;
-use super::load::program_path;
-use super::{CliResult, Failure, fault_tolerance, print};
+use super::{CliResult, Failure, builtin, fault_tolerance, print};
 use crate::base::text::truncate_chars;
 use crate::registry::Protocols;
 use crate::registry::glossary::{DocumentedSetting, glossary, of_protocols};
+use crate::report::commands::program_path;
 use crate::report::terminal::{Terminal, wrap};
 use crate::scenario::document::{Document, nearest};
 

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use self::http::{Request, Response, Server, Status};
 use self::runner::Runner;
 use self::settings::{Changes, Settings};
-use super::interrupt::Interrupt;
 use super::load::LoadedScenario;
 use super::{CliResult, Failure, print};
+use crate::interrupt::Interrupt;
 use crate::run::QuietPanics;
 
 mod http;
@@ -24,7 +24,7 @@ pub(super) fn serve(loaded: &LoadedScenario<'_>, port: u16, out: &mut dyn Write)
     })?;
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
-    let settings = Arc::new(Settings::new(loaded.protocol(), &loaded.scenario));
+    let settings = Arc::new(Settings::new(loaded.subject(), &loaded.scenario));
     let runner_settings = Arc::clone(&settings);
     let startup = interrupt.run_interruptible(move || Runner::start(runner_settings))?;
     let (runner, page) = startup.ok_or_else(|| interrupt.to_failure(""))??;

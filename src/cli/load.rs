@@ -8,14 +8,17 @@ use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::SavedProgram;
 
 use super::output_paths::ReservedFile;
-use super::program::StartDate;
-use super::{Exit, Failure, builtin, program, shell_word, shell_words, system_file, tested_program};
+use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
+use crate::campaign::findings::save::has_key;
+use crate::campaign::subject::StartDate;
+use crate::campaign::subject::Subject;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
+use crate::report::commands::{format_run_command, program_path};
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError, nearest};
@@ -138,6 +141,10 @@ impl LoadedScenario<'_> {
         self.registry_entry.protocol
     }
 
+    pub(super) fn subject(&self) -> Subject {
+        self.registry_entry.subject()
+    }
+
     /// Returns the scenario's file as a path that outputs must not overwrite.
     pub(super) fn reserved_file(&self) -> ReservedFile<'static> {
         ("the scenario", to_path(&self.arguments[0]))
@@ -161,19 +168,10 @@ impl LoadedScenario<'_> {
             .to_owned()
     }
 
-    /// Like [`run_command`], but also for commands without `--bin`, such as `merge`, which take the program from the scenario.
+    /// Returns the command `run` with these quoted arguments. It also works for commands without `--bin`, such as `merge`, which take the program from the scenario.
     pub(super) fn run_command(&self, args: &str) -> String {
         format_run_command(args, &tested_program::program_arguments(self))
     }
-}
-
-/// Returns the shell command that runs a scenario, with `--bin` if it needs a program. `args` are the scenario and its options, quoted.
-pub(super) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
-    format_run_command(args, if scenario.program.is_some() { protocol.arguments().trim() } else { "" })
-}
-
-fn format_run_command(args: &str, program_args: &str) -> String {
-    format!("{} run {args} {program_args}", program_path()).trim_end().to_owned()
 }
 
 /// Returns the figures for a table over many runs: those in `requested`, or the default figures if `requested` is empty.
@@ -222,12 +220,6 @@ pub(super) fn allow_non_utf8_arguments(command: clap::Command) -> clap::Command 
         _ => arg,
     };
     command.mut_subcommands(|command| command.mut_args(set_parser))
-}
-
-/// Returns the path under which this program was started, quoted for a shell.
-pub(super) fn program_path() -> String {
-    let path = std::env::args_os().next().unwrap_or_else(|| "rumormill".into());
-    shell_word(&from_os(&path))
 }
 
 /// Reads and validates a scenario, with `overrides` applied. `name` is a file path or the name of a built-in scenario.
@@ -303,25 +295,21 @@ fn load_with<'a>(
     round_trips::inline_matrix(name, &source_of, &mut document)?;
     tested_program::migrate_about(&mut document);
     let saved_program = tested_program::saved_program(&document);
-    let has_program = protocols.iter().any(|entry| !entry.protocol.arguments().is_empty());
-    if let Some((deployment, options)) =
-        program::system_file().zip(program::in_virtual_time()).filter(|_| has_program)
+    let program = protocols.program();
+    if let Some(program) = program
+        && let Some(deployment) = program.system_file()
     {
         if system_file::omits_final_requests(&document, deployment) {
             let text = "`operations` also replaces the final requests; list those in `system.final_requests`";
             named_file::print_once(format!("note: {text}"));
         }
-        system_file::fit_scenario(&mut document, deployment, &options.env)?;
+        system_file::fit_scenario(&mut document, deployment, &program.options.env)?;
     }
-    let date_assignment = choose_start_date(&document);
+    let date_assignment = program.and_then(|program| choose_start_date(&document, program.start_date?));
     if let Some(assignment) = &date_assignment {
         document.set(assignment).map_err(Failure::bad_scenario)?;
     }
-    fill_in_protocol(
-        protocols,
-        &mut document,
-        saved_program.is_some() || program::in_virtual_time().is_some(),
-    )?;
+    fill_in_protocol(protocols, &mut document, saved_program.is_some() || program.is_some())?;
     let scenario = Scenario::read(&document).map_err(|error| {
         let is_cause = |assignment: &&String| assignment.split('=').next() == Some(&error.path);
         let cause = overrides.set.iter().rfind(is_cause);
@@ -362,9 +350,9 @@ fn load_with<'a>(
 }
 
 /// Returns the assignment that gives a scenario the date of the command line, if it needs one.
-fn choose_start_date(document: &Document) -> Option<String> {
-    let has = |path: &str| system_file::has_key(document, path);
-    match program::start_date()? {
+fn choose_start_date(document: &Document, date: StartDate) -> Option<String> {
+    let has = |path: &str| has_key(document, path);
+    match date {
         // A scenario that was saved from a run or has a digest describes one run, also without a date.
         StartDate::Default(_) if has("start_date") || has("tested_program") || has("expect.digest") => None,
         StartDate::Given(date) | StartDate::Default(date) => Some(format!("start_date={date}")),

@@ -4,12 +4,12 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::explore::{Shards, merge_shards};
-use super::interrupt::Interrupt;
 use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
 use super::test::hunt;
 use super::tested_program::note_unused;
 use super::{CliResult, Failure};
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::sweep::folder::FolderError;

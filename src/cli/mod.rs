@@ -11,19 +11,19 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 
 use crate::base::text::{escape_invisible, printable, shell_word};
+use crate::failure::{Exit, Failure};
+use crate::interrupt;
 use crate::registry::Protocols;
 use crate::report::ColourMode;
 use crate::report::ci_log::escape_commands;
+use crate::report::commands::program_path;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
-use crate::sweep::folder::FolderError;
 
 mod builtin;
 mod check;
 mod ci;
 mod compare;
 mod completions;
-mod determinism;
-mod difference;
 mod early_stop;
 mod experiment;
 mod explore;
@@ -33,7 +33,6 @@ mod fault_tolerance;
 #[cfg(target_os = "linux")]
 mod guard;
 mod help;
-mod interrupt;
 mod judge;
 mod list;
 mod live;
@@ -50,7 +49,6 @@ mod progress;
 mod regress;
 mod replay;
 mod run;
-mod save;
 mod serve;
 mod shrink;
 mod spread;
@@ -62,23 +60,8 @@ mod test;
 mod tested_program;
 mod text_file;
 mod topology;
-mod tracing;
 mod view;
 mod why;
-
-/// Exit codes of a command that stops early.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Exit {
-    /// The reader closed the pipe on stdout, as `head` does. This is not an error.
-    ClosedPipe = 0,
-    /// The program under test exited before the run began.
-    NodeFails = 1,
-    Usage = 64,
-    BadScenario = 65,
-    Internal = 70,
-    Io = 74,
-    Interrupted = 130,
-}
 
 // Headings that group the options in the help of commands.
 const CHANGES: &str = "Change the scenario";
@@ -86,61 +69,6 @@ const PROGRAM: &str = "Your own programs";
 const WINDOW: &str = "A part of the run";
 const EFFORT: &str = "Time and threads";
 const OUTPUT: &str = "Output";
-
-/// An error that ends a command: the exit code and the message for the user.
-#[derive(Clone, Debug)]
-struct Failure {
-    exit: Exit,
-    text: String,
-}
-
-impl Failure {
-    fn usage(text: impl ToString) -> Failure {
-        Failure { exit: Exit::Usage, text: text.to_string() }
-    }
-
-    fn bad_scenario(text: impl ToString) -> Failure {
-        Failure { exit: Exit::BadScenario, text: text.to_string() }
-    }
-
-    fn interrupted(text: impl Into<String>) -> Failure {
-        Failure { exit: Exit::Interrupted, text: text.into() }
-    }
-
-    fn internal(text: impl ToString) -> Failure {
-        Failure { exit: Exit::Internal, text: text.to_string() }
-    }
-
-    /// Converts an error of a write to stdout. A closed pipe becomes exit code 0 without a message.
-    fn stdout(error: &io::Error) -> Failure {
-        match error.kind() {
-            io::ErrorKind::BrokenPipe => Failure { exit: Exit::ClosedPipe, text: String::new() },
-            _ => Failure::io("stdout", error),
-        }
-    }
-
-    fn io(context: &str, error: &io::Error) -> Failure {
-        Failure { exit: Exit::Io, text: format!("{context}: {error}") }
-    }
-
-    fn file(path: &Path, error: &io::Error) -> Failure {
-        Failure::io(&path.display().to_string(), error)
-    }
-}
-
-impl From<FolderError> for Failure {
-    fn from(error: FolderError) -> Failure {
-        let exit = match &error {
-            FolderError::Differs { .. } | FolderError::Unnamed(_) => Exit::Usage,
-            FolderError::Io { .. }
-            | FolderError::Busy(_)
-            | FolderError::Manifest(_)
-            | FolderError::Grid(..)
-            | FolderError::Damaged { .. } => Exit::Io,
-        };
-        Failure { exit, text: error.to_string() }
-    }
-}
 
 /// The exit code of a finished command, or the error that ended it.
 type CliResult = Result<u8, Failure>;
@@ -300,7 +228,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Err(error) => return print_clap_error(&error),
     };
     let Some(command) = args.command else {
-        _ = io::stderr().write_all(format_welcome(&load::program_path()).as_bytes());
+        _ = io::stderr().write_all(format_welcome(&program_path()).as_bytes());
         return Exit::Usage as u8;
     };
     let terminal = detect_terminal(args.color, if args.verbose { Detail::Verbose } else { Detail::Short });
@@ -311,7 +239,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::View(args) => view::view(protocols, &args, out),
         Command::Why(args) => why::why(protocols, &args, terminal, out),
         Command::Hunt(args) => test::hunt::hunt(protocols, *args, terminal, out),
-        Command::Test(args) => test::test(protocols, &args, terminal, out),
+        Command::Test(args) => test::test(protocols, *args, terminal, out),
         Command::Regress(args) => regress::regress(protocols, &args, terminal, out),
         Command::Sweep(args) => sweep::sweep(protocols, &args, terminal, out),
         Command::Explore(args) => explore::explore(protocols, &args, terminal, out),

@@ -4,9 +4,10 @@ use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::PathBuf;
 
-use super::load::{equal_ranges, program_path};
+use super::load::equal_ranges;
 use super::{CliResult, Exit, Failure, print};
 use crate::registry::Protocols;
+use crate::report::commands::program_path;
 use crate::scenario::MAX_NODES;
 
 mod examples;

@@ -1,8 +1,10 @@
 //! Checks before a command runs that it does not overwrite its input, and that no two options write the same file.
 
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::Failure;
+use crate::campaign::tracing::STDOUT;
 use crate::sweep::folder::FILES;
 
 /// A file that must not be overwritten, with a description for the error.
@@ -45,4 +47,9 @@ fn canonical_path(path: &Path) -> PathBuf {
         Ok(new_part) if !new_part.as_os_str().is_empty() => canonical.join(new_part),
         Ok(_) | Err(_) => canonical,
     }
+}
+
+/// Returns the output for the report: stderr if the trace goes to stdout, or else `out`.
+pub(super) fn choose_report_writer<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
+    if trace == Some(Path::new(STDOUT)) { Box::new(io::stderr()) } else { Box::new(out) }
 }

@@ -10,16 +10,17 @@ use std::path::{Path, PathBuf};
 use clap::builder::Resettable;
 use rumormill_core::internal::{SavedDisk, SavedProgram};
 
+use super::Exit;
 use super::system_file::HERE;
 use super::{Failure, PROGRAM, shell_words};
 use crate::base::text::file_names::from_os;
+use crate::cancellation::{self, Shortage};
 use crate::deployment::Deployment;
 use crate::registry::Protocols;
 use crate::scenario::Date;
 
 mod disk;
 mod environment;
-mod running;
 #[cfg(unix)]
 mod start;
 #[cfg(unix)]
@@ -28,12 +29,6 @@ pub(super) mod start_errors;
 use disk::DiskArgs;
 pub(super) use disk::read_size;
 use environment::EnvironmentArgs;
-#[cfg(unix)]
-pub(super) use running::running_pool;
-pub(super) use running::{
-    StartDate, in_virtual_time, inherited_names, is_restricted, require_start, resource_failure, start_date,
-    system_file,
-};
 
 // A doc comment here would become the text of a command. Options that require "in_virtual_time" accept --system, --virtual or --client.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -143,7 +138,7 @@ impl ExternalProgramArgs {
             return Ok(Cow::Borrowed(protocols));
         }
         #[cfg(unix)]
-        return Ok(Cow::Owned(protocols.clone().with_program(self.start_pool(protocols)?)));
+        return Ok(Cow::Owned(protocols.clone().with_running_program(self.start(protocols)?)));
         #[cfg(not(unix))]
         return Err(Failure::usage("programs of your own can only be run on Unix; on Windows, use WSL"));
     }
@@ -203,6 +198,17 @@ pub(super) fn format_options(program: &SavedProgram) -> String {
     shell_words(&to_words(program))
 }
 
+/// Returns an error if the machine could not carry out a run of programs, for example for lack of processes, files or memory.
+pub(super) fn resource_failure() -> Option<Failure> {
+    let Shortage { program, error } = cancellation::shortage()?;
+    #[cfg(unix)]
+    if error.raw_os_error().is_some() {
+        return Some(start_errors::spawn_failure(program, error));
+    }
+    #[cfg(not(unix))]
+    let _ = program;
+    Some(Failure { exit: Exit::Io, text: error.to_string() })
+}
 #[cfg(test)]
 mod tests {
     use super::*;

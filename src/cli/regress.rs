@@ -1,7 +1,7 @@
 //! `regress`: runs saved failures side by side, and fails until all of them pass.
 //!
 //! A shrunk failure expects to fail, so that `run` can tell whether it is still the same. This command ignores that expectation.
-//! A file that passes may only have missed the bug, so its [neighbours] must pass, too.
+//! A file that passes may only have missed the bug, so its [neighbours](crate::campaign::neighbours) must pass, too.
 //! As everywhere, only the command line names a program; a file merely says that it needs one.
 
 use std::borrow::Cow;
@@ -12,20 +12,23 @@ use std::sync::Mutex;
 use rumormill_core::internal::{SavedProgram, Timeline};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
-use super::early_stop::{Batch, BatchEnd, StopArgs};
-use super::interrupt::Interrupt;
+use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
-use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
-use super::progress::now;
-use super::save::{sanitize_file_name, save_failure_of_program};
+use super::program::{ExternalProgramArgs, format_options};
 use super::system_file::{HERE, needs_system_file};
-use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, program_of};
-use super::tracing::{self, RecordOptions, TracedRun};
+use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::thread_pool::{core_count, lock};
+use crate::campaign::findings::save::{sanitize_file_name, save_failing_scenario};
+use crate::campaign::neighbours::{Finding, Search, Trial};
+use crate::campaign::progress::now;
+use crate::campaign::runner::{Batch, BatchEnd};
+use crate::campaign::tracing::{self, RecordOptions, TracedRun};
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::commands::program_path;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
@@ -36,15 +39,9 @@ use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
 
 mod files;
-mod moves;
-mod neighbours;
-mod pauses;
 mod report;
-mod trial;
 
 use files::FoundFile;
-use neighbours::Search;
-use trial::{Finding, Trial};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -95,7 +92,7 @@ pub(super) struct Args {
 pub(super) fn format_command(path: &str, program_options: &str) -> String {
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = shell_word(&if path.starts_with('-') { format!("./{path}") } else { path.to_owned() });
-    format!("{} regress {path} {}", load::program_path(), program_options.trim()).trim_end().to_owned()
+    format!("{} regress {path} {}", program_path(), program_options.trim()).trim_end().to_owned()
 }
 
 /// Returns the files that the command runs for these paths.
@@ -206,7 +203,7 @@ fn run_files(
     };
     let _quiet = QuietPanics::begin();
     let stop = StopArgs { fail_fast: args.fail_fast, duration: None };
-    let batch = Batch::of_seeds(0..files.len() as u64, args.jobs, stop, regression.interrupt.flag());
+    let batch = stop.to_batch(0..files.len() as u64, args.jobs, regression.interrupt.flag());
     let mut results = Vec::new();
     let run = |index: u64| {
         let file = &files[index as usize];
@@ -264,7 +261,7 @@ impl Regression<'_> {
             (Some(Err(failure)), _) => return Err(failure.clone()),
         };
         let Some(saved) = &loaded.saved_program else { return Ok(loaded) };
-        let advice = match in_virtual_time().filter(|_| loaded.scenario.program.is_some()) {
+        let advice = match loaded.subject().options() {
             None if saved.system.is_some() => {
                 return Err(Failure::usage(format!("{name}: {NEEDS_SYSTEM_FILE}")));
             }
@@ -341,7 +338,7 @@ impl Regression<'_> {
                 let scenario =
                     Scenario { name: format!("near-{stem}"), about: String::new(), ..best.scenario.clone() };
                 let _saving = lock(&self.saving);
-                match save_failure_of_program(protocol, &scenario, program_of(loaded).as_ref()) {
+                match save_failing_scenario(loaded.subject(), &scenario) {
                     Ok(path) => {
                         let path = from_os(path.as_os_str());
                         (result.rerun, result.saved) =
@@ -409,7 +406,8 @@ impl Regression<'_> {
                 format!("it has run the built-in {protocol}; remove its key `protocol` to run your program")
             });
         }
-        let (saved, given) = (loaded.saved_program.as_ref()?, in_virtual_time()?);
+        let saved = loaded.saved_program.as_ref()?;
+        let given = loaded.subject().options()?;
         // Folders are ignored, because that of a build may have another name each time.
         let identify = |program: &SavedProgram| {
             let mut program = program.clone();

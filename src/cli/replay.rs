@@ -3,18 +3,20 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::difference::{find_first_difference, is_trace_file, open_text, read_first_line, temp_folder};
-use super::interrupt::{Interrupt, WorkerOutput};
 use super::load::LoadedScenario;
 use super::page::format_verdict;
 use super::run::write_temporary_trace;
 use super::tested_program::{RunArgs, note_unused, note_unused_program};
-use super::tracing::NOT_JUDGED;
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeId;
 use crate::base::text::file_names::to_path;
 use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::campaign::difference::{
+    find_first_difference, is_trace_file, open_text, read_first_line, temp_folder,
+};
+use crate::campaign::tracing::NOT_JUDGED;
+use crate::interrupt::{Interrupt, WorkerOutput};
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::report::{Report, ReportSummary};

@@ -5,18 +5,20 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use super::difference::{find_first_difference, temp_folder};
-use super::interrupt::Interrupt;
 use super::load::LoadedScenario;
 use super::output_paths::check_conflicts;
+use super::output_paths::choose_report_writer;
 use super::page::{Html, RunPage};
-use super::progress::now;
 use super::shrink::SMALL_RUN_HINT;
-use super::tested_program::environment::describe_difference;
 use super::tested_program::{RunArgs, program_arguments};
-use super::tracing::{self, RecordOptions, TracedRun};
-use super::{CliResult, Failure, determinism, format_row, print, program, regress};
+use super::{CliResult, Failure, format_row, print, program, regress};
 use crate::base::text::file_names::to_os;
+use crate::campaign::difference::{find_first_difference, temp_folder};
+use crate::campaign::findings::determinism;
+use crate::campaign::progress::now;
+use crate::campaign::tracing::{self, RecordOptions, TracedRun};
+use crate::campaign::variables::describe_difference;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Screen, Terminal};
@@ -86,7 +88,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         will_shrink: false,
     };
     let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
-    let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
+    let out = &mut *choose_report_writer(args.trace.as_deref(), out);
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
     let difference = args.check_determinism.then(|| find_nondeterminism(&loaded, &interrupt)).transpose();
     if let Ok(Some(Some(difference))) = &difference {
@@ -133,7 +135,11 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         };
         print(out, &text)?;
     }
-    if let Some(note) = describe_difference(&loaded, &summary) {
+    if let Some(saved) = &loaded.saved_program
+        && let Some(program) = loaded.subject().program
+        && let Some(note) =
+            describe_difference(saved, &program.inherited_names, &loaded.scenario.expect, &summary)
+    {
         super::print_note(&format!("note: {note}"));
     }
     let page_result = recording.map_or(Ok(()), |recording| {
@@ -201,7 +207,7 @@ fn find_nondeterminism(
     for (rerun, label) in reruns {
         if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
             let hint = match loaded.scenario.program {
-                Some(_) => determinism::guess_cause(&difference),
+                Some(_) => determinism::guess_cause(loaded.subject(), &difference),
                 None => {
                     "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address."
                 }
@@ -223,7 +229,7 @@ fn trace_in_subprocess(
     let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
     let mut command = Command::new(&program);
     command.arg("run").arg(to_os(&loaded.arguments[0])).args(&loaded.arguments[1..]);
-    let program_options = program::in_virtual_time().map(program::to_words).unwrap_or_default();
+    let program_options = loaded.subject().options().map(program::to_words).unwrap_or_default();
     command.arg("--trace").arg(trace).args(program_options.iter().map(|word| to_os(word)));
     let to_failure = |error| Failure::file(&program, &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;

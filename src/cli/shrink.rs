@@ -5,28 +5,24 @@ use std::path::PathBuf;
 
 use rumormill_core::internal::SearchPosition;
 
-use super::interrupt::Interrupt;
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
-use super::progress::now;
-use super::save::FailingRun;
+use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Exit, Failure, format_row, print, regress};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::{format_count, printable};
+use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
+use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::findings::shrink::{ScenarioRun, SearchEnd, SearchLimits, ShrinkResult, search};
+use crate::campaign::progress::now;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::verbose::paragraph;
 use crate::report::{Overridden, Report};
 use crate::run::{Protocol, QuietPanics};
-
-mod budget;
-mod search;
-
-pub(super) use budget::{Budget, DEFAULT_BUDGET};
-use search::{ScenarioRun, SearchEnd};
-pub(super) use search::{SearchLimits, ShrinkResult, search};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -76,7 +72,7 @@ pub(super) fn shrink(
     }
     let (protocol, logs) = (loaded.protocol(), args.run.logs.to_settings()?);
     let interrupt = Interrupt::install()?;
-    let mut failing = FailingRun::new(protocol, &loaded.scenario);
+    let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
     let limits = SearchLimits { budget: args.budget, jobs: args.jobs, start: args.resume };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);

@@ -6,17 +6,18 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 
-use super::interrupt::Interrupt;
 use super::page::write_picture_file;
 use super::probability_format::{self, format_json, format_percent, method_and_bound};
-use super::progress::ProgressBar;
+use super::progress::progress_output;
 use super::{CliResult, Failure, print, print_note, topology};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, plus_minus};
 use crate::base::topology::Topology;
+use crate::campaign::progress::ProgressBar;
 use crate::epidemic::estimate::Estimate;
 use crate::epidemic::monte_carlo::{self, Trials, TrialsError};
 use crate::epidemic::{Answer, Mode, Round, RoundsToAll, Sender, Setting, answer};
+use crate::interrupt::Interrupt;
 use crate::picture::rumour::rounds;
 use crate::report;
 
@@ -161,7 +162,7 @@ fn run_trials(
     interrupt: &Interrupt,
 ) -> Result<Option<Trials>, Failure> {
     let jobs = args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
-    let mut bar = ProgressBar::new("trials", count, 0);
+    let mut bar = ProgressBar::new(progress_output(), "trials", count, 0);
     let progress = |done| bar.show(done, None);
     let stop = interrupt.flag();
     match monte_carlo::trials_on_links(args.topology, setting, count, args.seed, jobs, stop, progress) {

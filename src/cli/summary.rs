@@ -10,14 +10,15 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::output_paths::{ReservedFile, stored_files};
 use super::page::Html;
 use super::{
-    CliResult, Failure, append_json_keys, print, print_note, regress, save, shell_word, shell_words,
-    tested_program,
+    CliResult, Failure, append_json_keys, print, print_note, regress, shell_word, shell_words, tested_program,
 };
 use crate::atomic_file;
 use crate::base::figure::Figure;
 use crate::base::time::Span;
+use crate::campaign::findings::save;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
+use crate::report::commands::program_path;
 use crate::report::terminal::{Terminal, format_rows};
 use crate::run::METRICS;
 use crate::scenario::Scenario;
@@ -196,9 +197,7 @@ impl FinishedSweep<'_> {
         }
         words.extend(within.into_iter().flat_map(|limit| ["--within".to_owned(), limit.to_string()]));
         let program = tested_program::program_arguments(self.base);
-        Some(
-            format!("{} sweep {} {program}", load::program_path(), shell_words(&words)).trim_end().to_owned(),
-        )
+        Some(format!("{} sweep {} {program}", program_path(), shell_words(&words)).trim_end().to_owned())
     }
 }
 
@@ -317,5 +316,6 @@ fn save_first_failure(
         [engine] => Some(*engine),
         _ => None,
     };
-    save::save_failure_of_program(protocol, &scenario, tested_program::program_of(sweep.base).as_ref())
+    let program = loaded.subject().to_saved_program().or_else(|| tested_program::program_of(sweep.base));
+    Ok(save::save_failure_of_program(protocol, &scenario, program.as_ref())?.path)
 }

@@ -6,19 +6,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::ci::{Case, CiArgs, Suite};
-use super::early_stop::{Batch, BatchEnd, CoveredSeeds, StopArgs, StopReason, is_endless, seeds_from};
-use super::interrupt::Interrupt;
+use super::early_stop::{CoveredSeeds, StopArgs};
 use super::load::{self, LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;
 use super::output_paths::stored_files;
 use super::program::ExternalProgramArgs;
-use super::progress::now;
-use super::save::sanitize_file_name;
 use super::stored_sweep::{load_original_scenario, resume_manifest};
 use super::summary::{self, Exports, FinishedSweep, load_point};
 use super::tested_program::{assigned_keys, check_program_given, stored_document};
 use super::{CliResult, Exit, Failure, print_note, shell_words};
 use crate::base::text::file_names::to_path;
+use crate::campaign::findings::save::sanitize_file_name;
+use crate::campaign::progress::now;
+use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_from};
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Terminal, join_facts};
@@ -194,7 +195,8 @@ pub(super) fn sweep_loaded(
     let (summary, end) = run_remaining(args, &mut manifest, &loaded, summary, &mut cases)?;
     drop(quiet);
     let end_of_seeds = if args.may_shorten_seeds() { end } else { BatchEnd::Complete };
-    let covered = CoveredSeeds::new(seeds, end_of_seeds, summary.runs() / points.len() as u64);
+    let covered =
+        CoveredSeeds::new(base.subject(), seeds, end_of_seeds, summary.runs() / points.len() as u64);
     manifest.seeds = covered.seeds.clone();
     let is_cut_short = end == BatchEnd::Stopped(StopReason::For) && !args.may_shorten_seeds();
     if is_cut_short || end == BatchEnd::Interrupted {
@@ -322,13 +324,11 @@ fn run_remaining(
         Ok((index, line, now() - started_at))
     };
     let batch = Batch {
-        runs: summary.runs()..total,
         runs_per_seed: if takes_turns { point_count } else { 1 },
-        jobs: args.jobs,
-        stop: args.stop,
-        interrupt: interrupt.flag(),
+
         unit: if point_count > 1 { "runs" } else { "seeds" },
         stored: (summary.runs(), summary.failures()),
+        ..args.stop.to_batch(summary.runs()..total, args.jobs, interrupt.flag())
     };
     let is_failure = |(_, line, _): &(usize, RunLine, Duration)| line.verdict() == Verdict::Fail;
     let end = if args.stop.fail_fast && summary.failures() > 0 && summary.runs() < total {

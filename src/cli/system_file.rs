@@ -12,8 +12,10 @@ use super::load::read_bytes;
 use super::{Exit, Failure, print_note, regress};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
+use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::deployment::{Deployment, FILE_NAME, Scalar};
 use crate::registry::Protocols;
+use crate::report::commands::program_path;
 use crate::scenario::document::{Document, ScenarioError};
 
 /// The value of `--system` that stands for no option. Commands in reports leave it out.
@@ -71,10 +73,6 @@ pub(super) fn needs_system_file(name: &str) -> bool {
     has("system") || (has("name") && !has("protocol") && !has("tested_program"))
 }
 
-pub(super) fn has_key(document: &Document, path: &str) -> bool {
-    document.root().find(path).is_some_and(|item| item.json() != "null")
-}
-
 /// Reads and checks a system file, or the one in a folder.
 pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Failure> {
     let path: PathBuf = match path {
@@ -84,10 +82,8 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
     };
     let name = path.display().to_string();
     if !path.exists() {
-        let text = format!(
-            "{name}: there is no such system file; `{} new --system` writes one",
-            super::load::program_path()
-        );
+        let text =
+            format!("{name}: there is no such system file; `{} new --system` writes one", program_path());
         return Err(Failure { exit: Exit::Usage, text });
     }
     let mut deployment =
@@ -98,7 +94,7 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
         return Err(to_failure(&deployment, error.under_key("clients.workload")));
     }
     let folder = deployment.to_absolute(".");
-    let folder_name = folder.file_name().map(|name| super::save::sanitize_file_name(&name.to_string_lossy()));
+    let folder_name = folder.file_name().map(|name| sanitize_file_name(&name.to_string_lossy()));
     deployment.name.get_or_insert(folder_name.unwrap_or_else(|| "system".to_owned()));
     Ok(deployment)
 }

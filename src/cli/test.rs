@@ -7,18 +7,22 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use super::ci::{CiArgs, Suite};
-use super::early_stop::{StopArgs, seeds_from};
+use super::early_stop::StopArgs;
 use super::experiment::command_for_seed;
-use super::interrupt::Interrupt;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::program::ExternalProgramArgs;
-use super::progress::now;
-use super::shrink::{Budget, DEFAULT_BUDGET};
-use super::{CliResult, Failure, fault_tolerance, print_note, save};
+use super::{CliResult, Failure, fault_tolerance, print_note};
 use crate::base::id::NodeId;
+use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
+use crate::campaign::findings::save;
+use crate::campaign::progress::now;
+use crate::campaign::runner::seeds_from;
+use crate::campaign::subject::Subject;
+use crate::deployment::Deployment;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::Report;
 use crate::report::node_logs::LoggedRuns;
@@ -108,6 +112,8 @@ pub(super) struct Args {
     /// Write the scenario of the first seed to FILE, with all random choices written out.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     save: Option<PathBuf>,
+    #[arg(skip)]
+    file: Option<&'static Deployment>,
 }
 
 /// The options with which `--help` begins, in this order.
@@ -165,6 +171,7 @@ impl Args {
             ci: CiArgs::default(),
             edn: false,
             save: None,
+            file: None,
         }
     }
 
@@ -201,18 +208,20 @@ struct VirtualTest<'a> {
     started_at: Instant,
 }
 
-pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    args.ci.report("test", &[], |suite| load_and_test(built_in, args, suite, terminal, out))
+pub(super) fn test(built_in: &Protocols, args: Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    args.ci.clone().report("test", &[], |suite| load_and_test(built_in, args, suite, terminal, out))
 }
 
 fn load_and_test(
     built_in: &Protocols,
-    args: &Args,
+    mut args: Args,
     suite: &mut Suite,
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let protocols = args.program.apply_to(built_in)?;
+    args.file = protocols.program().and_then(|program| program.system_file());
+    let args = &args;
     let is_timed = args.stop.duration.is_some();
     let has_many_seeds = args.seeds.is_some() || args.test_count.is_some() || is_timed;
     let runs = if has_many_seeds { LoggedRuns::ManySeeds } else { LoggedRuns::OneSeed };
@@ -266,7 +275,7 @@ fn load_and_test(
     if seeds.end - seeds.start > 1 && args.trace.is_some() {
         print_note("--trace is not written for several seeds; choose one with --seed");
     }
-    let save_result = args.save.as_deref().map(|path| save::write(loaded.protocol(), &loaded.scenario, path));
+    let save_result = args.save.as_deref().map(|path| save::write(loaded.subject(), &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
     let saved_first_seed = args.save.as_deref().filter(|_| matches!(save_result, Some(Ok(()))));
     let test = VirtualTest {
@@ -287,6 +296,6 @@ fn load_and_test(
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.
-fn replay_command(seed: u64) -> String {
-    command_for_seed(&["--save"], seed)
+fn replay_command(subject: Subject, seed: u64) -> String {
+    command_for_seed(subject, &["--save"], seed)
 }

@@ -1,14 +1,16 @@
 //! Tracks which external program a scenario tests. A scenario saved from a `--bin` run has the program in the key `tested_program`, and
 //! commands that run it again require `--bin`.
 
-use rumormill_core::internal::{SavedProgram, with_node_names};
+use rumormill_core::internal::SavedProgram;
 
 use super::load::{LoadedScenario, Overrides, load};
 use super::log_options::LogArgs;
-use super::program::{ExternalProgramArgs, format_options, in_virtual_time};
-use super::system_file::{HERE, has_key};
+use super::program::{ExternalProgramArgs, format_options};
+use super::system_file::HERE;
 use super::{Failure, print_note, shell_word, shell_words};
 use crate::base::text::printable;
+use crate::campaign::findings::save::has_key;
+use crate::campaign::findings::save::{PROGRAM_KEY, with_program};
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
@@ -16,13 +18,9 @@ use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::sim::WhenBusy;
 
-pub(super) mod environment;
 mod migration;
 
 pub(super) use migration::migrate_about;
-
-/// The key of a scenario that has a [`SavedProgram`].
-const KEY: &str = "tested_program";
 
 /// The error for a scenario of a system file that is run without one.
 pub(super) const NEEDS_SYSTEM_FILE: &str = "this scenario needs the commands of a system file; run it in the folder of its rumormill.toml, or add --system FILE";
@@ -78,7 +76,7 @@ pub(super) fn load_to_run<'a>(
 
 /// Prints a note if the scenario was saved with other disks than this command gives the nodes. Crashes then have other effects.
 fn note_other_disk(loaded: &LoadedScenario<'_>) {
-    if let Some((saved, given)) = loaded.saved_program.as_ref().zip(in_virtual_time())
+    if let Some((saved, given)) = loaded.saved_program.as_ref().zip(loaded.subject().options())
         && let Some(disk) = saved.disk.as_ref().filter(|_| saved.disk != given.disk)
     {
         let options = printable(&shell_words(&disk.to_words()));
@@ -120,28 +118,7 @@ pub(super) fn saved_program(document: &Document) -> Option<SavedProgram> {
         program.system = Some(HERE.to_owned());
         has_key(document, "system").then_some(program)
     };
-    document.get(KEY).and_then(Result::ok).or_else(of_system)
-}
-
-/// Returns the document with this program in the key `tested_program`, or without the key.
-pub(super) fn with_program(mut document: Document, program: Option<&SavedProgram>) -> Document {
-    if has_key(&document, "system") {
-        document = with_node_names(&document);
-    }
-    match program {
-        Some(program) => {
-            let json = serde_json::to_string(program).expect("a program can be written as JSON");
-            document.set(&format!("{KEY}={json}")).expect("a scenario is an object");
-        }
-        None => document.remove_key(KEY),
-    }
-    document
-}
-
-/// Formats the JSON of a scenario for a file, with the program that this command runs as its nodes.
-pub(super) fn with_running_program(json: &str) -> String {
-    let document = Document::parse("the scenario", json).expect("a serialized scenario is valid JSON");
-    with_program(document, in_virtual_time().map(environment::with_variables).as_ref()).root().pretty()
+    document.get(PROGRAM_KEY).and_then(Result::ok).or_else(of_system)
 }
 
 /// Stands for a program whose options are not known.
@@ -151,7 +128,7 @@ fn unknown_program() -> SavedProgram {
 
 /// Returns the external program that the nodes are. Commands without `--bin`, such as `merge`, take it from the stored scenario.
 pub(super) fn program_of(loaded: &LoadedScenario<'_>) -> Option<SavedProgram> {
-    let program = in_virtual_time().or(loaded.saved_program.as_ref());
+    let program = loaded.subject().options().or(loaded.saved_program.as_ref());
     loaded.scenario.program.is_some().then(|| program.cloned().unwrap_or_else(unknown_program))
 }
 

@@ -7,17 +7,18 @@ use serde::Serialize;
 
 use rumormill_core::internal::Fingerprint;
 
-use super::interrupt::Interrupt;
 use super::load::{LoadedScenario, MAX_JOBS};
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, Html, rerun_for_page};
 use super::probability_format::format_json;
-use super::progress::ProgressBar;
+use super::progress::progress_output;
 use super::tested_program::RunArgs;
 use super::{CliResult, Failure, print};
 use crate::base::rng::Reseed;
 use crate::base::text::format_count;
 use crate::base::time::Time;
+use crate::campaign::progress::ProgressBar;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::terminal::Terminal;
 use crate::run::why::{Curve, Instants, Point, PointOfNoReturn, ReplayOutcome, SearchBudget, why_on_threads};
@@ -150,7 +151,8 @@ impl WhyAnalysis {
         let samples = budget.samples;
         // After the grid, a binary search examines more instants. Assume at most 32 of them.
         let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
-        let (mut runs, mut failures, mut bar) = (0, 0, ProgressBar::new("seeds", max_runs, 0));
+        let (mut runs, mut failures, mut bar) =
+            (0, 0, ProgressBar::new(progress_output(), "seeds", max_runs, 0));
         let mut points = Vec::new();
         let on_point = |point: &Point| {
             points.push(*point);

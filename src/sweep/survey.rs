@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use super::VerdictCount;
 use super::columns::{Column, Quantiles};
 use super::run_line::RunLine;
 use super::tally::Rate;
+use crate::campaign::tally::VerdictCount;
 use crate::workload::Verdict;
 
 /// Statistics over all runs.

@@ -4,8 +4,8 @@
 
 use std::fmt;
 
-use super::VerdictCount;
 use super::columns::Column;
+use crate::campaign::tally::VerdictCount;
 use crate::run::Summary;
 use crate::workload::{Metric, Verdict};
 

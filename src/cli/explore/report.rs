@@ -10,12 +10,13 @@ use super::left_out::{self, Omission};
 use super::remaining::RemainingRuns;
 use super::{ExploreScope, brief};
 use crate::base::text::{format_count, printable};
-use crate::cli::load::run_command;
+use crate::campaign::findings::save;
+use crate::campaign::tracing::record_timeline;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
-use crate::cli::tracing::record_timeline;
-use crate::cli::{CliResult, Failure, format_row, print, save, shell_word, tested_program};
+use crate::cli::{CliResult, Failure, format_row, print, shell_word, tested_program};
 use crate::picture::explore::section;
 use crate::report::Overridden;
+use crate::report::commands::run_command;
 use crate::report::terminal::Terminal;
 use crate::run::QuietPanics;
 use crate::run::explore::{Class, ExploreResults, Kind, OfShard, VacuousReason};
@@ -139,7 +140,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal:
     let timeline = record_timeline(protocol, &scenario, &summary).unwrap_or_default();
     let [plain_diagram, diagram] =
         [Terminal::PIPE, terminal].map(|terminal| terminal.draw_diagram(&timeline, &summary, DIAGRAM_LINES));
-    let saved = save::save_failing_scenario(protocol, &scenario).map(|path| {
+    let saved = save::save_failing_scenario(scope.loaded.subject(), &scenario).map(|path| {
         let path = path.display().to_string();
         let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)

@@ -10,7 +10,10 @@ use serde_json::json;
 use super::left_out::{self, Omission};
 use super::{Args, ExploreScope, TimeBudget, log_reported_run};
 use crate::base::text::format_count;
-use crate::cli::early_stop::{Batch, BatchEnd, CoveredSeeds, StopArgs, StopReason};
+use crate::campaign::runner::{BatchEnd, StopReason};
+use crate::campaign::subject::Subject;
+use crate::campaign::tally::VerdictCount;
+use crate::cli::early_stop::{CoveredSeeds, StopArgs};
 use crate::cli::experiment::command_for_seed;
 use crate::cli::load::LoadedScenario;
 use crate::cli::{Failure, append_json_keys};
@@ -131,14 +134,14 @@ pub(super) fn explore_seeds(
         Ok(())
     };
     let stop = StopArgs { duration: Some(budget.duration), ..args.stop };
-    let batch = Batch::of_seeds(seeds.clone(), args.jobs, stop, &budget.is_expired);
+    let batch = stop.to_batch(seeds.clone(), args.jobs, &budget.is_expired);
     let reason = match batch.run(explore_seed, is_failure, on_result)? {
         (BatchEnd::Stopped(StopReason::FailFast), _) => Some(StopReason::FailFast),
         _ => is_timed.then_some(StopReason::For),
     };
     let count = (counted_end - seeds.start).max(1);
     if let Some(reason) = reason.filter(|_| count < counts.total()) {
-        let covered = CoveredSeeds::new(seeds.clone(), BatchEnd::Stopped(reason), count);
+        let covered = CoveredSeeds::new(loaded.subject(), seeds.clone(), BatchEnd::Stopped(reason), count);
         counts.seeds = covered.seeds.clone();
         // The same seeds may need more than the default budget.
         let budget_option = format!(" --budget {}s", 4 * budget.duration.as_secs().max(15));
@@ -172,15 +175,17 @@ impl SeedCounts {
 
     /// Returns fail if the protocol broke with any seed, and otherwise unknown if some seeds have no result.
     pub(super) fn verdict(&self) -> Verdict {
-        let is_broken = self.groups.iter().any(|group| group.fewest_deviations.is_some());
-        match (is_broken, self.decided_count == self.total()) {
-            (true, _) => Verdict::Fail,
-            (false, true) => Verdict::Pass,
-            (false, false) => Verdict::Unknown,
-        }
+        let failures = self.failed_seeds.len() as u64;
+        VerdictCount { runs: self.decided_count, failures, unknown: 0 }.verdict_of(self.total())
     }
 
-    pub(super) fn to_text(&self, scenario: &Scenario, bounds: &Bounds, terminal: Terminal) -> String {
+    pub(super) fn to_text(
+        &self,
+        subject: Subject,
+        scenario: &Scenario,
+        bounds: &Bounds,
+        terminal: Terminal,
+    ) -> String {
         let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();
         let mut screen = Screen::new(terminal);
         let heading = join_facts([
@@ -215,7 +220,7 @@ impl SeedCounts {
             }
         }
         if let Some(group) = self.groups.iter().find(|group| group.fewest_deviations.is_some()) {
-            screen.command("rerun", &command_for_seed(&[], group.first_seed));
+            screen.command("rerun", &command_for_seed(subject, &[], group.first_seed));
         }
         screen.add_rows(self.shortened.iter().flat_map(CoveredSeeds::to_rows));
         screen.finish()

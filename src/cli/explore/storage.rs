@@ -11,11 +11,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{ExploreScope, report};
-use crate::cli::interrupt::Interrupt;
+use crate::campaign::findings::save;
+use crate::campaign::findings::save::with_program;
 use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};
-use crate::cli::{CliResult, Failure, save, tested_program};
+use crate::cli::{CliResult, Failure, tested_program};
+use crate::interrupt::Interrupt;
 use crate::report::terminal::Terminal;
 use crate::run::explore::{Bounds, ExploreResults, PARTS, Part};
 use crate::scenario::document::Raw;
@@ -38,7 +40,7 @@ struct ExploreSettings {
 pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
     let scenario = save::to_document(base).expect("a scenario can be written as JSON");
-    let scenario = tested_program::with_program(scenario, tested_program::program_of(loaded).as_ref());
+    let scenario = with_program(scenario, tested_program::program_of(loaded).as_ref());
     let to_raw = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))
     };

@@ -5,10 +5,10 @@ use serde::Serialize;
 use super::{Args, format_messages, format_rounds_and_loss};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, wrapped};
-use crate::cli::interrupt::Interrupt;
 use crate::cli::{CliResult, Failure, print, probability_format, topology};
 use crate::epidemic::monte_carlo::{TrialsError, trials_on_links};
 use crate::epidemic::{Mode, Sender, Setting};
+use crate::interrupt::Interrupt;
 use crate::report;
 
 /// Number of trials for each fanout.

@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::cli::progress::now;
+use crate::campaign::progress::now;
 
 /// Maximum size of the request line and the headers, in bytes. It is generous, because browsers send the cookies of all local servers.
 const MAX_HEAD_BYTES: u64 = 32 << 10;

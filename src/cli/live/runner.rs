@@ -11,11 +11,11 @@ use std::time::Duration;
 
 use super::settings::{Changes, Settings};
 use crate::base::time::{Span, Time};
+use crate::campaign::progress::now;
 use crate::cli::Failure;
-use crate::cli::interrupt::STACK_BYTES;
 use crate::cli::page::{Annotations, RunPage};
 use crate::cli::program::resource_failure;
-use crate::cli::progress::now;
+use crate::interrupt::STACK_BYTES;
 use crate::picture::RunView;
 use crate::picture::live::{self, Controls};
 use crate::picture::run::RunDescription;
@@ -115,7 +115,7 @@ impl Job {
             let recorder = Recorder::for_page(Window::ALL);
             let mut observer =
                 CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
-            let summary = run_with_stories(settings.protocol, scenario, Some(&mut observer));
+            let summary = run_with_stories(settings.subject.protocol, scenario, Some(&mut observer));
             // A cancellation unwinds, which the simulator takes for a node's panic and returns normally. So check again.
             check_cancelled()?;
             if let Some(failure) = resource_failure() {

@@ -7,10 +7,12 @@ use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
 use crate::base::time::Span;
-use crate::cli::load::run_command;
-use crate::cli::save::{self, sanitize_file_name};
-use crate::cli::{shell_word, tested_program};
+use crate::campaign::findings::save::format_with_program;
+use crate::campaign::findings::save::{self, sanitize_file_name};
+use crate::campaign::subject::Subject;
+use crate::cli::shell_word;
 use crate::picture::live::Slider;
+use crate::report::commands::run_command;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
@@ -23,7 +25,7 @@ const PROBABILITIES: [f64; 14] =
 
 /// A scenario with its sliders.
 pub(super) struct Settings {
-    pub(super) protocol: &'static dyn Protocol,
+    pub(super) subject: Subject,
     pub(super) sliders: Vec<Slider>,
     base: Document,
     max_faults: usize,
@@ -40,10 +42,10 @@ pub(super) struct Changes {
 }
 
 impl Settings {
-    pub(super) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> Settings {
+    pub(super) fn new(subject: Subject, scenario: &Scenario) -> Settings {
         let max_faults = scenario.faults.len() + MAX_ADDED_FAULTS;
         let base = to_document_without_expect(scenario);
-        let mut settings = Settings { protocol, sliders: Vec::new(), base, max_faults };
+        let mut settings = Settings { subject, sliders: Vec::new(), base, max_faults };
         settings.add_slider("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
         // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
         if scenario.regions.is_none() && scenario.edges.is_none() {
@@ -95,18 +97,18 @@ impl Settings {
     pub(super) fn to_download(&self, scenario: &Scenario) -> Json {
         let about = format!("Saved from the live page of {}.", scenario.name);
         let document = to_document_without_expect(&Scenario { about, ..scenario.clone() });
-        let text = tested_program::with_running_program(&document.root().json());
+        let text = format_with_program(&document.root().json(), self.subject);
         // Browsers rename a download if its name is taken, and the command would then run the older file. The hash keeps names distinct.
         let name = format!("{}-{:06x}.json", sanitize_file_name(&scenario.name), hash_of(&text) >> 40);
         let name = name.trim_start_matches('-');
-        json!({ "name": name, "text": text, "command": run_command(self.protocol, scenario, &shell_word(name)) })
+        json!({ "name": name, "text": text, "command": run_command(self.subject.protocol, scenario, &shell_word(name)) })
     }
 
     /// Parses the scenario with these `KEY=VALUE` assignments applied.
     fn parse_with(&self, assignments: &[String]) -> Result<Scenario, ScenarioError> {
         let mut document = self.base.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
-        self.protocol.in_full(&Scenario::read(&document)?, &document)
+        self.subject.protocol.in_full(&Scenario::read(&document)?, &document)
     }
 
     /// Adds a slider for each number, duration and switch at or below `key`.

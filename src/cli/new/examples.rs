@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use super::folder::write_new_folder;
-use crate::cli::load::program_path;
 use crate::cli::{Failure, builtin, shell_word};
+use crate::report::commands::program_path;
 
 macro_rules! files {
     ($($path:literal),* $(,)?) => {

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::examples::program_from_anywhere;
 use super::folder::{write_new_files, write_new_folder};
-use crate::cli::load::program_path;
 use crate::cli::{Failure, shell_word};
 use crate::deployment::{FILE_NAME, schema};
+use crate::report::commands::program_path;
 
 macro_rules! files {
     ($($name:literal),*) => {

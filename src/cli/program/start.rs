@@ -3,9 +3,9 @@
 use rumormill_core::internal::{SavedProgram, set_node_labels};
 
 use super::environment::choose_variables;
-use super::running::{RUNNING, RunningProgram, StartDate};
 use super::start_errors::{check_program, find_program_problem, start_failure};
 use super::{ExternalProgramArgs, format_options};
+use crate::campaign::subject::{RunningProgram, StartDate};
 use crate::cli::{Failure, print_note, system_file};
 use crate::deployment::Deployment;
 use crate::process::system::{Software, System};
@@ -69,8 +69,8 @@ impl ExternalProgramArgs {
         self.sockets || self.has_client()
     }
 
-    /// Starts the programs in virtual time, and makes them the running ones of this command.
-    pub(super) fn start_pool(&self, protocols: &Protocols) -> Result<&'static ProgramPool, Failure> {
+    /// Starts the programs in virtual time.
+    pub(super) fn start(&self, protocols: &Protocols) -> Result<&'static RunningProgram, Failure> {
         // This and the pool are leaked, since `Protocols` needs `'static` references.
         let deployment = self.to_deployment(protocols)?.map(|deployment| &*Box::leak(Box::new(deployment)));
         if let Some(file) = deployment.filter(|deployment| deployment.file.is_some()) {
@@ -95,8 +95,8 @@ impl ExternalProgramArgs {
             pool = start(&options)?;
         }
         let pool = Box::leak(Box::new(pool));
-        _ = RUNNING.set(RunningProgram { options, start_date, pool });
-        Ok(pool)
+        let inherited_names = pool.system().variables.inherited_names();
+        Ok(Box::leak(Box::new(RunningProgram { options, start_date, deployment, inherited_names, pool })))
     }
 }
 

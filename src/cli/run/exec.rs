@@ -9,10 +9,10 @@ use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::{format_span, format_time};
 use crate::base::text::printable;
 use crate::base::time::{Span, Time};
-use crate::cli::interrupt::Interrupt;
+use crate::campaign::tracing::RecordOptions;
 use crate::cli::load::LoadedScenario;
-use crate::cli::tracing::RecordOptions;
-use crate::cli::{CliResult, Failure, ignore_closed_pipe, print_note, program};
+use crate::cli::{CliResult, Failure, ignore_closed_pipe, print_note};
+use crate::interrupt::Interrupt;
 use crate::process::inspection::{Inspection, MAX_COMMAND_TIME, MAX_STDOUT_BYTES, Stage};
 use crate::report::ci_log::escape_commands;
 use crate::report::terminal::Terminal;
@@ -29,7 +29,10 @@ pub(super) fn run(
     out: &mut dyn Write,
 ) -> CliResult {
     let (node, at) = parse_moment(moment, loaded)?;
-    let pool = program::running_pool()
+    let pool = loaded
+        .subject()
+        .program
+        .map(|program| program.pool)
         .filter(|pool| pool.system().disk.is_some())
         .ok_or_else(|| Failure::usage(NEEDS_DISKS))?;
     pool.replace_inspection(Some(Inspection::new(node, at, command.to_owned())));

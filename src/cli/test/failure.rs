@@ -6,13 +6,15 @@ use std::path::{Path, PathBuf};
 use super::{VirtualTest, replay_command};
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
+use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::findings::shrink::search;
+use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult};
+use crate::campaign::progress::now;
 use crate::cli::ci::{Case, Suite};
-use crate::cli::load::run_command;
-use crate::cli::progress::now;
-use crate::cli::save::FailingRun;
-use crate::cli::shrink::{self, SearchLimits, ShrinkResult};
+use crate::cli::shrink;
 use crate::cli::{Failure, append_json_keys, format_row, print, print_note, regress};
 use crate::report::Report;
+use crate::report::commands::run_command;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 
@@ -112,7 +114,7 @@ impl VirtualTest<'_> {
     fn list_commands(&self, report: &Report<'_>, saved_path: Option<&Path>) -> Vec<Row> {
         let mut rows =
             Vec::from_iter(saved_path.map(|path| Row::command("saved", &from_os(path.as_os_str()))));
-        rows.push(Row::command("rerun", &replay_command(report.seed())));
+        rows.push(Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())));
         rows.extend(saved_path.map(|path| regress::pointer_row(path, self.loaded.protocol().arguments())));
         rows
     }
@@ -160,20 +162,15 @@ impl VirtualTest<'_> {
     /// Shrinks a failure. The result goes next to `saved_path`, with the extension `.small.json`.
     fn shrink(&self, failing: &mut FailingRun, saved_path: &Path) -> Result<ShrinkResult, Failure> {
         let limits = SearchLimits { budget: self.args.budget, jobs: self.args.jobs, start: None };
-        let result = shrink::search(
-            self.built_in,
-            failing,
-            &saved_path.with_extension("small.json"),
-            limits,
-            self.interrupt,
-        )?;
+        let result =
+            search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt)?;
         let logs = self.args.logs.to_settings()?.with_label("shrunk", "shrunk");
-        logs.log_run(failing.protocol, &result.after.scenario);
+        logs.log_run(failing.subject.protocol, &result.after.scenario);
         Ok(result)
     }
 
     fn finish_search(&self, failing: &FailingRun, result: ShrinkResult, mut follow_up: FollowUp) -> FollowUp {
-        let page_result = shrink::write_page(failing.protocol, &result, &self.args.html);
+        let page_result = shrink::write_page(failing.subject.protocol, &result, &self.args.html);
         if result.write_result.is_ok() {
             follow_up.saved.push(result.path.clone());
             follow_up.continue_command.clone_from(&result.continue_command);

@@ -13,17 +13,20 @@ use super::options::ScenarioArgs;
 use super::{FAILURES, SEEDS};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
+use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
+use crate::campaign::findings::shrink::SearchLimits;
+use crate::campaign::hunt_result::HuntResult;
+use crate::campaign::progress::now;
+use crate::campaign::reach::{Reach, ReachCounter};
+use crate::campaign::runner::{Batch, seeds_from};
+use crate::campaign::subject::require_start;
 use crate::cli::ci::{CiArgs, Suite};
-use crate::cli::early_stop::{Batch, StopArgs, seeds_from};
+use crate::cli::early_stop::StopArgs;
 use crate::cli::experiment::command_for_part;
-use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario, Overrides};
-use crate::cli::program::{ExternalProgramArgs, require_start};
-use crate::cli::progress::now;
-use crate::cli::shrink::{Budget, DEFAULT_BUDGET, SearchLimits};
+use crate::cli::program::ExternalProgramArgs;
 use crate::cli::{CliResult, Failure, OUTPUT};
-use crate::hunt::reach::{Reach, ReachCounter};
-use crate::hunt::result::HuntResult;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::{describe_cost, describe_progress, describe_subject, find_omission};
 use crate::report::terminal::{Row, Terminal};
@@ -151,12 +154,15 @@ fn run_hunt(
 ) -> CliResult {
     let (started_at, seeds) = (now(), args.list_seeds()?);
     let Args { program, scenario, shard, mut stop, overrides, jobs, budget, out: folder, json, .. } = args;
-    if crate::cli::early_stop::is_endless(&seeds) {
+    if crate::campaign::runner::is_endless(&seeds) {
         stop.duration.get_or_insert(DEFAULT_DURATION);
     }
     folder.as_deref().map_or(Ok(()), output::prepare_folder)?;
     let protocols = &*program.apply_to(built_in)?;
-    let test = super::Args::for_hunt(program, scenario, overrides);
+    let test = super::Args {
+        file: protocols.program().and_then(|program| program.system_file()),
+        ..super::Args::for_hunt(program, scenario, overrides)
+    };
     test.reject_unused_options()?;
     let (_quiet, interrupt) = (QuietPanics::begin(), &Interrupt::install()?);
     let mut hunt = Hunt {
@@ -175,14 +181,16 @@ fn run_hunt(
     if hunt.calibrate(&loaded, stop.fail_fast)? {
         stop.duration = stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
         let seeds =
-            hunt.run_seeds(&Batch { unit: "runs", ..Batch::of_seeds(seeds, jobs, stop, interrupt.flag()) })?;
+            hunt.run_seeds(&Batch { unit: "runs", ..stop.to_batch(seeds, jobs, interrupt.flag()) })?;
         hunt.result.seeds.push(format_seeds(&seeds));
-        commands.extend((!seeds.is_empty()).then(|| Row::command("repeat", &command_for_part(&seeds))));
+        commands.extend(
+            (!seeds.is_empty()).then(|| Row::command("repeat", &command_for_part(loaded.subject(), &seeds))),
+        );
     }
     let Hunt { mut result, failed_runs, .. } = hunt;
     let status = failed_runs.examine(
         built_in,
-        loaded.protocol(),
+        loaded.subject(),
         SearchLimits { budget, jobs, start: None },
         interrupt,
         &mut result,

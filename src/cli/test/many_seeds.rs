@@ -10,14 +10,16 @@ use serde_json::json;
 use super::failure::FollowUp;
 use super::{Args, VirtualTest, replay_command};
 use crate::base::text::format_count;
+use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::progress::now;
+use crate::campaign::runner::Batch;
+use crate::campaign::subject::{Subject, require_start};
+use crate::campaign::tracing::{RecordOptions, TracedRun};
 use crate::cli::ci::{Case, Suite};
-use crate::cli::early_stop::{Batch, CoveredSeeds};
-use crate::cli::load;
+use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::page::{Annotations, RunPage, rerun_for_page};
-use crate::cli::progress::now;
-use crate::cli::save::FailingRun;
-use crate::cli::tracing::{RecordOptions, TracedRun};
-use crate::cli::{CliResult, Failure, append_json_keys, print};
+use crate::cli::progress::progress_output;
+use crate::cli::{CliResult, Failure, append_json_keys, load, print};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
@@ -45,11 +47,12 @@ pub(super) fn test(
     let with_seed = |seed| Scenario { seed, ..base.clone() };
     let run_seed = |seed| {
         let summary = protocol.run_for(&with_seed(seed), figures);
-        crate::cli::program::require_start(&summary)?;
+        require_start(&summary)?;
         Ok(Some((with_seed(seed), summary, ())))
     };
-    let batch = Batch::of_seeds(seeds.clone(), args.jobs, args.stop, interrupt.flag());
-    let SeedResults { tally, example, covered } = run_seeds(&batch, columns, suite, &run_seed)?;
+    let batch = args.stop.to_batch(seeds.clone(), args.jobs, interrupt.flag());
+    let SeedResults { tally, example, covered } =
+        run_seeds(loaded.subject(), &batch, columns, suite, &run_seed)?;
     let (requested_runs, stop_rows) = (covered.count(), &covered.to_rows());
     let (stats, report) =
         (&tally.stats, SeedsReport { scenario: base, tally: &tally, columns, requested_runs, stop_rows });
@@ -60,7 +63,7 @@ pub(super) fn test(
         .first
         .as_ref()
         .and(example.as_ref())
-        .map(|summary| FailingRun::after_seed(protocol, &scenario, summary));
+        .map(|summary| FailingRun::after_seed(loaded.subject(), &scenario, summary, progress_output()));
     let follow_up = match (example.filter(|_| !args.json && !terminal.is_verbose()), failing) {
         (Some(summary), Some(failing)) if complete.is_ok() => {
             explain_first_failure(test, report, &scenario, &summary, failing, out)?
@@ -72,7 +75,7 @@ pub(super) fn test(
     print(out, &format_ending(args, terminal, report, &covered, &follow_up))?;
     if complete.is_ok() && !follow_up.has_page && !interrupt.is_set() {
         // The page shows the first failure, or else the first unknown verdict, or else the first seed.
-        let replay = replay_command(scenario.seed);
+        let replay = replay_command(test.loaded.subject(), scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
     follow_up.status.and(complete).map(|()| stats.exit_code())
@@ -109,8 +112,13 @@ fn explain_first_failure(
     let report = Report::new(scenario, summary, Overridden::Yes, "");
     let mut follow_up = test.explain_failure(&mut failing, &report, findings, out)?;
     if let Some(TracedRun { summary, recording: Some(recording), .. }) = &run {
-        let report =
-            Report::new(scenario, summary, Overridden::Yes, &replay_command(scenario.seed)).to_summary();
+        let report = Report::new(
+            scenario,
+            summary,
+            Overridden::Yes,
+            &replay_command(test.loaded.subject(), scenario.seed),
+        )
+        .to_summary();
         follow_up.status = RunPage::new(scenario, recording, &report).write(html).and(follow_up.status);
         follow_up.has_page = true;
     }
@@ -137,7 +145,17 @@ fn summarize(
             path,
             out,
         )?,
-        None => print(out, &format_summary(test.args, test.terminal, seeds, path, now() - test.started_at))?,
+        None => print(
+            out,
+            &format_summary(
+                test.loaded.subject(),
+                test.args,
+                test.terminal,
+                seeds,
+                path,
+                now() - test.started_at,
+            ),
+        )?,
     }
     match (&mut failing, path) {
         (Some(failing), Some(path)) if stats.runs == seeds.requested_runs => {
@@ -182,6 +200,7 @@ pub(super) struct SeedResults<T> {
 
 /// Runs seeds in parallel, and counts their outcomes.
 pub(super) fn run_seeds<T: Send>(
+    subject: Subject,
     batch: &Batch<'_>,
     columns: &[Column],
     suite: &mut Suite,
@@ -194,8 +213,11 @@ pub(super) fn run_seeds<T: Send>(
         let (scenario, summary, _) = &run;
         let report = Report::new(scenario, summary, Overridden::Yes, "");
         let outcome = SeedOutcome::new(seed, summary, report.unmet_expectations(), columns);
-        let case = wants_cases
-            .then(|| Case::of_seed(&report, outcome.verdict(), now() - started_at, replay_command));
+        let case = wants_cases.then(|| {
+            Case::of_seed(&report, outcome.verdict(), now() - started_at, &|seed| {
+                replay_command(subject, seed)
+            })
+        });
         let details = SeedDetails::new(scenario, summary);
         Ok(Some(CountedRun { run: outcome.reason.is_some().then(|| Box::new(run)), outcome, details, case }))
     };
@@ -214,12 +236,13 @@ pub(super) fn run_seeds<T: Send>(
         }
         Ok(())
     })?;
-    let covered = CoveredSeeds::new(batch.runs.clone(), end, tally.stats.runs);
+    let covered = CoveredSeeds::new(subject, batch.runs.clone(), end, tally.stats.runs);
     Ok(SeedResults { tally, example, covered })
 }
 
 /// Formats the summary of all seeds with all figures, or as the short report of a pass. Returns "" for JSON, and if no seed was run.
 pub(super) fn format_summary(
+    subject: Subject,
     args: &Args,
     terminal: Terminal,
     report: SeedsReport<'_>,
@@ -229,7 +252,7 @@ pub(super) fn format_summary(
     if report.tally.stats.runs == 0 || args.json {
         String::new()
     } else if terminal.is_verbose() {
-        format_in_full(report, saved_path) + &format_rows(terminal, report.stop_rows)
+        format_in_full(subject, report, saved_path) + &format_rows(terminal, report.stop_rows)
     } else {
         report.pass_text(terminal, elapsed)
     }
@@ -284,7 +307,7 @@ fn format_conclusion(SeedsReport { tally, requested_runs, .. }: SeedsReport<'_>)
 }
 
 /// Returns the summary with all figures.
-fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String {
+fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<&Path>) -> String {
     let (SeedsReport { scenario, requested_runs, .. }, stats) = (report, &report.tally.stats);
     let verdict = stats.verdicts().headline(requested_runs);
     let workload = &scenario.workload;
@@ -317,7 +340,7 @@ fn format_in_full(report: SeedsReport<'_>, saved_path: Option<&Path>) -> String 
     if let Some((label, Some((seed, reason)))) = firsts.iter().find(|(_, first)| first.is_some()) {
         text += &row(label, &format!("seed {seed}: {reason}"));
         text.extend(saved_path.map(|path| command_row("saved", &path.display().to_string())));
-        text += &command_row("replay", &replay_command(*seed));
+        text += &command_row("replay", &replay_command(subject, *seed));
     }
     text + &format_table(report)
 }

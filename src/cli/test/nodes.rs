@@ -3,7 +3,6 @@
 use super::Args;
 use crate::base::id::NodeId;
 use crate::cli::Failure;
-use crate::cli::program::system_file;
 
 const DEFAULT_NODES: u32 = 5;
 
@@ -46,7 +45,7 @@ impl Args {
 
     /// Returns the nodes. As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
     pub(super) fn list_nodes(&self) -> Vec<NodeId> {
-        let of_file = system_file().map(|file| file.members().id_count());
+        let of_file = self.file.map(|file| file.members().id_count());
         match (self.scenario.network.node_count.or(of_file), self.nodes.as_slice()) {
             (Some(count), _) => (0..count).map(NodeId).collect(),
             (None, []) if self.program.server.is_some() => (0..DEFAULT_SERVERS).map(NodeId).collect(),

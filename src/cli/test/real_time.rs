@@ -11,20 +11,20 @@ use super::many_seeds::{self, SeedResults};
 use super::{Args, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::campaign::progress::now;
+use crate::campaign::tracing::{self, FileTracer};
 use crate::cli::ci::{Case, Suite};
-use crate::cli::early_stop::Batch;
-use crate::cli::interrupt::Interrupt;
 use crate::cli::load::{self, LoadedScenario};
+use crate::cli::output_paths::choose_report_writer;
 use crate::cli::page::RunPage;
 use crate::cli::program::start_errors::spawn_failure;
-use crate::cli::progress::now;
-use crate::cli::tracing::{self, FileTracer};
 use crate::cli::{CliResult, Failure, print};
+use crate::interrupt::Interrupt;
 use crate::process::forwarding::find_forwarding;
-use crate::process::is_caused_by_slowness;
 use crate::process::sized_values::{CopyCounter, size_error};
 use crate::process::{
-    FullRun, RealTimeResult, max_parallel_runs, run_in_full, size_and_absent, with_stories,
+    FullRun, RealTimeResult, is_caused_by_slowness, max_parallel_runs, run_in_full, size_and_absent,
+    with_stories,
 };
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
@@ -215,7 +215,7 @@ impl RealTimeTest<'_> {
         let started_at = now();
         let mut tracer = tracing::begin_trace(trace, scenario)?;
         let result = self.run(seed, log_seed, &mut tracer)?;
-        let out = &mut *tracing::choose_report_writer(trace, out);
+        let out = &mut *choose_report_writer(trace, out);
         let Some(RecordedRun { mut summary, recording, timeline }) = result else {
             // An interrupted run cannot be judged, since the final reads are missing.
             tracing::end_trace(tracer, trace, None)?;
@@ -226,9 +226,11 @@ impl RealTimeTest<'_> {
                 "ideal: client requests do not wait behind messages of other nodes; under Maelstrom they do";
             summary.rows.push(("profile", note.to_owned()));
         }
-        let replay = replay_command(seed);
+        let replay = replay_command(self.loaded.subject(), seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
-        suite.add(Case::of_seed(&report, report.outcome(), now() - started_at, replay_command));
+        suite.add(Case::of_seed(&report, report.outcome(), now() - started_at, &|seed| {
+            replay_command(self.loaded.subject(), seed)
+        }));
         let text = self.args.format_report(&report, self.terminal, started_at);
         print(out, &text.unwrap_or_else(|| self.explain_failure(&report, &timeline, None, started_at)))?;
         print(out, &self.args.format_edn(&report))?;
@@ -263,9 +265,9 @@ impl RealTimeTest<'_> {
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
         let started_at = now();
-        let batch = Batch::of_seeds(seeds, Some(jobs), self.args.stop, self.interrupt.flag());
+        let batch = self.args.stop.to_batch(seeds, Some(jobs), self.interrupt.flag());
         let SeedResults { tally, example, covered } =
-            many_seeds::run_seeds(&batch, columns, suite, &run_seed)?;
+            many_seeds::run_seeds(self.loaded.subject(), &batch, columns, suite, &run_seed)?;
         let (requested_runs, stop_rows) = (covered.count(), &covered.to_rows());
         let report = SeedsReport { scenario: &base, tally: &tally, columns, requested_runs, stop_rows };
         let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
@@ -275,7 +277,14 @@ impl RealTimeTest<'_> {
                 Some(report),
                 started_at,
             ),
-            None => many_seeds::format_summary(self.args, self.terminal, report, None, now() - started_at),
+            None => many_seeds::format_summary(
+                self.loaded.subject(),
+                self.args,
+                self.terminal,
+                report,
+                None,
+                now() - started_at,
+            ),
         };
         let ending =
             many_seeds::format_ending(self.args, self.terminal, report, &covered, &FollowUp::new(None));
@@ -295,7 +304,10 @@ impl RealTimeTest<'_> {
             true => "add --log-stderr for all that the nodes write",
             false => "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk",
         };
-        let commands = vec![Row::command("rerun", &replay_command(report.seed())), Row::text("next", next)];
+        let commands = vec![
+            Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())),
+            Row::text("next", next),
+        ];
         let findings = Findings {
             seeds,
             timeline: Some(timeline),

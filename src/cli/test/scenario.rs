@@ -5,7 +5,6 @@ use serde_json::{Map, Value, json};
 use super::Args;
 use super::options::{Distribution, ProfileName, ScenarioArgs, Workers};
 use crate::base::time::Span;
-use crate::cli::program::system_file;
 use crate::cli::{Failure, topology};
 use crate::deployment::{Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
@@ -62,30 +61,34 @@ const COMMAND_LINE: &str = "the command line";
 const WORKLOAD: &str = "*";
 
 /// Returns an option in seconds, or else the same setting of the system file.
-fn or_file(option: Option<f64>, setting: fn(&Deployment) -> Option<Span>) -> Option<f64> {
-    option.or_else(|| Some(setting(system_file()?)?.as_secs_f64()))
+fn or_file(
+    file: Option<&Deployment>,
+    option: Option<f64>,
+    setting: fn(&Deployment) -> Option<Span>,
+) -> Option<f64> {
+    option.or_else(|| Some(setting(file?)?.as_secs_f64()))
 }
 
 impl Args {
     fn workload(&self) -> &str {
-        self.scenario.workload.as_deref().or(system_file().map(Deployment::workload)).unwrap_or_default()
+        self.scenario.workload.as_deref().or(self.file.map(Deployment::workload)).unwrap_or_default()
     }
 
     /// Returns for how many seconds clients send requests.
     fn time_limit(&self) -> f64 {
-        or_file(self.scenario.clients.time_limit, |file| Some(file.time_limit()))
+        or_file(self.file, self.scenario.clients.time_limit, |file| Some(file.time_limit()))
             .unwrap_or(DEFAULT_TIME_LIMIT)
     }
 
     /// Returns the requests per second, if the user has chosen them.
     fn rate(&self) -> Option<f64> {
-        self.scenario.clients.rate.or_else(|| system_file()?.clients.rate)
+        self.scenario.clients.rate.or_else(|| self.file?.clients.rate)
     }
 
     /// Returns the scenario document. Its errors name the option, such as `--loss`, instead of the scenario key.
     pub(super) fn to_document(&self, protocols: &Protocols) -> Result<Document, Failure> {
         let ScenarioArgs { network, clients, faults, transactions, .. } = &self.scenario;
-        let (workload, time_limit, file) = (self.workload(), self.time_limit(), system_file());
+        let (workload, time_limit, file) = (self.workload(), self.time_limit(), self.file);
         let protocol = self.choose_protocol(protocols)?;
         let protocol_option = if self.scenario.protocol.is_some() { "--protocol" } else { "--workload" };
         let concurrency = self.count_clients()?;
@@ -98,7 +101,7 @@ impl Args {
             .chain(models_of_file)
             .find(|models| !models.is_empty());
         let upgrade = file.and_then(|file| file.to_upgrade(Span::from_nanos((time_limit * 1e9) as u64)));
-        let timeout = or_file(clients.timeout, |file| file.clients.timeout);
+        let timeout = or_file(self.file, clients.timeout, |file| file.clients.timeout);
         let availability = clients.availability.as_ref();
         let availability =
             availability.map(|share| if share == "total" { "=1".to_owned() } else { format!(">={share}") });
@@ -126,7 +129,7 @@ impl Args {
             (
                 "settle",
                 "--settle",
-                seconds(or_file(clients.settle, |file| file.settle).unwrap_or(DEFAULT_SETTLE)),
+                seconds(or_file(self.file, clients.settle, |file| file.settle).unwrap_or(DEFAULT_SETTLE)),
             ),
             ("load_ranges", "--vary-load", self.load_ranges(concurrency)),
             ("system", "--system", json!(file.map(|_| json!({ "draws_counts": true })))),
@@ -137,8 +140,8 @@ impl Args {
             let has_disks = self.program.has_disks();
             let default_delay = has_disks.then(|| (time_limit / 4.0).min(MAX_DEFAULT_DELAY_SECONDS));
             let is_limited = has_disks && self.nemesis_kinds().iter().any(|kind| MIXERS.contains(kind));
-            let interval =
-                or_file(faults.nemesis_interval, |file| file.faults.interval).unwrap_or(DEFAULT_INTERVAL);
+            let interval = or_file(self.file, faults.nemesis_interval, |file| file.faults.interval)
+                .unwrap_or(DEFAULT_INTERVAL);
             settings.extend([
                 ("nemesis", "--nemesis", json!({})),
                 ("nemesis.kinds", "--nemesis", self.expand_swarm()),
@@ -174,7 +177,7 @@ impl Args {
             let text = "--workload command: add --client COMMAND, and --server COMMAND for the servers that it tests";
             return Err(Failure::usage(text));
         }
-        if workload == REQUESTS && default.name == REQUESTS && protocol.is_none() && system_file().is_none() {
+        if workload == REQUESTS && default.name == REQUESTS && protocol.is_none() && self.file.is_none() {
             return Err(Failure::usage(
                 "--workload requests: a system file has these requests; use --system FILE",
             ));
@@ -189,7 +192,7 @@ impl Args {
 
     /// Parses `--concurrency`: a number of clients, or a multiple of the number of nodes such as "4n".
     fn count_clients(&self) -> Result<u32, Failure> {
-        if let (None, Some(file)) = (&self.scenario.clients.concurrency, system_file()) {
+        if let (None, Some(file)) = (&self.scenario.clients.concurrency, self.file) {
             return Ok(file.client_count());
         }
         let default = if self.workload() == command::NAME { "1" } else { "1n" };
@@ -215,7 +218,7 @@ impl Args {
 
     /// Returns the mean latency in milliseconds. Servers may answer each other forever, so between them time must pass.
     fn latency_millis(&self) -> f64 {
-        let of_servers = system_file().map_or(1.0, |file| file.latency().as_secs_f64() * 1e3);
+        let of_servers = self.file.map_or(1.0, |file| file.latency().as_secs_f64() * 1e3);
         self.scenario.network.latency.unwrap_or(if self.program.has_client() { of_servers } else { 0.0 })
     }
 
@@ -258,7 +261,7 @@ impl Args {
 
     /// Returns the kinds of random faults, with those that a swarm with disks stands for.
     fn expand_swarm(&self) -> Value {
-        let file = system_file();
+        let file = self.file;
         if !self.is_swarm_with_disks() {
             return json!(self.nemesis_kinds());
         }
@@ -289,7 +292,7 @@ impl Args {
     /// Returns the key `load_ranges`, or null if the load is fixed. It has the settings that neither an option nor `--set` gives.
     fn load_ranges(&self, client_count: u32) -> Value {
         let ScenarioArgs { clients, transactions, .. } = &self.scenario;
-        let (workload, file) = (self.workload(), system_file());
+        let (workload, file) = (self.workload(), self.file);
         // A command need not tolerate other instances of itself.
         if !clients.vary_load && (!self.is_swarm_with_disks() || workload == command::NAME) {
             return Value::Null;

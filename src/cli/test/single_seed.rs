@@ -4,13 +4,14 @@ use std::io::Write;
 
 use super::failure::FollowUp;
 use super::{VirtualTest, replay_command};
+use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::progress::now;
+use crate::campaign::tracing::{RecordOptions, TracedRun};
 use crate::cli::ci::{Case, Suite};
-use crate::cli::load;
+use crate::cli::output_paths::choose_report_writer;
 use crate::cli::page::RunPage;
-use crate::cli::progress::now;
-use crate::cli::save::FailingRun;
-use crate::cli::tracing::{self, RecordOptions, TracedRun};
-use crate::cli::{CliResult, format_row, print};
+use crate::cli::progress::progress_output;
+use crate::cli::{CliResult, format_row, load, print};
 use crate::report::short::Findings;
 use crate::report::{Overridden, Report};
 use crate::run::Summary;
@@ -19,7 +20,8 @@ use crate::watch::transcript::Window;
 
 pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Write) -> CliResult {
     let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;
-    let (protocol, scenario) = (loaded.protocol(), &loaded.scenario);
+    let subject = loaded.subject();
+    let scenario = &loaded.scenario;
     let columns = if args.figures.is_empty() { Vec::new() } else { load::columns(&args.figures, loaded)? };
     let page_window = args.html.html.as_ref().map(|_| Window::ALL);
     let options = RecordOptions {
@@ -29,7 +31,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         wants_timeline: !args.json && !terminal.is_verbose(),
         will_shrink: args.shrink,
     };
-    let mut failing = FailingRun::new(protocol, scenario);
+    let mut failing = FailingRun::new(subject, scenario, progress_output());
     let TracedRun { summary, trace_result, recording, mut timeline } = failing.run(options, interrupt)?;
     if scenario.program.is_some()
         && !args.shrink
@@ -43,10 +45,12 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
             .filter(|run| run.summary.digest == summary.digest)
             .map_or(timeline, |run| run.timeline);
     }
-    let out = &mut *tracing::choose_report_writer(args.trace.as_deref(), out);
-    let replay = replay_command(scenario.seed);
+    let out = &mut *choose_report_writer(args.trace.as_deref(), out);
+    let replay = replay_command(subject, scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
-    suite.add(Case::of_seed(&report, report.outcome(), now() - test.started_at, replay_command));
+    suite.add(Case::of_seed(&report, report.outcome(), now() - test.started_at, &|seed| {
+        replay_command(subject, seed)
+    }));
     let mut follow_up = None;
     match args.format_report(&report, terminal, test.started_at) {
         // The JSON names the saved files, so it is printed last.

@@ -2,8 +2,10 @@
 
 use rumormill_core::internal::SavedProgram;
 
-use super::{KEY, unknown_program, with_program};
+use super::unknown_program;
 use crate::base::text::file_names::from_os;
+use crate::campaign::findings::save::PROGRAM_KEY;
+use crate::campaign::findings::save::with_program;
 use crate::scenario::document::Document;
 use crate::scenario::tested_program::TestedProgram;
 
@@ -12,7 +14,7 @@ use crate::scenario::tested_program::TestedProgram;
 pub(in crate::cli) fn migrate_about(document: &mut Document) {
     let Some(Ok(about)) = document.get::<String>("about") else { return };
     let Some(note) = TestedProgram::find(&about) else { return };
-    if document.root().child(KEY).is_none() {
+    if document.root().child(PROGRAM_KEY).is_none() {
         let program = parse_options(note.arguments).unwrap_or_else(unknown_program);
         *document = with_program(document.clone(), Some(&program));
     }

@@ -252,9 +252,12 @@ impl ExternalProtocol {
             result = run.run(observer);
         }
         if let Some(shortage) = result.shortage.take() {
-            _ = pool.shortage.set(shortage);
+            let error = pool.shortage.get_or_init(|| shortage);
             // The result says nothing about the program, so it must be neither reported nor saved.
-            cancellation::cancel_all();
+            cancellation::cancel_all(cancellation::Shortage {
+                program: pool.system.node_program().path,
+                error,
+            });
         }
         result
     }

@@ -8,17 +8,20 @@ use std::path::PathBuf;
 use crate::base::hash::IndexMap;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
+use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::findings::save::save_failing_scenario;
+use crate::campaign::findings::shrink::SearchLimits;
+use crate::campaign::findings::shrink::search;
+use crate::campaign::hunt_result::{Finding, HuntResult};
+use crate::campaign::reach::FaultGroup;
+use crate::campaign::subject::Subject;
 use crate::cli::experiment::command_for_part;
-use crate::cli::interrupt::Interrupt;
-use crate::cli::load::run_command;
-use crate::cli::save::{FailingRun, save_failing_scenario};
-use crate::cli::shrink::{self, SearchLimits};
+use crate::cli::progress::progress_output;
 use crate::cli::{Failure, print_note};
-use crate::hunt::reach::FaultGroup;
-use crate::hunt::result::{Finding, HuntResult};
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::commands::run_command;
 use crate::report::{Overridden, Report};
-use crate::run::Protocol;
 use crate::scenario::Scenario;
 
 /// Maximum number of searches for one kind of problem, and for all.
@@ -59,7 +62,7 @@ impl FailedRun {
         (self.faults.len(), self.scenario.faults.len())
     }
 
-    fn to_finding(&self, protocol: &dyn Protocol, file: Option<PathBuf>) -> Finding {
+    fn to_finding(&self, subject: Subject, file: Option<PathBuf>) -> Finding {
         let seed = self.scenario.seed;
         Finding {
             kind: self.kind.clone(),
@@ -69,8 +72,10 @@ impl FailedRun {
             runs: 0,
             seed,
             rerun: match &file {
-                Some(file) => run_command(protocol, &self.scenario, &shell_word(&from_os(file.as_os_str()))),
-                None => command_for_part(&(seed..seed + 1)),
+                Some(file) => {
+                    run_command(subject.protocol, &self.scenario, &shell_word(&from_os(file.as_os_str())))
+                }
+                None => command_for_part(subject, &(seed..seed + 1)),
             },
             file,
             continue_command: None,
@@ -96,7 +101,7 @@ impl FailedRuns {
     pub(super) fn examine(
         self,
         built_in: &Protocols,
-        protocol: &'static dyn Protocol,
+        subject: Subject,
         limits: SearchLimits,
         interrupt: &Interrupt,
         result: &mut HuntResult,
@@ -110,12 +115,12 @@ impl FailedRuns {
         };
         while let Some(index) = (0..runs.len()).min_by_key(|index| count_turns(&examined, &runs[*index])) {
             let run = runs.remove(index);
-            let saved = save_failing_scenario(protocol, &run.scenario);
-            let mut finding = run.to_finding(protocol, saved.clone().ok());
+            let saved = save_failing_scenario(subject, &run.scenario);
+            let mut finding = run.to_finding(subject, saved.clone().ok());
             status = status.and(saved.map(drop));
             let may_search = examined.len() < MAX_SEARCHES && !limits.budget.is_zero() && !interrupt.is_set();
             if may_search {
-                shrink_finding(&mut finding, &run, built_in, protocol, limits, interrupt);
+                shrink_finding(&mut finding, &run, built_in, subject, limits, interrupt);
             }
             examined.push(run.fingerprint.clone());
             let is_last = !finding.is_minimal || count_turns(&examined, &run) == MAX_SEARCHES_OF_A_KIND;
@@ -135,13 +140,14 @@ fn shrink_finding(
     finding: &mut Finding,
     run: &FailedRun,
     built_in: &Protocols,
-    protocol: &'static dyn Protocol,
+    subject: Subject,
     limits: SearchLimits,
     interrupt: &Interrupt,
 ) {
     let Some(file) = finding.file.clone() else { return };
-    let (path, mut failing) = (file.with_extension("small.json"), FailingRun::new(protocol, &run.scenario));
-    let searched = shrink::search(built_in, &mut failing, &path, limits, interrupt);
+    let (path, mut failing) =
+        (file.with_extension("small.json"), FailingRun::new(subject, &run.scenario, progress_output()));
+    let searched = search(built_in, &mut failing, &path, limits, interrupt);
     match searched.and_then(|shrunk| shrunk.write_result.clone().map(|()| shrunk)) {
         Ok(shrunk) => {
             let (scenario, summary) = (&shrunk.after.scenario, &shrunk.after.summary);

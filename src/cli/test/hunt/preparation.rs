@@ -5,12 +5,12 @@ use rumormill_core::internal::FaultScope;
 use super::{Hunt, HuntedRun, run_once};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
+use crate::campaign::hunt_result::Settings;
+use crate::campaign::pace::{Pace, RequestLog, to_time_limit};
+use crate::campaign::progress::StatusLine;
 use crate::cli::Failure;
 use crate::cli::load::LoadedScenario;
-use crate::cli::program::system_file;
-use crate::cli::progress::StatusLine;
-use crate::hunt::calibration::{Pace, RequestLog, to_time_limit};
-use crate::hunt::result::Settings;
+use crate::cli::progress::progress_output;
 use crate::registry::command;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
@@ -56,12 +56,12 @@ impl Hunt<'_> {
         loaded: &LoadedScenario<'_>,
         fail_fast: bool,
     ) -> Result<bool, Failure> {
-        let status = StatusLine::new();
+        let status = StatusLine::new(progress_output());
         let (faults, clients) = (&mut self.test.scenario.faults, &self.test.scenario.clients);
         let (given_limit, given_unit, given_rate) =
             (clients.time_limit, faults.nemesis_interval, clients.rate);
         let given_kinds = std::mem::take(&mut faults.nemesis);
-        let given_rate = given_rate.or_else(|| system_file()?.clients.rate);
+        let given_rate = given_rate.or_else(|| self.test.file?.clients.rate);
         let kinds = self.choose_kinds(loaded, given_kinds);
         // Wrong kinds are an error before the first run.
         self.test.scenario.faults.nemesis.clone_from(&kinds);
@@ -80,7 +80,7 @@ impl Hunt<'_> {
             return Ok(false);
         }
         let mut slowest: Option<Pace> = None;
-        let outages = list_outages(&loaded.scenario, run.busiest, &drawn_kinds);
+        let outages = list_outages(self.test.file, &loaded.scenario, run.busiest, &drawn_kinds);
         for (node, fault) in outages.into_iter().filter(|_| given_unit.is_none()) {
             status.show(&format!("measuring how long the system takes to do without {node}"));
             let Some(trial) = self.try_outage(&loaded.scenario, node, &fault, given_rate)? else {
@@ -103,7 +103,7 @@ impl Hunt<'_> {
 
         let unit =
             given_unit.map_or_else(|| pace.to_unit(), |seconds| Span::from_nanos((seconds * 1e9) as u64));
-        let of_file = system_file().and_then(|file| file.time_limit).unwrap_or_default().as_secs_f64();
+        let of_file = self.test.file.and_then(|file| file.time_limit).unwrap_or_default().as_secs_f64();
         let time_limit = given_limit.unwrap_or_else(|| to_time_limit(unit).max(of_file));
         let rate = given_rate.unwrap_or_else(|| calm.measure_cost().to_rate(time_limit));
         let (faults, clients) = (&mut self.test.scenario.faults, &mut self.test.scenario.clients);
@@ -152,7 +152,9 @@ impl Hunt<'_> {
         fault: &FaultKind,
         rate: Option<f64>,
     ) -> Result<Option<OutageTrial>, Failure> {
-        let has_peers = system_file()
+        let has_peers = self
+            .test
+            .file
             .map_or(scenario.nodes > 1, |file| file.nodes_of(file.role_of(node), &file.members()).len() > 1);
         let mut trial = OutageTrial::default();
         for &seconds in if has_peers { &OUTAGE_SECONDS[..] } else { &SHORT_OUTAGE_SECONDS } {
@@ -213,16 +215,20 @@ fn choose_opening(scenario: &Scenario, node: NodeId, fault: FaultKind, pace: Pac
 /// Returns the nodes to take away one after another, each with a fault of these kinds that does so.
 ///
 /// The busiest node comes first. Among servers it may be a replica that no request needs, so one node of each role follows, and then the others.
-fn list_outages(scenario: &Scenario, busiest: NodeId, kinds: &[NemesisKind]) -> Vec<(NodeId, FaultKind)> {
+fn list_outages(
+    file: Option<&crate::deployment::Deployment>,
+    scenario: &Scenario,
+    busiest: NodeId,
+    kinds: &[NemesisKind],
+) -> Vec<(NodeId, FaultKind)> {
     let members = scenario.members();
-    let scope = system_file().map_or_else(|| FaultScope::all(&members), |file| file.to_scope(&members));
+    let scope = file.map_or_else(|| FaultScope::all(&members), |file| file.to_scope(&members));
     let mut nodes = Vec::from_iter(scope.nodes.iter());
-    let is_first_of_role = |node| {
-        system_file().is_some_and(|file| file.nodes_of(file.role_of(node), &members).first() == Some(&node))
-    };
+    let is_first_of_role =
+        |node| file.is_some_and(|file| file.nodes_of(file.role_of(node), &members).first() == Some(&node));
     nodes.sort_by_cached_key(|&node| (node != busiest, !is_first_of_role(node)));
     let outages = nodes.into_iter().filter_map(|node| Some((node, choose_outage(&scope, node, kinds)?)));
-    outages.take(if system_file().is_some() { MAX_TRIED_SERVERS } else { 1 }).collect()
+    outages.take(if file.is_some() { MAX_TRIED_SERVERS } else { 1 }).collect()
 }
 
 fn choose_outage(scope: &FaultScope, node: NodeId, kinds: &[NemesisKind]) -> Option<FaultKind> {

@@ -3,10 +3,9 @@
 //! Requests of client programs are costly, so few overlap in the other runs. Races between requests and lagging replicas need many that do.
 
 use super::Hunt;
+use crate::campaign::pace::{RequestLog, Stress};
 use crate::cli::Failure;
-use crate::cli::program::system_file;
 use crate::cli::test::options::{Distribution, ScenarioArgs};
-use crate::hunt::calibration::{RequestLog, Stress};
 use crate::registry::command;
 use crate::scenario::Scenario;
 
@@ -37,7 +36,7 @@ impl Hunt<'_> {
         let many_clients = drawn_clients.map(|[least, greatest]| [least.max(greatest / 2), greatest]);
         let client_count = many_clients.map(|[least, _]| least).or(usual.concurrency).unwrap_or(1);
         let has_clients =
-            system_file().map_or(self.test.program.has_client(), |file| file.clients.run.is_some());
+            self.test.file.map_or(self.test.program.has_client(), |file| file.clients.run.is_some());
         // An upgrade is part of every run, and takes its time.
         let has_upgrade = !usual.faults.is_empty();
         if !has_clients || client_count < 2 || has_upgrade || usual.workload.name == command::NAME {

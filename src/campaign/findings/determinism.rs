@@ -2,32 +2,32 @@
 
 use serde_json::Value;
 
-use super::Failure;
-use super::difference::{Difference, find_first_difference, temp_folder};
-use super::interrupt::Interrupt;
-use super::program;
-use super::progress::StatusLine;
-use super::tracing::{self, RecordOptions};
+use crate::campaign::difference::{Difference, find_first_difference, temp_folder};
+use crate::campaign::progress::ProgressOutput;
+use crate::campaign::progress::StatusLine;
+use crate::campaign::subject::Subject;
+use crate::campaign::tracing::{self, RecordOptions};
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
 use crate::report::terminal::Row;
-use crate::run::Protocol;
 use crate::scenario::Scenario;
 
 /// Whether a failed run can be repeated.
 #[derive(Debug)]
-pub(super) enum Repeatability {
+pub(crate) enum Repeatability {
     /// Nothing was checked, because built-in protocols are deterministic.
     BuiltIn,
     /// A signal came before the check had ended.
     Interrupted,
     /// A second run had the same events.
     Same,
-    /// A second run had other events. Holds the first difference between two further runs, unless those were the same.
-    Differs(Option<Difference>),
+    /// A second run had other events. Holds the first difference between two further runs and its likely cause, unless those were the same.
+    Differs(Option<(Difference, &'static str)>),
 }
 
 impl Repeatability {
     /// Returns a row for a short report, unless the run is known to be repeatable.
-    pub(super) fn to_row(&self) -> Option<Row> {
+    pub(crate) fn to_row(&self) -> Option<Row> {
         let text = match self {
             Repeatability::BuiltIn | Repeatability::Same => return None,
             Repeatability::Interrupted => {
@@ -36,24 +36,23 @@ impl Repeatability {
             Repeatability::Differs(None) => {
                 "not repeatable: a second run had other events, so `rerun` may pass".to_owned()
             }
-            Repeatability::Differs(Some(difference)) => format!(
-                "not repeatable: two runs differ from event {} on (--verbose shows it), so `rerun` may pass. {}",
+            Repeatability::Differs(Some((difference, hint))) => format!(
+                "not repeatable: two runs differ from event {} on (--verbose shows it), so `rerun` may pass. {hint}",
                 difference.event_number,
-                guess_cause(difference)
             ),
         };
         Some(Row::warning(&text))
     }
 
     /// Returns the lines for a verbose report.
-    pub(super) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let text = match self {
             Repeatability::BuiltIn => return String::new(),
             Repeatability::Interrupted => "unknown: interrupted before a second run had ended".to_owned(),
             Repeatability::Same => "yes: a second run had the same events".to_owned(),
             Repeatability::Differs(None) => "no: a second run had other events".to_owned(),
-            Repeatability::Differs(Some(difference)) => {
-                let (number, hint) = (difference.event_number, guess_cause(difference));
+            Repeatability::Differs(Some((difference, hint))) => {
+                let number = difference.event_number;
                 format!("no: two more runs differ from event {number} on\n{difference}  {hint}")
             }
         };
@@ -62,29 +61,34 @@ impl Repeatability {
 }
 
 /// Traces two runs of a program that is known not to be deterministic, to find the first event in which they differ.
-pub(super) fn find_difference(
-    protocol: &'static dyn Protocol,
+pub(crate) fn find_difference(
+    subject: Subject,
     scenario: &Scenario,
+    progress: ProgressOutput,
     interrupt: &Interrupt,
 ) -> Result<Repeatability, Failure> {
-    let status = StatusLine::new();
+    let status = StatusLine::new(progress);
     status.show("the run is not deterministic; repeating it twice, to find the first difference");
     let folder = temp_folder()?;
     let paths = ["one", "other"].map(|name| folder.path().join(name));
     for path in &paths {
         let options = RecordOptions { trace: Some(path), ..RecordOptions::default() };
-        let traced_run = tracing::run(protocol, scenario, options, interrupt);
+        let traced_run = tracing::run(subject.protocol, scenario, options, interrupt);
         if interrupt.is_set() {
             return Ok(Repeatability::Differs(None));
         }
         traced_run?.trace_result?;
     }
-    find_first_difference([("one run", &paths[0]), ("another", &paths[1])]).map(Repeatability::Differs)
+    let difference = find_first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
+    Ok(Repeatability::Differs(difference.map(|difference| {
+        let cause = guess_cause(subject, &difference);
+        (difference, cause)
+    })))
 }
 
 /// Returns a likely cause of the difference between two runs. A restriction of the system takes priority over a guess from the event.
-pub(super) fn guess_cause(difference: &Difference) -> &'static str {
-    if program::is_restricted() {
+pub(crate) fn guess_cause(subject: Subject, difference: &Difference) -> &'static str {
+    if subject.is_restricted() {
         return "The cause may be the random numbers or the memory addresses that a warning of this run names: on this \
                 system they can differ between runs.";
     }

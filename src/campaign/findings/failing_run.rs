@@ -6,21 +6,24 @@ use std::path::PathBuf;
 
 use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
 
-use super::save_failing_scenario;
+use super::determinism::{Repeatability, find_difference};
+use super::save::save_failing_scenario;
 use crate::base::thread_pool::run_in_order;
-use crate::cli::Failure;
-use crate::cli::determinism::{Repeatability, find_difference};
-use crate::cli::interrupt::Interrupt;
-use crate::cli::progress::StatusLine;
-use crate::cli::tracing::{self, FirstRun, RecordOptions, TracedRun};
+use crate::campaign::progress::ProgressOutput;
+use crate::campaign::progress::StatusLine;
+use crate::campaign::subject::{Subject, require_start};
+use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 
 const REPEATING: &str = "repeating the run, to check whether it is deterministic";
 
 /// A scenario that is believed to fail, and what its runs so far have shown.
-pub(in crate::cli) struct FailingRun {
-    pub(in crate::cli) protocol: &'static dyn Protocol,
+pub(crate) struct FailingRun {
+    pub(crate) subject: Subject,
+    pub(super) progress: ProgressOutput,
     /// The scenario as it was given. It may draw its operations and faults from the seed.
     scenario: Scenario,
     /// The run with which a second one is compared.
@@ -33,39 +36,49 @@ pub(in crate::cli) struct FailingRun {
 
 /// The summary of a run, with the explicit scenario that repeats it.
 #[derive(Clone)]
-pub(in crate::cli) struct ObservedRun {
-    pub(in crate::cli) explicit: ExplicitScenario,
-    pub(in crate::cli) summary: Summary,
+pub(crate) struct ObservedRun {
+    pub(crate) explicit: ExplicitScenario,
+    pub(crate) summary: Summary,
 }
 
 impl FailingRun {
     /// Begins with a scenario of which no run is at hand.
-    pub(in crate::cli) fn new(protocol: &'static dyn Protocol, scenario: &Scenario) -> FailingRun {
-        FailingRun { protocol, scenario: scenario.clone(), first: None, observed: None, is_repeatable: None }
+    pub(crate) fn new(subject: Subject, scenario: &Scenario, progress: ProgressOutput) -> FailingRun {
+        FailingRun {
+            subject,
+            progress,
+            scenario: scenario.clone(),
+            first: None,
+            observed: None,
+            is_repeatable: None,
+        }
     }
 
     /// Begins with the run of one of many seeds, which had no observer. That of a built-in protocol has no digest, so it does not count.
-    pub(in crate::cli) fn after_seed(
-        protocol: &'static dyn Protocol,
+    pub(crate) fn after_seed(
+        subject: Subject,
         scenario: &Scenario,
         summary: &Summary,
+        progress: ProgressOutput,
     ) -> FailingRun {
-        protocol.announce_comparison(scenario);
+        subject.protocol.announce_comparison(scenario);
         let mut first = FirstRun::new(summary);
         first.was_observed = false;
         FailingRun {
             first: scenario.program.is_some().then_some(first),
-            ..FailingRun::new(protocol, scenario)
+            ..FailingRun::new(subject, scenario, progress)
         }
     }
 
     /// Runs the scenario as [`tracing::run`] does, and keeps what is needed if the run fails. A second run also shows whether it repeats.
-    pub(in crate::cli) fn run(
+    pub(crate) fn run(
         &mut self,
         options: RecordOptions<'_>,
         interrupt: &Interrupt,
     ) -> Result<TracedRun, Failure> {
-        let (protocol, scenario, status) = (self.protocol, &self.scenario, StatusLine::new());
+        let protocol = self.subject.protocol;
+        let scenario = &self.scenario;
+        let status = StatusLine::new(self.progress);
         if self.first.is_some() {
             status.show(REPEATING);
         }
@@ -92,24 +105,22 @@ impl FailingRun {
     }
 
     /// Saves the scenario in `failures/`, and returns the path.
-    pub(in crate::cli) fn save(&mut self, interrupt: &Interrupt) -> Result<PathBuf, Failure> {
+    pub(crate) fn save(&mut self, interrupt: &Interrupt) -> Result<PathBuf, Failure> {
         // A program is repeated first, because it may notice a new folder: Python lists that of its script.
         if self.scenario.program.is_some()
-            || (self.observed.is_none() && ExplicitRecorder::new(self.protocol, &self.scenario).needs_run())
+            || (self.observed.is_none()
+                && ExplicitRecorder::new(self.subject.protocol, &self.scenario).needs_run())
         {
             self.make_missing_runs(1, interrupt)?;
         }
         match &self.observed {
-            Some(run) => save_failing_scenario(self.protocol, &run.explicit.scenario),
-            None => save_failing_scenario(self.protocol, &self.scenario),
+            Some(run) => save_failing_scenario(self.subject, &run.explicit.scenario),
+            None => save_failing_scenario(self.subject, &self.scenario),
         }
     }
 
     /// Checks whether a second run of an external program has the same events. If not, two more runs look for the first difference.
-    pub(in crate::cli) fn check_repeatability(
-        &mut self,
-        interrupt: &Interrupt,
-    ) -> Result<Repeatability, Failure> {
+    pub(crate) fn check_repeatability(&mut self, interrupt: &Interrupt) -> Result<Repeatability, Failure> {
         if self.scenario.program.is_none() {
             return Ok(Repeatability::BuiltIn);
         }
@@ -117,12 +128,12 @@ impl FailingRun {
         match self.is_repeatable {
             None => Ok(Repeatability::Interrupted),
             Some(true) => Ok(Repeatability::Same),
-            Some(false) => find_difference(self.protocol, &self.scenario, interrupt),
+            Some(false) => find_difference(self.subject, &self.scenario, self.progress, interrupt),
         }
     }
 
     /// Returns a run, and whether it is repeatable. Returns `None` if a signal comes before that is known.
-    pub(in crate::cli) fn observe(
+    pub(crate) fn observe(
         &mut self,
         jobs: usize,
         interrupt: &Interrupt,
@@ -140,14 +151,15 @@ impl FailingRun {
         if count == 0 || interrupt.is_set() {
             return Ok(());
         }
-        let status = StatusLine::new();
+        let status = StatusLine::new(self.progress);
         if self.is_repeatable.is_none() {
             status.show(REPEATING);
         }
-        let (protocol, scenario) = (self.protocol, self.scenario.clone());
+        let protocol = self.subject.protocol;
+        let scenario = self.scenario.clone();
         let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count, jobs))?;
         for run in runs.into_iter().flatten() {
-            crate::cli::program::require_start(&run.summary)?;
+            require_start(&run.summary)?;
             self.add(run);
         }
         Ok(())

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::calibration::{Pace, Stress};
+use super::pace::{Pace, Stress};
 use super::reach::{FaultGroup, Reach};
 use crate::workload::Verdict;
 

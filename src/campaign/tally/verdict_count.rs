@@ -2,7 +2,7 @@
 //!
 //! Every command that runs many seeds, or reads their results, concludes from this count. A run with an unknown verdict is no failure.
 
-use super::Rate;
+use crate::sweep::Rate;
 use crate::workload::Verdict;
 
 /// The verdicts of many runs.

@@ -6,11 +6,11 @@ use std::str::FromStr;
 use crate::base::time::Span;
 
 /// The default of `--budget`.
-pub(in crate::cli) const DEFAULT_BUDGET: &str = "60s";
+pub(crate) const DEFAULT_BUDGET: &str = "60s";
 
 /// When a search stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::cli) enum Budget {
+pub(crate) enum Budget {
     /// After this much real time.
     Time(Span),
     /// After this many candidates. The result is then the same on every machine, and with any number of jobs.
@@ -18,14 +18,14 @@ pub(in crate::cli) enum Budget {
 }
 
 impl Budget {
-    pub(in crate::cli) const NONE: Budget = Budget::Runs(0);
+    pub(crate) const NONE: Budget = Budget::Runs(0);
 
-    pub(in crate::cli) fn is_zero(self) -> bool {
+    pub(crate) fn is_zero(self) -> bool {
         self == Budget::NONE || self == Budget::Time(Span::ZERO)
     }
 
     /// Returns the budget for going on: five times as much.
-    pub(super) fn enlarge(self) -> Budget {
+    pub(crate) fn enlarge(self) -> Budget {
         match self {
             Budget::Time(span) => {
                 Budget::Time(Span::from_secs((span.as_millis() / 200).clamp(60, u32::MAX.into())))

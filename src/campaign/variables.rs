@@ -3,13 +3,14 @@
 //!
 //! The file is meant to be committed, so it has neither their names nor their values. Only `--clean-env` withholds variables, because a program may need a new one.
 
+use std::collections::BTreeSet;
+
 use rumormill_core::internal::SavedProgram;
 
 use crate::base::hash::stable_hash;
 use crate::base::text::shell_word;
-use crate::cli::load::LoadedScenario;
-use crate::cli::program::inherited_names;
 use crate::run::Summary;
+use crate::scenario::expect::Expect;
 use crate::sim::ENGINE;
 
 /// Begins a fingerprint. No name of a variable contains it.
@@ -28,34 +29,24 @@ fn parse_fingerprint(text: &str) -> Option<u32> {
     }
 }
 
-/// Returns the program with the fingerprint of its variables, as a saved failure has it.
-pub(in crate::cli) fn with_variables(program: &SavedProgram) -> SavedProgram {
-    let mut program = program.clone();
-    program.variables =
-        inherited_names().map(|names| format!("{FINGERPRINT_MARK}{:08x}", fingerprint(names)));
-    program
+/// Returns the key `variables` of a saved failure whose program has inherited these names.
+pub(super) fn format_fingerprint(names: &BTreeSet<String>) -> String {
+    format!("{FINGERPRINT_MARK}{:08x}", fingerprint(names))
 }
 
-/// Returns whether two saved scenarios are equal, apart from their variables.
-pub(in crate::cli) fn is_same_apart_from_variables(a: &[u8], b: &[u8]) -> bool {
-    let parse = |text| {
-        let mut scenario: serde_json::Value = serde_json::from_slice(text).ok()?;
-        scenario.get_mut(super::KEY)?.as_object_mut()?.remove("variables");
-        Some(scenario)
-    };
-    a == b || parse(a).is_some_and(|a| Some(a) == parse(b))
-}
-
-/// Says how the environment differs from that of the saved run, if the run differs, too.
-pub(in crate::cli) fn describe_difference(loaded: &LoadedScenario<'_>, summary: &Summary) -> Option<String> {
-    let expect = &loaded.scenario.expect;
+/// Says how the environment differs from that of the saved run, if the run differs, too. `names` are inherited now.
+pub(crate) fn describe_difference(
+    saved: &SavedProgram,
+    names: &BTreeSet<String>,
+    expect: &Expect,
+    summary: &Summary,
+) -> Option<String> {
     expect
         .digest
         .as_ref()
         .filter(|digest| expect.engine == Some(ENGINE) && **digest != summary.digest.to_string())?;
-    let saved = parse_fingerprint(loaded.saved_program.as_ref()?.variables.as_ref()?)?;
-    let names = inherited_names()?;
-    let difference = Some(saved ^ fingerprint(&names)).filter(|difference| *difference != 0)?;
+    let saved = parse_fingerprint(saved.variables.as_ref()?)?;
+    let difference = Some(saved ^ fingerprint(names)).filter(|difference| *difference != 0)?;
     let advice = match names.iter().find(|name| fingerprint([name]) == difference) {
         Some(name) => format!("`env -u {}` before the command removes the new one", shell_word(name)),
         None => "a failure that is found with --clean-env repeats in every shell".to_owned(),

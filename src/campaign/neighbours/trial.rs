@@ -12,7 +12,7 @@ use crate::workload::Verdict;
 
 /// What a run shows, the least first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Finding {
+pub(crate) enum Finding {
     /// The judge has no verdict, or wipes have destroyed every copy of a value.
     NoVerdict,
     /// It passes, but none of its faults took effect.
@@ -25,7 +25,7 @@ pub(super) enum Finding {
 
 /// How well the nodes have kept up with the requests that a scenario lists. Greater is better.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Pace {
+pub(crate) struct Pace {
     /// Number of answers that came before the scenario's next step was due.
     in_time: usize,
     answered: usize,
@@ -33,17 +33,17 @@ pub(super) struct Pace {
 
 /// A finished run.
 #[derive(Clone)]
-pub(super) struct Trial {
-    pub(super) scenario: Scenario,
-    pub(super) summary: Summary,
-    pub(super) finding: Finding,
-    pub(super) pace: Pace,
+pub(crate) struct Trial {
+    pub(crate) scenario: Scenario,
+    pub(crate) summary: Summary,
+    pub(crate) finding: Finding,
+    pub(crate) pace: Pace,
     /// When the last answer to a listed request came.
-    pub(super) last_answer_at: Time,
+    pub(crate) last_answer_at: Time,
 }
 
 impl Trial {
-    pub(super) fn run(protocol: &dyn Protocol, scenario: Scenario) -> Trial {
+    pub(crate) fn run(protocol: &dyn Protocol, scenario: Scenario) -> Trial {
         let steps = list_steps(&scenario);
         let next_step = |at: Time| {
             steps.get(steps.partition_point(|(time, _)| *time <= at)).map_or(Time::MAX, |(time, _)| *time)

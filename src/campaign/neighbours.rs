@@ -5,9 +5,6 @@
 
 use std::ops::ControlFlow;
 
-use super::moves::{Moments, list_places, move_fault, with_longer_waits};
-use super::pauses::{self, Step};
-use super::trial::{Finding, Trial};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
@@ -16,6 +13,14 @@ use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
 use crate::sim::fault::{Fault, FaultKind};
+
+mod moves;
+mod pauses;
+mod trial;
+
+use moves::{Moments, list_places, move_fault, with_longer_waits};
+use pauses::Step;
+pub(crate) use trial::{Finding, Trial};
 
 /// Least and greatest default number of neighbours. Long runs get fewer: they cost more, and each meets more faults.
 const DEFAULT_COUNTS: (u64, u64) = (30, 200);
@@ -40,15 +45,15 @@ const MAX_MOVED: usize = 6;
 const BATCH_LEN: usize = 8;
 
 /// The state of the search around one saved failure.
-pub(super) struct Search<'a> {
+pub(crate) struct Search<'a> {
     protocol: &'a dyn Protocol,
     jobs: usize,
     /// The first of the runs that show the most.
-    pub(super) best: Trial,
+    pub(crate) best: Trial,
     /// What the run of the file itself shows.
-    pub(super) as_saved: Finding,
+    pub(crate) as_saved: Finding,
     /// Number of runs besides that of the file, including those that only show where a fault can go.
-    pub(super) run_count: u64,
+    pub(crate) run_count: u64,
     max_runs: u64,
     /// The hashes of all scenarios so far.
     known: IndexSet<u64>,
@@ -60,7 +65,7 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// Runs a scenario that lists its requests and faults, and then about `max_runs` neighbours, until one fails.
-    pub(super) fn run(
+    pub(crate) fn run(
         protocol: &'a dyn Protocol,
         saved: Scenario,
         max_runs: Option<u64>,

@@ -13,13 +13,13 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use super::progress::now;
-use super::{Exit, Failure};
+use crate::campaign::progress::now;
 use crate::cancellation;
+use crate::failure::{Exit, Failure};
 
 /// A cancellation flag, set by SIGINT or SIGTERM.
 #[derive(Clone, Debug)]
-pub(super) struct Interrupt {
+pub(crate) struct Interrupt {
     stop: Arc<AtomicBool>,
     /// When the command started to handle signals.
     started_at: Instant,
@@ -34,10 +34,10 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
 const CHUNK_BYTES: usize = 1 << 18;
 /// Stack size of the worker thread, in bytes. It matches a typical main thread, because node handlers may recurse deeply.
-pub(super) const STACK_BYTES: usize = 8 << 20;
+pub(crate) const STACK_BYTES: usize = 8 << 20;
 
 /// Ignores SIGXFSZ, so that reaching the file size limit is a write error, like a full disk, and does not kill the process.
-pub(super) fn ignore_file_size_signal() {
+pub(crate) fn ignore_file_size_signal() {
     #[cfg(unix)]
     // If the registration fails, the signal keeps its default action.
     let _ = flag::register(signal_hook::consts::SIGXFSZ, Arc::new(AtomicBool::new(false)));
@@ -75,13 +75,13 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
 
 impl Interrupt {
     /// Creates an unset flag without installing signal handlers.
-    pub(super) fn new() -> Interrupt {
+    pub(crate) fn new() -> Interrupt {
         Interrupt { stop: Arc::new(AtomicBool::new(false)), started_at: now() }
     }
 
     /// Creates a flag that is already set, as after a signal.
     #[cfg(test)]
-    pub(super) fn already_set() -> Interrupt {
+    pub(crate) fn already_set() -> Interrupt {
         let interrupt = Interrupt::new();
         interrupt.stop.store(true, Ordering::Relaxed);
         interrupt
@@ -90,7 +90,7 @@ impl Interrupt {
     /// Installs handlers for SIGINT and SIGTERM: the first signal sets the flag, and a second one exits the process.
     ///
     /// Signals within [`SIGNAL_DEBOUNCE`] count as one, because timeout(1) and job schedulers signal both a process and its group.
-    pub(super) fn install() -> Result<Interrupt, Failure> {
+    pub(crate) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
         // The flag is registered before the other handlers, so that every signal that is caught sets the flag.
@@ -107,7 +107,7 @@ impl Interrupt {
 
     /// Installs handlers for SIGINT, SIGTERM and SIGHUP that only set the flag and never exit, so that the command can stop its nodes.
     #[cfg(unix)]
-    pub(super) fn without_forced_exit() -> Result<Interrupt, Failure> {
+    pub(crate) fn without_forced_exit() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt::new();
         for signal in [SIGINT, SIGTERM, signal_hook::consts::SIGHUP] {
             flag::register(signal, Arc::clone(&interrupt.stop))
@@ -116,23 +116,23 @@ impl Interrupt {
         Ok(interrupt)
     }
 
-    pub(super) fn flag(&self) -> &AtomicBool {
+    pub(crate) fn flag(&self) -> &AtomicBool {
         &self.stop
     }
 
     /// Returns whether a signal has arrived.
-    pub(super) fn is_set(&self) -> bool {
+    pub(crate) fn is_set(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
     /// Returns the error "interrupted after 1.5 s", followed directly by `suffix`.
-    pub(super) fn to_failure(&self, suffix: &str) -> Failure {
+    pub(crate) fn to_failure(&self, suffix: &str) -> Failure {
         let seconds = (now() - self.started_at).as_secs_f64();
         Failure::interrupted(format!("interrupted after {seconds:.1} s{suffix}"))
     }
 
     /// Runs `work` on a worker thread and waits for it. If a signal arrives first, returns `None` and detaches the thread.
-    pub(super) fn run_interruptible<T: Send + 'static>(
+    pub(crate) fn run_interruptible<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<Option<T>, Failure> {
@@ -140,7 +140,7 @@ impl Interrupt {
     }
 
     /// Runs `work` like [`run_interruptible`](Interrupt::run_interruptible), and meanwhile copies each whole line that it writes to `out`.
-    pub(super) fn run_with_output<T: Send + 'static>(
+    pub(crate) fn run_with_output<T: Send + 'static>(
         &self,
         out: &mut dyn Write,
         work: impl FnOnce(LineSender) -> T + Send + 'static,
@@ -179,16 +179,16 @@ impl Interrupt {
 
 /// The outcome of [`Interrupt::run_with_output`].
 #[derive(Debug)]
-pub(super) struct WorkerOutput<T> {
+pub(crate) struct WorkerOutput<T> {
     /// The return value of the work; `None` if a signal came before its end.
-    pub(super) result: Option<T>,
+    pub(crate) result: Option<T>,
     /// The first error when writing the lines.
-    pub(super) write_result: io::Result<()>,
+    pub(crate) write_result: io::Result<()>,
 }
 
 /// A buffered writer that sends whole lines from the worker thread over a channel. After a signal it discards new text.
 #[derive(Debug)]
-pub(super) struct LineSender {
+pub(crate) struct LineSender {
     chunk: Vec<u8>,
     sender: SyncSender<Vec<u8>>,
     interrupt: Interrupt,

@@ -8,10 +8,10 @@ use rumormill_core::internal::{
     ExplicitRecorder, ExplicitScenario, Focus, Timeline, add_neighbours, with_fired_faults,
 };
 
-use super::Failure;
-use super::interrupt::{Interrupt, WorkerOutput};
 use crate::atomic_file::Draft;
 use crate::base::time::Time;
+use crate::failure::Failure;
+use crate::interrupt::{Interrupt, WorkerOutput};
 use crate::report::{Overridden, Report, ReportSummary};
 use crate::run::{Protocol, Summary, run_with_stories};
 use crate::scenario::Scenario;
@@ -23,39 +23,39 @@ use crate::workload::Verdict;
 
 /// What to record of a run.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct RecordOptions<'a> {
+pub(crate) struct RecordOptions<'a> {
     /// The path of the trace.
-    pub(super) trace: Option<&'a Path>,
+    pub(crate) trace: Option<&'a Path>,
     /// If `Some`, the trace ends with the run's report; the value says whether command-line options changed the scenario.
     /// `None` for traces that are only compared with each other.
-    pub(super) final_report: Option<Overridden>,
+    pub(crate) final_report: Option<Overridden>,
     /// If `Some`, the run is recorded in memory for an HTML page. The contents of messages are kept only within this window.
-    pub(super) page_window: Option<Window>,
+    pub(crate) page_window: Option<Window>,
     /// Whether a run that fails gets a timeline, for the diagram of a short report.
-    pub(super) wants_timeline: bool,
+    pub(crate) wants_timeline: bool,
     /// Whether a smaller run will be drawn instead, so that this one needs no passing neighbour.
-    pub(super) will_shrink: bool,
+    pub(crate) will_shrink: bool,
 }
 
 /// A finished run. An error from writing the trace is kept in `trace_result`, so that the command can print the result first.
-pub(super) struct TracedRun {
-    pub(super) summary: Summary,
-    pub(super) trace_result: Result<(), Failure>,
-    pub(super) recording: Option<Recording>,
-    pub(super) timeline: Option<Timeline>,
+pub(crate) struct TracedRun {
+    pub(crate) summary: Summary,
+    pub(crate) trace_result: Result<(), Failure>,
+    pub(crate) recording: Option<Recording>,
+    pub(crate) timeline: Option<Timeline>,
 }
 
 /// What the second run of a scenario needs to know about the first.
 #[derive(Clone)]
-pub(super) struct FirstRun {
-    pub(super) digest: Digest,
+pub(crate) struct FirstRun {
+    pub(crate) digest: Digest,
     focus: Focus,
     /// Whether it had observers. The second run then needs no timeline of the whole run.
-    pub(super) was_observed: bool,
+    pub(crate) was_observed: bool,
 }
 
 impl FirstRun {
-    pub(super) fn new(summary: &Summary) -> FirstRun {
+    pub(crate) fn new(summary: &Summary) -> FirstRun {
         FirstRun {
             digest: summary.digest,
             focus: Focus::new(summary.evidence(), &summary.problems),
@@ -65,7 +65,7 @@ impl FirstRun {
 }
 
 /// Runs a scenario in virtual time, and records what `options` asks for. After an interrupt, the trace keeps the events so far.
-pub(super) fn run(
+pub(crate) fn run(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
     options: RecordOptions<'_>,
@@ -78,7 +78,7 @@ pub(super) fn run(
 ///
 /// With `requests`, no run is made for the diagram. If the timeline is not complete, the caller passes this run as the `first` of the next
 /// one, which then also keeps the events near the failure.
-pub(super) fn run_with_requests(
+pub(crate) fn run_with_requests(
     protocol: &'static dyn Protocol,
     scenario: &Scenario,
     options: RecordOptions<'_>,
@@ -137,7 +137,7 @@ pub(super) fn run_with_requests(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
-    super::program::require_start(&summary)?;
+    super::subject::require_start(&summary)?;
     let mut run = TracedRun { summary, trace_result, recording, timeline };
     let will_repeat =
         may_be_repeated && run.timeline.as_ref().is_some_and(|timeline| !timeline.is_complete());
@@ -174,7 +174,7 @@ impl TracedRun {
 }
 
 /// Like [`record_events`], and compares the run with its passing neighbours.
-pub(super) fn record_timeline(
+pub(crate) fn record_timeline(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     summary: &Summary,
@@ -185,7 +185,7 @@ pub(super) fn record_timeline(
 }
 
 /// Repeats a failing run, and keeps the events that may explain its first problem. Returns `None` if the repetition is another run.
-pub(super) fn record_events(
+pub(crate) fn record_events(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     summary: &Summary,
@@ -196,7 +196,7 @@ pub(super) fn record_events(
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.
-pub(super) fn combine_observers<'a, W: Write>(
+pub(crate) fn combine_observers<'a, W: Write>(
     tracer: &'a mut Option<Tracer<W>>,
     recorder: &'a mut Option<Recorder>,
 ) -> MultiObserver<'a> {
@@ -213,19 +213,19 @@ fn serialize_report(report: &ReportSummary) -> String {
 }
 
 /// Suffix of the error message for an interrupted run. Such a run lacks its final reads, so it cannot be judged.
-pub(super) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be judged";
+pub(crate) const NOT_JUDGED: &str = ": the run had not ended, so nothing can be judged";
 
 /// An observer that writes a trace to a file.
-pub(super) type FileTracer = Tracer<BufWriter<Draft>>;
+pub(crate) type FileTracer = Tracer<BufWriter<Draft>>;
 
 /// Starts a trace at `path`, if one is given.
-pub(super) fn begin_trace(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
+pub(crate) fn begin_trace(path: Option<&Path>, scenario: &Scenario) -> Result<Option<FileTracer>, Failure> {
     let draft = path.map(open_draft).transpose()?;
     Ok(draft.map(|draft| Tracer::new(BufWriter::with_capacity(1 << 16, draft), &to_header(scenario))))
 }
 
 /// Ends a trace that [`begin_trace`] started, with the result of the run if there is one.
-pub(super) fn end_trace(
+pub(crate) fn end_trace(
     tracer: Option<FileTracer>,
     path: Option<&Path>,
     result: Option<(Time, &ReportSummary)>,
@@ -238,13 +238,8 @@ pub(super) fn end_trace(
     draft.and_then(Draft::commit).map_err(|error| write_failure(path, &error))
 }
 
-/// Returns the output for the report: stderr if the trace goes to stdout, or else `out`.
-pub(super) fn choose_report_writer<'a>(trace: Option<&Path>, out: &'a mut dyn Write) -> Box<dyn Write + 'a> {
-    if trace == Some(Path::new(STDOUT)) { Box::new(io::stderr()) } else { Box::new(out) }
-}
-
 /// The path that stands for stdout.
-const STDOUT: &str = "-";
+pub(crate) const STDOUT: &str = "-";
 
 fn open_draft(path: &Path) -> Result<Draft, Failure> {
     let file = if path == Path::new(STDOUT) { Path::new("/dev/stdout") } else { path };

@@ -1,4 +1,4 @@
-//! The search of `shrink` and `test --shrink`: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
+//! The search for a smaller failure: keeps it within its budget, checks the smallest scenario and writes it. It prints no result.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,17 +7,19 @@ use rumormill_core::internal::{
     Fingerprint, Search, SearchError, SearchPosition, Shrunk, Timeline, add_neighbours,
 };
 
-use super::Budget;
+use super::budget::Budget;
+use super::failing_run::{FailingRun, ObservedRun};
+use super::save::format_with_program;
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
-use crate::cli::interrupt::Interrupt;
-use crate::cli::load::{program_path, run_command};
-use crate::cli::progress::{StatusLine, now};
-use crate::cli::save::{FailingRun, ObservedRun};
-use crate::cli::tested_program::with_running_program;
-use crate::cli::tracing::record_events;
-use crate::cli::{Failure, shell_word};
+use crate::base::text::shell_word;
+use crate::campaign::progress::{StatusLine, now};
+use crate::campaign::subject::Subject;
+use crate::campaign::tracing::record_events;
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::commands::{program_path, run_command};
 use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
@@ -26,36 +28,36 @@ use crate::workload::Verdict;
 
 /// The options `--budget`, `--jobs` and `--resume`.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::cli) struct SearchLimits {
-    pub(in crate::cli) budget: Budget,
-    pub(in crate::cli) jobs: Option<usize>,
-    pub(in crate::cli) start: Option<SearchPosition>,
+pub(crate) struct SearchLimits {
+    pub(crate) budget: Budget,
+    pub(crate) jobs: Option<usize>,
+    pub(crate) start: Option<SearchPosition>,
 }
 
 /// An explicit scenario with the summary of its run.
-pub(in crate::cli) struct ScenarioRun {
-    pub(in crate::cli) scenario: Scenario,
-    pub(in crate::cli) summary: Summary,
+pub(crate) struct ScenarioRun {
+    pub(crate) scenario: Scenario,
+    pub(crate) summary: Summary,
 }
 
 impl ScenarioRun {
     /// Returns the number of requests, without the final reads.
-    pub(in crate::cli) fn request_count(&self) -> usize {
+    pub(crate) fn request_count(&self) -> usize {
         self.scenario.operations.as_ref().map_or(0, Vec::len)
     }
 
-    pub(in crate::cli) fn fault_count(&self) -> usize {
+    pub(crate) fn fault_count(&self) -> usize {
         self.scenario.faults.len()
     }
 
-    pub(in crate::cli) fn node_count(&self) -> u32 {
+    pub(crate) fn node_count(&self) -> u32 {
         self.scenario.members().present_count()
     }
 }
 
 /// Why a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::cli) enum SearchEnd {
+pub(crate) enum SearchEnd {
     /// No smaller candidate fails for the same reason.
     Finished,
     BudgetUsedUp,
@@ -63,37 +65,38 @@ pub(in crate::cli) enum SearchEnd {
 }
 
 /// The result of a search.
-pub(in crate::cli) struct ShrinkResult {
-    pub(in crate::cli) before: ScenarioRun,
+pub(crate) struct ShrinkResult {
+    subject: Subject,
+    pub(crate) before: ScenarioRun,
     /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
-    pub(in crate::cli) after: ScenarioRun,
+    pub(crate) after: ScenarioRun,
     /// The events of the smallest run, for its diagram.
-    pub(in crate::cli) timeline: Timeline,
+    pub(crate) timeline: Timeline,
     /// The judge and the kind of failure, which both runs share.
-    pub(in crate::cli) fingerprint: String,
-    pub(in crate::cli) end: SearchEnd,
+    pub(crate) fingerprint: String,
+    pub(crate) end: SearchEnd,
     /// Number of smaller scenarios that were tried. If the search has finished, it does not depend on `--jobs`.
-    pub(in crate::cli) candidates_tried: u64,
+    pub(crate) candidates_tried: u64,
     /// The file of the smallest scenario.
-    pub(in crate::cli) path: PathBuf,
+    pub(crate) path: PathBuf,
     /// An error if that file could not be written.
-    pub(in crate::cli) write_result: Result<(), Failure>,
+    pub(crate) write_result: Result<(), Failure>,
     /// The command that runs the file.
-    pub(in crate::cli) rerun_command: String,
+    pub(crate) rerun_command: String,
     /// The options that run the program of the nodes; empty for a built-in protocol.
-    pub(in crate::cli) program_options: String,
+    pub(crate) program_options: String,
     /// The command that continues the search from the file. `None` if the search has finished.
-    pub(in crate::cli) continue_command: Option<String>,
+    pub(crate) continue_command: Option<String>,
 }
 
 impl ShrinkResult {
     /// Returns the contents of the file of the smallest scenario.
-    pub(in crate::cli) fn to_json(&self) -> String {
-        with_running_program(&self.after.scenario.to_concise_json())
+    pub(crate) fn to_json(&self) -> String {
+        format_with_program(&self.after.scenario.to_concise_json(), self.subject)
     }
 
     /// Returns the error with which the command ends, after it has printed the result: the file was not written, or a signal came.
-    pub(in crate::cli) fn into_status(self) -> Result<(), Failure> {
+    pub(crate) fn into_status(self) -> Result<(), Failure> {
         self.write_result?;
         if self.end == SearchEnd::Interrupted {
             let count = self.candidates_tried;
@@ -107,14 +110,15 @@ impl ShrinkResult {
 /// Shrinks a failing scenario, and writes the result to `path`.
 ///
 /// A candidate is rejected if the workload's default protocol in `built_in` fails it too, because it is probably unsolvable.
-pub(in crate::cli) fn search(
+pub(crate) fn search(
     built_in: &Protocols,
     failing: &mut FailingRun,
     path: &Path,
     limits: SearchLimits,
     interrupt: &Interrupt,
 ) -> Result<ShrinkResult, Failure> {
-    let protocol = failing.protocol;
+    let FailingRun { subject, progress, .. } = *failing;
+    let protocol = subject.protocol;
     let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
     let (observed, is_repeatable) = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
@@ -126,7 +130,8 @@ pub(in crate::cli) fn search(
         Budget::Time(span) => (Duration::from_nanos(span.as_nanos()), u64::MAX),
         Budget::Runs(count) => (Duration::MAX, count),
     };
-    let (started_at, status) = (now(), StatusLine::new());
+    let started_at = now();
+    let status = StatusLine::new(progress);
     let mut keep_going = |smallest: &Scenario| {
         let elapsed = now() - started_at;
         status.show(&format!(
@@ -162,6 +167,7 @@ pub(in crate::cli) fn search(
     }
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
+        subject,
         rerun_command: run_command(protocol, &smallest, &file),
         program_options: protocol.arguments().to_owned(),
         continue_command: (end != SearchEnd::Finished)
@@ -239,7 +245,8 @@ mod tests {
 
     use super::*;
     use crate::base::rng::Reseed;
-    use crate::cli::Exit;
+    use crate::campaign::progress::ProgressOutput;
+    use crate::failure::Exit;
     use crate::protocol::gossip::Gossip;
     use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
     use crate::scenario::document::{Document, ScenarioError};
@@ -280,7 +287,11 @@ mod tests {
         let protocol =
             Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
         let text = include_str!("../../../scenarios/lossy-without-repair.json");
-        let mut failing = FailingRun::new(protocol, &read(protocol, "lossy", text).unwrap());
+        let mut failing = FailingRun::new(
+            Subject { protocol, program: None },
+            &read(protocol, "lossy", text).unwrap(),
+            ProgressOutput::Silent,
+        );
         let limits = SearchLimits { budget: Budget::Runs(1_000), jobs: Some(1), start: None };
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("small.json");

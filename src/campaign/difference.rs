@@ -10,9 +10,9 @@ use rumormill_core::internal::is_annotation;
 use tempfile::TempDir;
 use unicode_width::UnicodeWidthStr as _;
 
-use super::Failure;
 use crate::base::text::decode::utf8_reader;
 use crate::base::text::printable;
+use crate::failure::Failure;
 use crate::sim::ENGINE;
 use crate::watch::trace::RESULT;
 use crate::watch::trace_reader::{header, is_newer_than, is_same_event, is_trace};
@@ -26,9 +26,9 @@ const EXCERPT_CHARS: usize = 60;
 
 /// The first event in which two traces differ.
 #[derive(Debug)]
-pub(super) struct Difference {
+pub(crate) struct Difference {
     /// Position of the differing event in the traces, counted from 1.
-    pub(super) event_number: u64,
+    pub(crate) event_number: u64,
     /// The last equal events before the difference.
     context: VecDeque<String>,
     /// The name of each trace, and its line. If a trace has ended, its line is "(nothing more)".
@@ -36,7 +36,7 @@ pub(super) struct Difference {
 }
 
 /// Compares two traces line by line, without their headers, log lines and results. Each trace is given with its label for the report.
-pub(super) fn find_first_difference(
+pub(crate) fn find_first_difference(
     traces: [(&'static str, &Path); 2],
 ) -> Result<Option<Difference>, Failure> {
     let [(name_a, path_a), (name_b, path_b)] = traces;
@@ -79,7 +79,7 @@ pub(super) fn find_first_difference(
 
 impl Difference {
     /// Returns the two lines that differ. Each is JSON, or "(nothing more)" if its trace has ended.
-    pub(super) fn lines(&self) -> [&str; 2] {
+    pub(crate) fn lines(&self) -> [&str; 2] {
         [&self.lines[0].1, &self.lines[1].1]
     }
 }
@@ -143,16 +143,16 @@ impl TraceLines<'_> {
 }
 
 /// Opens a text file, and decodes it to UTF-8.
-pub(super) fn open_text(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
+pub(crate) fn open_text(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
     File::open(path).and_then(utf8_reader).map_err(|error| Failure::file(path, &error))
 }
 
-pub(super) fn is_trace_file(path: &Path) -> Result<bool, Failure> {
+pub(crate) fn is_trace_file(path: &Path) -> Result<bool, Failure> {
     Ok(path.is_file() && is_trace(&read_first_line(path)?))
 }
 
 /// Returns the first line of a file.
-pub(super) fn read_first_line(path: &Path) -> Result<String, Failure> {
+pub(crate) fn read_first_line(path: &Path) -> Result<String, Failure> {
     /// Maximum number of bytes to read. The header of a trace is far shorter, but other files may have very long lines.
     const MAX_HEADER_BYTES: u64 = 1 << 16;
     let mut line = String::new();
@@ -162,7 +162,7 @@ pub(super) fn read_first_line(path: &Path) -> Result<String, Failure> {
 }
 
 /// Creates a temporary folder, which is deleted when the result is dropped.
-pub(super) fn temp_folder() -> Result<TempDir, Failure> {
+pub(crate) fn temp_folder() -> Result<TempDir, Failure> {
     TempDir::with_prefix("rumormill-").map_err(|error| {
         let advice = "cannot create a temporary folder; set TMPDIR to a folder that exists";
         Failure::io(&format!("{}: {advice}", std::env::temp_dir().display()), &error)

@@ -4,45 +4,51 @@
 
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{SavedProgram, with_node_names};
 
-use super::Failure;
-use super::program::in_virtual_time;
-use super::tested_program::environment::{is_same_apart_from_variables, with_variables};
-use super::tested_program::with_program;
 use crate::atomic_file;
+use crate::campaign::subject::Subject;
+use crate::failure::Failure;
 use crate::run::{Protocol, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 
-mod failing_run;
+/// The key of a scenario that has a [`SavedProgram`].
+pub(crate) const PROGRAM_KEY: &str = "tested_program";
 
-pub(super) use failing_run::{FailingRun, ObservedRun};
+/// The folder of saved failures, in the working directory.
+pub(crate) const FOLDER: &str = "failures";
+
+/// The file of a failing scenario.
+#[derive(Clone, Debug)]
+pub(crate) struct SavedFile {
+    pub(crate) path: PathBuf,
+    /// False if the file already had this scenario.
+    pub(crate) is_new: bool,
+}
 
 /// Writes a scenario to a file, with all random choices written out.
-pub(super) fn write(protocol: &dyn Protocol, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
-    let text = explicit_json(protocol, scenario, in_virtual_time())?;
+pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
+    let text = explicit_json(subject.protocol, scenario, subject.to_saved_program().as_ref())?;
     let to_failure = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
 }
 
 /// Saves a failing scenario as `failures/NAME-seed-7.json` and returns the path. If that file holds a different scenario, tries
 /// `NAME-seed-7-2.json`, and so on.
-pub(super) fn save_failing_scenario(
-    protocol: &dyn Protocol,
-    scenario: &Scenario,
-) -> Result<PathBuf, Failure> {
-    save_failure_of_program(protocol, scenario, in_virtual_time())
+pub(crate) fn save_failing_scenario(subject: Subject, scenario: &Scenario) -> Result<PathBuf, Failure> {
+    save_failure_of_program(subject.protocol, scenario, subject.to_saved_program().as_ref())
+        .map(|file| file.path)
 }
 
 /// Like [`save_failing_scenario`], for a `program` that this command may not run itself.
-pub(super) fn save_failure_of_program(
+pub(crate) fn save_failure_of_program(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     program: Option<&SavedProgram>,
-) -> Result<PathBuf, Failure> {
+) -> Result<SavedFile, Failure> {
     let text = explicit_json(protocol, scenario, program)?;
-    let folder = Path::new("failures");
+    let folder = Path::new(FOLDER);
     let to_failure = |error| Failure::io("failures/: cannot save the failing scenario", &error);
     std::fs::create_dir_all(folder).map_err(to_failure)?;
     let name = format!("{}-seed-{}", sanitize_file_name(&scenario.name), scenario.seed);
@@ -53,10 +59,11 @@ pub(super) fn save_failure_of_program(
     let is_same = |old: Vec<u8>| is_same_apart_from_variables(&old, text.as_bytes());
     let is_taken = |path: &PathBuf| path.exists() && !std::fs::read(path).is_ok_and(is_same);
     let path = (1..).map(numbered_path).find(|path| !is_taken(path)).expect("not every numbered file exists");
-    if !path.exists() {
+    let is_new = !path.exists();
+    if is_new {
         atomic_file::write(&path, text.as_bytes()).map_err(to_failure)?;
     }
-    Ok(path)
+    Ok(SavedFile { path, is_new })
 }
 
 fn explicit_json(
@@ -64,22 +71,56 @@ fn explicit_json(
     scenario: &Scenario,
     program: Option<&SavedProgram>,
 ) -> Result<String, Failure> {
-    let program = program.map(with_variables);
-    Ok(with_program(to_document(&explicit(protocol, scenario))?, program.as_ref()).root().pretty())
+    Ok(with_program(to_document(&explicit(protocol, scenario))?, program).root().pretty())
 }
 
-pub(super) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
+pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
     let json = serde_json::to_string(scenario).map_err(Failure::internal)?;
     Document::parse("the scenario", &json).map_err(Failure::internal)
 }
 
 /// Makes a name safe for file names on any system. Keeps letters, digits, `-`, `_`, and dots that are not at the start.
-pub(super) fn sanitize_file_name(name: &str) -> String {
+pub(crate) fn sanitize_file_name(name: &str) -> String {
     /// Maximum length in characters. Most systems allow file names of 255 bytes, and a character has up to 4.
     const MAX_FILE_NAME_CHARS: usize = 50;
     let sanitize = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
     let name: String = name.trim_start_matches('.').chars().take(MAX_FILE_NAME_CHARS).map(sanitize).collect();
     if name.is_empty() { "scenario".to_owned() } else { name }
+}
+
+/// Returns the document with this program in the key `tested_program`, or without the key.
+pub(crate) fn with_program(mut document: Document, program: Option<&SavedProgram>) -> Document {
+    if has_key(&document, "system") {
+        document = with_node_names(&document);
+    }
+    match program {
+        Some(program) => {
+            let json = serde_json::to_string(program).expect("a program can be written as JSON");
+            document.set(&format!("{PROGRAM_KEY}={json}")).expect("a scenario is an object");
+        }
+        None => document.remove_key(PROGRAM_KEY),
+    }
+    document
+}
+
+pub(crate) fn has_key(document: &Document, path: &str) -> bool {
+    document.root().find(path).is_some_and(|item| item.json() != "null")
+}
+
+/// Returns whether two saved scenarios are equal, apart from their variables.
+fn is_same_apart_from_variables(a: &[u8], b: &[u8]) -> bool {
+    let parse = |text| {
+        let mut scenario: serde_json::Value = serde_json::from_slice(text).ok()?;
+        scenario.get_mut(PROGRAM_KEY)?.as_object_mut()?.remove("variables");
+        Some(scenario)
+    };
+    a == b || parse(a).is_some_and(|a| Some(a) == parse(b))
+}
+
+/// Formats the JSON of a scenario for a file, with the program that its nodes run.
+pub(crate) fn format_with_program(json: &str, subject: Subject) -> String {
+    let document = Document::parse("the scenario", json).expect("a serialized scenario is valid JSON");
+    with_program(document, subject.to_saved_program().as_ref()).root().pretty()
 }
 
 #[cfg(test)]

@@ -1,0 +1,102 @@
+//! What is tested: a protocol in Rust, or a program or a system that runs in its place.
+//!
+//! A subject knows no scenario and no seed. Whatever needs the program or the system file gets it from here.
+
+use std::collections::BTreeSet;
+
+use rumormill_core::internal::SavedProgram;
+
+use super::variables::format_fingerprint;
+use crate::deployment::Deployment;
+use crate::failure::Failure;
+use crate::run::{Protocol, Summary};
+use crate::scenario::Date;
+#[cfg(unix)]
+use crate::{base::time::Time, failure::Exit, process::ProgramPool};
+
+/// The nodes under test, ready to run scenarios in virtual time.
+#[derive(Clone, Copy)]
+pub(crate) struct Subject {
+    pub(crate) protocol: &'static dyn Protocol,
+    /// `None` for nodes in Rust.
+    pub(crate) program: Option<&'static RunningProgram>,
+}
+
+/// A program or a system that has been started in virtual time.
+pub(crate) struct RunningProgram {
+    pub(crate) options: SavedProgram,
+    pub(crate) start_date: Option<StartDate>,
+    /// The servers and their clients, from a file or from options.
+    pub(crate) deployment: Option<&'static Deployment>,
+    /// The names of the environment variables that the program inherits.
+    pub(crate) inherited_names: BTreeSet<String>,
+    #[cfg(unix)]
+    pub(crate) pool: &'static ProgramPool,
+}
+
+/// The date at which the command line lets the clocks of its program begin.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum StartDate {
+    /// The value of `--start-date`.
+    Given(Date),
+    /// The date for a scenario that has none.
+    Default(Date),
+}
+
+impl RunningProgram {
+    pub(crate) fn system_file(&self) -> Option<&'static Deployment> {
+        self.deployment.filter(|deployment| deployment.file.is_some())
+    }
+}
+
+impl Subject {
+    /// Returns the options that have started the program.
+    pub(crate) fn options(self) -> Option<&'static SavedProgram> {
+        Some(&self.program?.options)
+    }
+
+    pub(crate) fn system_file(self) -> Option<&'static Deployment> {
+        self.program?.system_file()
+    }
+
+    /// Returns the program as a saved failure names it: its options, and the fingerprint of its variables.
+    pub(crate) fn to_saved_program(self) -> Option<SavedProgram> {
+        let program = self.program?;
+        let mut saved = program.options.clone();
+        saved.variables = Some(format_fingerprint(&program.inherited_names));
+        Some(saved)
+    }
+
+    /// Returns the date at which clocks begin, if it depends on today's. A command that repeats a run must then name it.
+    pub(crate) fn implied_date(self) -> Option<Date> {
+        match self.program?.start_date? {
+            StartDate::Default(date) => Some(date),
+            StartDate::Given(_) => None,
+        }
+    }
+
+    /// Returns whether a run has warned that the machine forbids a call that makes runs repeatable.
+    pub(crate) fn is_restricted(self) -> bool {
+        #[cfg(unix)]
+        return self.program.is_some_and(|program| program.pool.is_restricted());
+        #[cfg(not(unix))]
+        return false;
+    }
+}
+
+/// Returns an error with the logs if the servers of a run did not start. Nothing was tested, so there is nothing to save or to shrink.
+pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
+    #[cfg(unix)]
+    if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)
+        && crate::process::is_start_failure(problem)
+    {
+        let mut text = problem.text.clone();
+        for quote in &summary.programs.quotes {
+            text += &format!("\n{}:\n  {}", quote.heading, quote.lines.join("\n  "));
+        }
+        return Err(Failure { exit: Exit::NodeFails, text });
+    }
+    #[cfg(not(unix))]
+    let _ = summary;
+    Ok(())
+}
