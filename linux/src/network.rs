@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::sync::Arc;
 
 use nix::libc;
 use rumormill_core::base::hash::IndexMap;
@@ -13,7 +14,8 @@ use rumormill_core::base::id::NodeId;
 use rumormill_core::node::wire::JsonBody as Body;
 
 use crate::{
-    Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, Subnet, message_bytes, node_address,
+    Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, Subnet, message_bytes,
+    node_address,
 };
 
 mod activity;
@@ -76,6 +78,7 @@ type Endpoints = (SocketAddrV4, SocketAddrV4);
 #[derive(Debug)]
 pub(crate) struct SocketTable {
     node: NodeId,
+    machine: Arc<MachineOptions>,
     pub(crate) subnet: Subnet,
     /// All sockets ever created. None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
@@ -109,9 +112,10 @@ pub(crate) struct SocketTable {
 }
 
 impl SocketTable {
-    pub(crate) fn new(incarnation: Incarnation) -> SocketTable {
+    pub(crate) fn new(incarnation: Incarnation, machine: Arc<MachineOptions>) -> SocketTable {
         SocketTable {
             node: incarnation.node,
+            machine,
             subnet: Subnet::default(),
             sockets: Vec::new(),
             ids_by_name: IndexMap::default(),
@@ -272,7 +276,7 @@ impl SocketTable {
             return self.receive_from_group(&packet);
         }
         if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
-            let answer = names::answer_query(&packet.data);
+            let answer = names::answer_query(&packet.data, &self.machine.host_names);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }

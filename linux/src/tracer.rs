@@ -5,6 +5,7 @@
 use std::io;
 use std::net::SocketAddrV4;
 use std::process::ExitStatus;
+use std::sync::Arc;
 
 use rumormill_core::base::id::NodeId;
 use rumormill_core::internal::ThreadStall;
@@ -19,7 +20,7 @@ use crate::network::{OrphanedSockets, SocketTable};
 use crate::ptrace::tracee::duplicate_file;
 use crate::scheduler::{Node, deadlines, futex_calls, processes};
 use crate::table::ClockKind;
-use crate::{Caveat, ChildExit, Gap, Incarnation, StallPace};
+use crate::{Caveat, ChildExit, Gap, Incarnation, MachineOptions, StallPace};
 
 mod descriptors;
 mod dispatch;
@@ -59,8 +60,13 @@ impl Tracer {
     ///
     /// # Errors
     /// If the system does not permit that.
-    pub fn attach(pid: i32, incarnation: Incarnation, mount: Option<Mount>) -> io::Result<Tracer> {
-        let mut tracer = Tracer::seize(Process::new(pid, incarnation)?)?;
+    pub fn attach(
+        pid: i32,
+        incarnation: Incarnation,
+        machine: Arc<MachineOptions>,
+        mount: Option<Mount>,
+    ) -> io::Result<Tracer> {
+        let mut tracer = Tracer::seize(Process::new(pid, incarnation, machine)?)?;
         tracer.files.mount = mount;
         Ok(tracer)
     }
@@ -70,7 +76,9 @@ impl Tracer {
     /// # Errors
     /// If the system does not permit that.
     pub fn attach_fork(fork: Fork) -> io::Result<Tracer> {
-        let sockets = fork.has_sockets.then(|| SocketTable::new(fork.process.incarnation));
+        let sockets = fork
+            .has_sockets
+            .then(|| SocketTable::new(fork.process.incarnation, Arc::clone(&fork.process.machine)));
         let mut tracer = Tracer { sockets, ..Tracer::seize(fork.process)? };
         tracer.node.notes.gaps = fork.gaps;
         tracer.node.scheduler.thread(0).robust_list = fork.robust_list;
@@ -93,7 +101,7 @@ impl Tracer {
     /// If the system does not let the tracer copy the node's descriptors.
     pub fn simulate_sockets(&mut self) -> io::Result<()> {
         duplicate_file(self.node.root_pid, 0)?;
-        self.sockets = Some(SocketTable::new(self.incarnation()));
+        self.sockets = Some(SocketTable::new(self.incarnation(), Arc::clone(&self.node.root().machine)));
         Ok(())
     }
 

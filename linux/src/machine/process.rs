@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
 
 use nix::libc;
 use rumormill_core::base::rng::Stream;
@@ -18,7 +19,7 @@ use crate::ptrace::memory::{Memory, read_mappings};
 use crate::ptrace::tracee::Tracee;
 use crate::system::proc::read_proc;
 use crate::table::{ClockKind, Syscall, TimerCall};
-use crate::{FIRST_CLIENT_HOST, Incarnation};
+use crate::{FIRST_CLIENT_HOST, Incarnation, MachineOptions};
 
 /// A traced process, with what it sees of its machine.
 #[derive(Debug)]
@@ -33,6 +34,7 @@ pub(crate) struct Process {
     /// Number of emulated RDTSC instructions so far.
     rdtsc_count: u64,
     pub(crate) incarnation: Incarnation,
+    pub(crate) machine: Arc<MachineOptions>,
     pub(crate) memory: Memory,
     pub(crate) file_names: FileNames,
     pub(crate) clock: VdsoClock,
@@ -69,7 +71,11 @@ const CHILD_STREAM: u64 = 3;
 const AT_RANDOM: u64 = 25;
 
 impl Process {
-    pub(crate) fn new(pid: i32, incarnation: Incarnation) -> io::Result<Process> {
+    pub(crate) fn new(
+        pid: i32,
+        incarnation: Incarnation,
+        machine: Arc<MachineOptions>,
+    ) -> io::Result<Process> {
         // The offset does not depend on the seed, because the process may be a template for several seeds.
         let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
             + u64::from(incarnation.node.0 % FIRST_CLIENT_HOST) * CLOCK_OFFSET_RANGE_NANOS;
@@ -87,6 +93,7 @@ impl Process {
             exec_count: 0,
             rdtsc_count: 0,
             incarnation,
+            machine,
             memory,
             file_names: FileNames::default(),
             clock,
@@ -118,6 +125,7 @@ impl Process {
         Ok(Process {
             pid,
             incarnation,
+            machine: Arc::clone(&self.machine),
             memory,
             file_names: FileNames::default(),
             clock: self.clock.clone(),

@@ -214,7 +214,9 @@ impl SocketTable {
     fn uname(&self, caller: &SocketCaller<'_>, address: u64) -> io::Result<SocketOutcome> {
         caller.tracee.inject(&caller.call)?;
         let address = address + std::mem::offset_of!(libc::utsname, nodename) as u64;
-        caller.write(address, format!("{:\0<65}", self.node.to_string()).as_bytes()).map(|()| Returns(0))
+        caller
+            .write(address, format!("{:\0<65}", self.machine.host_names.name_of(self.node)).as_bytes())
+            .map(|()| Returns(0))
     }
 
     fn ioctl(

@@ -3,9 +3,8 @@
 use std::net::Ipv4Addr;
 
 use rumormill_core::base::id::NodeId;
-use rumormill_core::internal::find_node_by_label;
 
-use crate::node_address;
+use crate::{HostNames, node_address};
 
 pub(super) const DNS_PORT: u16 = 53;
 
@@ -22,7 +21,7 @@ pub(super) fn is_answer(data: &[u8]) -> bool {
 /// Answers a query for the address or the name of a node. `None` if the query is malformed.
 ///
 /// Only the first label of a name counts, so `n3` and `n3.example.com` both resolve to n3.
-pub(super) fn answer_query(query: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn answer_query(query: &[u8], names: &HostNames) -> Option<Vec<u8>> {
     const HEADER_BYTES: usize = 12;
     const TYPE_A: &[u8] = &[0, 1];
     const TYPE_PTR: &[u8] = &[0, 12];
@@ -35,11 +34,11 @@ pub(super) fn answer_query(query: &[u8]) -> Option<Vec<u8>> {
     let (node, answer) = match &labels[..] {
         [d, c, b, a, in_addr, arpa] if in_addr == "in-addr" && arpa == "arpa" => {
             let node = format!("{a}.{b}.{c}.{d}").parse().ok().and_then(address_to_node);
-            let name = node.map(|node| node.to_string()).filter(|_| kind == TYPE_PTR);
+            let name = node.map(|node| names.name_of(node)).filter(|_| kind == TYPE_PTR);
             (node, name.map(|name| [&[name.len() as u8], name.as_bytes(), &[0]].concat()))
         }
         labels => {
-            let node = labels.first().and_then(|label| find_node_by_label(label));
+            let node = labels.first().and_then(|label| names.find_node(label));
             (node, node.filter(|_| kind == TYPE_A).map(|node| node_address(node).octets().to_vec()))
         }
     };

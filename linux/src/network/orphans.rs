@@ -37,7 +37,7 @@ impl SocketTable {
 impl OrphanedSockets {
     /// Creates the sockets of a node that has had no process.
     pub fn none(node: NodeId) -> OrphanedSockets {
-        OrphanedSockets(SocketTable::new(Incarnation::first(node)))
+        OrphanedSockets(SocketTable::new(Incarnation::first(node), Default::default()))
     }
 
     /// Handles a packet, if there is one. Returns the packets to send with their receivers, and the time until the next step is due.

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use rumormill_core::internal::format_stderr_tail;
 use rumormill_linux::system::proc::read_thread_state;
-use rumormill_linux::{Disks, Incarnation, Mount, SharedHost, Tracer, list_gaps, node_address};
+use rumormill_linux::{
+    Disks, HostNames, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps, node_address,
+};
 use rustix::thread::sched_getcpu;
 
 use super::TracedProcess;
@@ -67,6 +69,7 @@ pub(crate) struct Invocation {
     pub(crate) program: Program,
     pub(super) launch: Launch,
     pub(super) variables: Arc<ChosenVariables>,
+    pub(super) machine: Arc<MachineOptions>,
 }
 
 /// How a traced process is started.
@@ -80,11 +83,30 @@ pub(super) enum Launch {
     WithSockets,
 }
 
+/// Returns the machine that each node of a system gets. The name of a role leads to its first node.
+fn describe_machine(system: &System) -> MachineOptions {
+    let mut host_names = HostNames::default();
+    if let Some(file) = system.file() {
+        for (id, name) in (0..).zip(file.node_names()) {
+            host_names.add(NodeId(id), &name);
+        }
+        for role in file.role_ids() {
+            host_names.add(file.first_node(role), file.role_name(role));
+        }
+    }
+    MachineOptions { host_names }
+}
+
 impl Invocation {
     /// Returns how the first process of each node is started.
     pub(super) fn of_node(system: &System) -> Invocation {
         let launch = if system.has_sockets { Launch::WithSockets } else { Launch::Plain };
-        Invocation { program: system.node_program(), launch, variables: system.variables.clone() }
+        Invocation {
+            program: system.node_program(),
+            launch,
+            variables: system.variables.clone(),
+            machine: Arc::new(describe_machine(system)),
+        }
     }
 
     /// Wraps the program so that its process stops before exec. A tracer can then attach before the program reads the clock.
@@ -138,7 +160,9 @@ impl TracedProcess {
         let disk = disks.map(|disks| Mount::new(disks, incarnation)).transpose().map_err(NotStarted)?;
         let folder = disk.as_ref().map(|disk| from_os(disk.start_folder().as_os_str()));
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
-        let (name, address) = (incarnation.node.to_string(), node_address(incarnation.node).to_string());
+        let machine = Arc::clone(&invocation.machine);
+        let name = machine.host_names.name_of(incarnation.node);
+        let address = node_address(incarnation.node).to_string();
         if invocation.launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
@@ -150,7 +174,7 @@ impl TracedProcess {
         let process = Process::start(&held_program, invocation.variables.environment(&variables))
             .map_err(NotStarted)?;
         let mut traced_process =
-            TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, disk))?;
+            TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, machine, disk))?;
         if invocation.launch == Launch::WithSockets {
             traced_process
                 .tracer
