@@ -1,7 +1,10 @@
 //! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
 
+pub use rumormill_node::internal::{
+    find_node_by_label, label_of, log_queue, report_file_operation, report_stall, set_node_labels,
+};
+
 use crate::base::id::NodeId;
-pub use crate::base::id::labels::{find_node_by_label, label_of, set_node_labels};
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
 };
@@ -68,24 +71,6 @@ pub use crate::workload::synopsis::format_all_nodes;
 /// Returns the names of the kinds of operations of which none was ok.
 pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {
     stats.kinds_without_success()
-}
-
-/// Returns the queue to which a handler's notes go, if they are read.
-pub fn log_queue<N: crate::node::Node>(ctx: &crate::node::Context<'_, N>) -> Option<LogQueue> {
-    ctx.outbox.notes.0.clone()
-}
-
-/// Tells the simulator that a thread of the handler's node begins to stall.
-pub fn report_stall<N: crate::node::Node>(ctx: &mut crate::node::Context<'_, N>, stall: ThreadStall) {
-    ctx.outbox.effects.push(crate::node::QueuedEffect::Stall(Box::new(stall)));
-}
-
-/// Tells the observers and the nemesis what the handler's node has done to a file.
-pub fn report_file_operation<N: crate::node::Node>(
-    ctx: &mut crate::node::Context<'_, N>,
-    operation: crate::sim::FileOperation,
-) {
-    ctx.outbox.effects.push(crate::node::QueuedEffect::File(Box::new(operation)));
 }
 
 /// Returns a copy of a document with this JSON at an existing path. Errors in the new value point to the old one.

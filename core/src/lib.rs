@@ -33,6 +33,8 @@ pub use node::solo;
 #[doc(hidden)]
 pub use node::{service, stdio, wire};
 pub use rand;
+#[doc(hidden)]
+pub use rumormill_node::{former_name, identifiers};
 #[cfg(any(test, feature = "proptest"))]
 pub use run::strategy;
 pub use run::{cluster, explore};

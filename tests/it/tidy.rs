@@ -29,14 +29,17 @@ fn sources(folder: &str) -> BTreeMap<String, String> {
     found.into_iter().map(read).collect()
 }
 
-/// Returns the sources of the library: those of the package for users, and those of `core` and `linux`.
+/// Returns the sources of the library: those of the package for users, and those of `core`, `linux` and `node`.
 pub(crate) fn library() -> BTreeMap<String, String> {
-    [sources("src"), sources("core/src"), sources("linux/src")].into_iter().flatten().collect()
+    [sources("src"), sources("core/src"), sources("linux/src"), sources("node/src")]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Returns the path of a file of the library within its package.
 fn module_path(file: &str) -> &str {
-    file.trim_start_matches("core/").trim_start_matches("src/")
+    ["src/", "core/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
 }
 
 /// Returns whether a file only contains tests of another file.
@@ -60,6 +63,7 @@ fn files_named_in_the_pages_exist() {
                 "src/",
                 "core/src/",
                 "linux/src/",
+                "node/src/",
                 "tests/it/",
                 "tests/long/",
                 "docs/",
@@ -92,7 +96,7 @@ fn the_simulator_does_not_use_json_or_protocols() {
 
 #[test]
 fn there_are_no_leftovers() {
-    for folder in ["src", "core/src", "linux/src", "tests", "benches", "examples"] {
+    for folder in ["src", "core/src", "linux/src", "node", "tests", "benches", "examples"] {
         for (file, text) in sources(folder) {
             if file == "tests/it/tidy.rs" {
                 continue;
@@ -124,7 +128,7 @@ fn the_glossary_matches_the_registry() {
 
 #[test]
 fn no_payload_field_has_a_name_of_the_envelope() {
-    for (file, text) in sources("core/src") {
+    for (file, text) in library() {
         if !module_path(&file).starts_with("protocol/") && !module_path(&file).starts_with("workload/") {
             continue;
         }

@@ -22,6 +22,7 @@ import sys
 
 LIBRARY = "rumormill"
 CORE = "rumormill_core"
+NODE = "rumormill_node"
 # Keys of rustdoc's JSON whose numbers refer to items.
 REFERENCES = {"id", "root", "items", "impls", "implementations", "variants", "fields", "tuple"}
 FORMATS = range(50, 58)
@@ -73,10 +74,10 @@ class Unreachable(Exception):
 
 def main(file):
     older = [path.read_text() for path in (ROOT / "tests/released").glob("*/api*.rs") if path.resolve() != file]
-    library = Library(merged(document(LIBRARY), document(CORE)), "\n".join(older))
+    library = Library(merged(document(LIBRARY), merged(document(CORE), document(NODE))), "\n".join(older))
     kinds = {path: library.item(number) for number, paths in library.paths.items() for path in paths}
     if not kinds.get(f"{LIBRARY}::node::Node"):
-        sys.exit(f"{LIBRARY}::node::Node was not found, so the list would lack the items of {CORE}")
+        sys.exit(f"{LIBRARY}::node::Node was not found, so the list would lack the items of {NODE}")
     uses = Uses(library, older)
     file.parent.mkdir(exist_ok=True)
     file.write_text(HEADER + uses.text())
@@ -97,7 +98,7 @@ def document(crate: str) -> dict:
 
 
 def merged(outer: dict, core: dict) -> dict:
-    """Both packages as one. Each numbers its items itself; an item has the same path and kind in both."""
+    """Two packages as one. Each numbers its items itself; an item has the same path and kind in both."""
     in_core = {(*one["path"], one["kind"]): int(number) for number, one in core["paths"].items()}
     offset = 1 + max(map(int, [*core["index"], *core["paths"]]))
 
@@ -115,7 +116,7 @@ def merged(outer: dict, core: dict) -> dict:
     index = {str(renumber(int(number))): renumbered(item) for number, item in outer["index"].items()}
     paths = {str(renumber(int(number))): summary for number, summary in outer["paths"].items()}
     for summary in paths.values():
-        if summary["path"][0] == CORE:
+        if summary["path"][0] in (CORE, NODE):
             summary["crate_id"] = 0
     return {"root": renumber(outer["root"]), "index": index | core["index"], "paths": paths | core["paths"]}
 

@@ -1,20 +1,11 @@
-//! Small types that everything else is built from: ids, times, chances, random streams, values, text. They know nothing of nodes, files or clocks.
+//! Small types that everything else is built from. Those that a node needs come from `rumormill-node`.
 
 pub mod bit_rate;
-pub mod bit_set;
-pub mod byte_size;
-pub mod distribution;
 pub mod figure;
-mod former_name;
-pub mod hash;
-pub mod id;
-mod identifiers;
-pub mod ratio;
-pub mod rng;
-pub mod rounded;
 pub mod text;
 pub mod thread_pool;
-pub mod time;
-pub mod topology;
 pub mod typed;
-pub mod value;
+
+pub use rumormill_node::base::{
+    bit_set, byte_size, distribution, hash, id, ratio, rng, rounded, time, topology, value,
+};

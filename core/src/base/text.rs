@@ -1,32 +1,23 @@
-//! Text for people: escapes control characters, truncates or wraps long text, and splits a quantity into number and unit.
+//! Text for people: wraps long text, quotes words for shells and CSV files, and formats numbers.
 
 use std::borrow::Cow;
 
+use rumormill_node::base::text::file_names::raw_byte;
+use rumormill_node::base::text::is_deceptive;
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
 #[cfg(feature = "cli")]
 pub mod decode;
-pub mod file_names;
-pub(crate) mod log_line;
 
-/// Returns whether `c` is an invisible character that can reorder a line or make different words look the same.
-/// Zero-width joiners do not count, because some scripts and emoji need them.
-fn is_deceptive(c: char) -> bool {
-    matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
+/// Names of files as text, also if they are not UTF-8.
+pub mod file_names {
+    pub use rumormill_node::base::text::file_names::{from_os, to_os, to_path};
 }
 
-/// Escapes control characters and invisible characters that reorder text. Text from a node or a file may contain such characters,
-/// which must not reach the terminal.
-pub fn printable(text: &str) -> String {
-    let escape = |c: char| match file_names::raw_byte(c) {
-        Some(byte) => format!("\\x{byte:02x}"),
-        None if c.is_control() || is_deceptive(c) => c.escape_default().to_string(),
-        None => c.to_string(),
-    };
-    text.chars().map(escape).collect()
-}
+pub use rumormill_node::base::text::{format_count, format_thousands, printable, truncate_chars};
+pub(crate) use rumormill_node::base::text::{log_line, split_number_and_unit};
 
 /// Replaces bidirectional and zero-width characters with JSON-compatible `\u` escapes. Keeps line breaks and ANSI colours.
 pub fn escape_invisible(text: &str) -> Cow<'_, str> {
@@ -51,14 +42,6 @@ pub fn csv_field(field: &str) -> String {
 pub fn capitalized(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().collect::<String>() + chars.as_str())
-}
-
-/// Truncates a text to at most `max_chars` characters. A truncated text ends with "..".
-pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
-    match text.char_indices().nth(max_chars) {
-        None => Cow::Borrowed(text),
-        Some(_) => Cow::Owned(text.chars().take(max_chars.saturating_sub(2)).chain("..".chars()).collect()),
-    }
 }
 
 #[doc(hidden)]
@@ -97,28 +80,8 @@ fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'
     lines
 }
 
-/// Splits a text such as "1.5 ms" into its number and its unit. Returns `None` if the text has only digits and dots.
-pub(super) fn split_number_and_unit(text: &str) -> Option<(&str, &str)> {
-    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-    Some((number, unit.trim_start()))
-}
-
-/// Formats a count with its noun: "1 node", "3 nodes".
-pub fn format_count(count: u64, noun: &str) -> String {
-    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
-}
-
 #[doc(hidden)]
 pub use format_count as counted;
-
-/// Formats a number with commas between groups of three digits: "1,830".
-pub fn format_thousands(number: u64) -> String {
-    let mut text = number.to_string();
-    for group_start in (1..text.len().saturating_sub(2)).rev().step_by(3) {
-        text.insert(group_start, ',');
-    }
-    text
-}
 
 #[doc(hidden)]
 pub use format_thousands as grouped;
@@ -139,7 +102,7 @@ pub(crate) fn script_word(text: &str) -> String {
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()
-    } else if text.chars().any(|c| file_names::raw_byte(c).is_some()) {
+    } else if text.chars().any(|c| raw_byte(c).is_some()) {
         printf_word(text)
     } else {
         format!("'{}'", text.replace('\'', r"'\''"))
@@ -149,7 +112,7 @@ pub(crate) fn script_word(text: &str) -> String {
 /// Returns a word in which `printf` writes the text, because not every shell supports $'...' quoting.
 fn printf_word(text: &str) -> String {
     let octal = |byte: u8| format!("\\{byte:03o}");
-    let escape = |(offset, c): (usize, char)| match (file_names::raw_byte(c), c) {
+    let escape = |(offset, c): (usize, char)| match (raw_byte(c), c) {
         (Some(byte), _) => octal(byte),
         (None, '%') => "%%".to_owned(),
         (None, '\\') => r"\\".to_owned(),
@@ -199,5 +162,24 @@ mod tests {
         let path = format!("{} x", "/long".repeat(30));
         assert_eq!(wrapped(&path, 2), path.replace(' ', "\n  "), "a word is never broken");
         assert_eq!(wrapped("", 2), "");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_name_that_is_not_utf_8_survives() {
+        use std::ffi::OsStr;
+        use std::os::unix::ffi::OsStrExt as _;
+        use std::process::Command;
+
+        use file_names::{from_os, to_os};
+
+        let name = OsStr::from_bytes(b"caf\xe9 100% 'a'\\n.json");
+        let text = from_os(name);
+        assert_eq!(to_os(&text), name);
+        assert_eq!(printable(&text), "caf\\xe9 100% 'a'\\n.json");
+        let echoed =
+            Command::new("sh").arg("-c").arg(format!("printf %s {}", shell_word(&text))).output().unwrap();
+        assert_eq!(OsStr::from_bytes(&echoed.stdout), name, "{}", shell_word(&text));
+        assert_eq!((from_os("é.json".as_ref()).as_str(), to_os("é.json")), ("é.json", "é.json".into()));
     }
 }

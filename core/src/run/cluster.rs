@@ -152,7 +152,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 
     /// Returns the view of the cluster that invariants get. Its time is that of the last event, which may be before [`now`](Cluster::now).
     pub fn view(&self) -> View<'_, N> {
-        View(&self.sim)
+        rumormill_node::internal::view_of(&self.sim)
     }
 
     /// Iterates over the nodes that are up.

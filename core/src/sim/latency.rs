@@ -3,7 +3,7 @@
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::base::distribution::{Distribution, Quantity, allow_string};
+use crate::base::distribution::{Distribution, allow_string};
 use crate::base::rng::Stream;
 use crate::base::time::Span;
 
@@ -85,11 +85,6 @@ impl From<Span> for Latency {
     fn from(latency: Span) -> Latency {
         Latency::Constant(latency)
     }
-}
-
-impl Quantity for Span {
-    const EXPECTED: &'static str =
-        "a duration such as \"10ms\", or a distribution such as { \"exponential\": { \"mean\": \"20ms\" } }";
 }
 
 impl<'de> Deserialize<'de> for Latency {

@@ -17,7 +17,8 @@ use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
 use crate::base::time::Time;
 use crate::node::kernel::KernelEvent;
-use crate::node::wire::{SendFailure, Unsent};
+use crate::node::unsent::Unsent;
+use crate::node::wire::SendFailure;
 use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 

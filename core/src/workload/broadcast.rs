@@ -3,13 +3,9 @@
 //! The workload knows no protocol. The judge reports the figures of Jepsen's set-full checker and the strict verdict of
 //! `set_full`.
 
-use serde::{Deserialize, Serialize};
-
 use crate::base::id::Members;
-use crate::base::ratio::Quotient;
 use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
-use crate::node::Interface;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
@@ -23,54 +19,7 @@ pub use super::deliveries::Event;
 #[doc(hidden)]
 pub use super::set_figures::Figures;
 
-/// The broadcast workload.
-#[derive(Clone, Copy, Debug)]
-pub struct Broadcast;
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request {
-    /// Spread this value to every node.
-    Broadcast {
-        /// Any JSON value.
-        message: Value,
-    },
-    /// Return all values that the node knows.
-    Read,
-    /// Return statistics of the protocol.
-    GossipStats,
-}
-
-/// A response to a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response {
-    /// The node has accepted the value.
-    BroadcastOk,
-    /// The values that the node knows.
-    ReadOk {
-        /// Each value once, in order of arrival.
-        messages: ValueList,
-    },
-    /// Statistics of the protocol on this node.
-    GossipStatsOk {
-        /// Number of broadcasts that clients sent to this node.
-        broadcasts_received: u64,
-        /// Number of gossip messages that this node sent.
-        gossip_messages_sent: u64,
-        /// Gossip messages sent for each broadcast received.
-        messages_per_op: Quotient,
-        /// Number of distinct values that the node knows.
-        unique_messages: u64,
-    },
-}
-
-impl Interface for Broadcast {
-    type Request = Request;
-    type Response = Response;
-    type Event = Event;
-}
+pub use rumormill_node::workload::broadcast::{Broadcast, Request, Response};
 
 impl Workload for Broadcast {
     const IS_IN_MAELSTROM: bool = true;

@@ -3,11 +3,6 @@
 //! You give the type of the updates and that of the state: `type Workload = Convergence<Edit, String>`. The judge does not know what
 //! an update means, so it checks that the final states are equal, and not that they are right. `docs/guides/crdts.md` has a complete example.
 
-use std::fmt;
-use std::marker::PhantomData;
-
-use serde::{Deserialize, Serialize};
-
 use super::load::Load;
 use super::problem_kind::ProblemKind;
 use super::{
@@ -16,14 +11,15 @@ use super::{
 };
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
-use crate::base::rng::{Key, Stream};
+use crate::base::rng::Key;
 use crate::base::text::format_count;
-use crate::node::{Data, Interface};
+use crate::node::Data;
 
 mod difference;
-mod random_data;
 
 use difference::Difference;
+
+pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
 /// Number of reads during the load of a long run. The history keeps the state of each, so a fixed share would take quadratic memory.
 const READS_PER_RUN: u64 = 16;
@@ -33,68 +29,6 @@ const MIN_REQUESTS_PER_READ: u64 = 5;
 const MAX_CITED_UPDATES: usize = 6;
 /// A replica that acknowledges none of this many updates gets a warning. Fewer may all have met a fault.
 const MIN_IGNORED_UPDATES: usize = 10;
-
-/// The workload `convergence`, with updates of type `U` and states of type `S`. See the [module](self).
-///
-/// States are compared with `==`. So `S` is what a client sees, such as a `String` or a `BTreeSet`, without what may differ between
-/// correct replicas, such as their ids or the order in which updates arrived.
-#[non_exhaustive]
-pub struct Convergence<U, S>(PhantomData<fn() -> (U, S)>);
-
-impl<U, S> fmt::Debug for Convergence<U, S> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Convergence")
-    }
-}
-
-/// A change that a client asks a replica to make. `impl Update for Edit {}` is enough for most types.
-pub trait Update: Data {
-    /// Draws a random update. It does not know the state, so a replica must accept any update, such as a position beyond the end.
-    ///
-    /// By default all variants are equally likely, and values are small, so that updates often conflict: numbers from 0 to 7, or from
-    /// -4 to 3 if they have a sign; one letter from `a` to `h` for a `char` or a `String`; up to 3 elements in a collection.
-    ///
-    /// # Panics
-    /// By default, if the type accepts no such values, or has `#[serde(tag)]`, `#[serde(untagged)]` or `#[serde(flatten)]`.
-    fn draw(rng: &mut Stream) -> Self {
-        random_data::draw(rng).unwrap_or_else(|error| {
-            let name = std::any::type_name::<Self>();
-            panic!("cannot draw a random `{name}` from its type ({error}); implement `Update::draw` for it")
-        })
-    }
-}
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request<U> {
-    /// Applies an update.
-    Update {
-        /// The update.
-        update: U,
-    },
-    /// Asks for the state of the replica.
-    Read,
-}
-
-/// The response of a replica.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response<S> {
-    /// The replica has applied the update.
-    UpdateOk,
-    /// The answer to a read.
-    ReadOk {
-        /// The state of the replica.
-        state: S,
-    },
-}
-
-impl<U: Update, S: Data + Eq> Interface for Convergence<U, S> {
-    type Request = Request<U>;
-    type Response = Response<S>;
-    type Event = ();
-}
 
 impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     const NAME: &'static str = "convergence";

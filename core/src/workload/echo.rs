@@ -7,13 +7,12 @@
 //! knossos/src/knossos/history.clj). So Maelstrom counts a rejected request as a wrong echo; the strict verdict does not. Both ignore
 //! requests without a response.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::rounded::format_time;
 use crate::base::value::Value;
-use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::recovery::RecoveryPlan;
@@ -23,35 +22,7 @@ use crate::workload::{
     RunFigures, Synopsis, Verdict, Workload,
 };
 
-/// The echo workload.
-#[derive(Clone, Copy, Debug)]
-pub struct Echo;
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request {
-    /// Asks the node to send this value back.
-    Echo {
-        /// Any JSON value.
-        echo: Value,
-    },
-}
-
-/// A response to a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response {
-    /// The echo of a request.
-    EchoOk {
-        /// The value of the request.
-        echo: Value,
-    },
-}
-
-/// Nodes emit no events.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Event {}
+pub use rumormill_node::workload::echo::{Echo, Event, Request, Response};
 
 /// Figures of an echo run. `valid` and `errors` are the figures that Maelstrom reports; `strict` holds additional counts.
 #[derive(Clone, Debug, Serialize)]
@@ -74,12 +45,6 @@ struct Mismatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     received: Option<Value>,
     node: NodeId,
-}
-
-impl Interface for Echo {
-    type Request = Request;
-    type Response = Response;
-    type Event = Event;
 }
 
 impl Workload for Echo {

@@ -2,12 +2,9 @@
 //!
 //! It equals broadcast except for the names of the messages, and has the same judge and figures.
 
-use serde::{Deserialize, Serialize};
-
 use crate::base::id::Members;
 use crate::base::rng::Key;
 use crate::base::value::{Value, ValueList};
-use crate::node::Interface;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::load::Load;
 use crate::workload::recovery::RecoveryPlan;
@@ -20,41 +17,7 @@ use crate::workload::{
 pub use super::deliveries::Event;
 pub use super::set_figures::Figures;
 
-/// The g-set workload.
-#[derive(Clone, Copy, Debug)]
-pub struct GSet;
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request {
-    /// Add this element to the set.
-    Add {
-        /// Any JSON value.
-        element: Value,
-    },
-    /// Return all elements that the node knows.
-    Read,
-}
-
-/// A response to a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response {
-    /// The node has accepted the element.
-    AddOk,
-    /// The elements that the node knows.
-    ReadOk {
-        /// Each element once.
-        value: ValueList,
-    },
-}
-
-impl Interface for GSet {
-    type Request = Request;
-    type Response = Response;
-    type Event = Event;
-}
+pub use rumormill_node::workload::g_set::{GSet, Request, Response};
 
 impl Workload for GSet {
     const IS_IN_MAELSTROM: bool = true;

@@ -4,26 +4,23 @@
 //! Nodes report changes of their lists as [`Event`]s, and the figures are computed from these events. An external program reports no
 //! events, so its changes are derived from the lists that clients read.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{
     EntryOf, Figure, Judged, Operation, ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
-use crate::base::id::{Members, NodeId, abbreviate_nodes, by_name};
+use crate::base::id::{Members, abbreviate_nodes};
 use crate::base::rng::Key;
-use crate::node::Interface;
 
 mod agreement;
 mod beliefs;
 mod config;
 mod detection;
-mod listed;
 mod listing;
 mod liveness;
 
 pub use beliefs::Log;
 pub use config::Config;
-pub use listed::Listed;
 
 use agreement::Agreement;
 #[cfg(feature = "cli")]
@@ -31,78 +28,7 @@ pub use detection::TERMS;
 use detection::{Detection, FIGURES};
 use liveness::NodeLiveness;
 
-/// The workload `membership`.
-#[derive(Clone, Copy, Debug)]
-pub enum Membership {}
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request {
-    /// Asks the node for its list.
-    Members,
-    /// Asks the node to leave the cluster. It may return only after a restart.
-    Leave,
-}
-
-/// The response to a request.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response {
-    /// The members that the node knows, including itself.
-    MembersOk {
-        /// Members that are alive as far as the node knows.
-        alive: Listed,
-        /// Members that may have failed.
-        #[serde(default)]
-        suspect: Listed,
-    },
-    /// The node has announced that it leaves.
-    LeaveOk,
-}
-
-/// A change of the list of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Event {
-    /// The node starts with a new list, which has either all initial nodes of the cluster or none.
-    Began {
-        /// Whether the list contains all nodes.
-        everybody: bool,
-    },
-    /// A node was added to the list.
-    Joined {
-        /// The new member.
-        #[serde(with = "by_name")]
-        peer: NodeId,
-    },
-    /// A member may have failed.
-    Suspected {
-        /// The suspected member.
-        #[serde(with = "by_name")]
-        peer: NodeId,
-    },
-    /// A suspected member is alive.
-    Refuted {
-        /// The member.
-        #[serde(with = "by_name")]
-        peer: NodeId,
-    },
-    /// A member was removed, because it failed or left.
-    Removed {
-        /// The former member.
-        #[serde(with = "by_name")]
-        peer: NodeId,
-    },
-    /// The node joins again under a new identity, because it believes that others have removed it.
-    Renewed,
-}
-
-impl Interface for Membership {
-    type Request = Request;
-    type Response = Response;
-    type Event = Event;
-}
+pub use rumormill_node::workload::membership::{Event, Listed, Membership, Request, Response};
 
 /// Figures in Maelstrom's style.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -186,6 +112,7 @@ impl Workload for Membership {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::id::NodeId;
 
     #[test]
     fn a_suspect_that_is_not_live_is_a_ghost() {

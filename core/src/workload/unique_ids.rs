@@ -5,7 +5,7 @@
 
 use std::cmp::{Ordering, Reverse};
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::Value as Json;
 
 use crate::base::hash::IndexMap;
@@ -13,7 +13,6 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::rounded::TimeFormat;
 use crate::base::value::Value;
-use crate::node::Interface;
 use crate::workload::load::Load;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::recovery::RecoveryPlan;
@@ -23,32 +22,7 @@ use crate::workload::{
     RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 
-/// The unique-ids workload.
-#[derive(Clone, Copy, Debug)]
-pub struct UniqueIds;
-
-/// A request of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Request {
-    /// Asks for a new id.
-    Generate,
-}
-
-/// A response to a client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Response {
-    /// The new id.
-    GenerateOk {
-        /// Any JSON value.
-        id: Value,
-    },
-}
-
-/// The type of node events. It has no values, because this workload needs none.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Event {}
+pub use rumormill_node::workload::unique_ids::{Event, Request, Response, UniqueIds};
 
 /// Figures of a unique-ids run, under Jepsen's names.
 #[derive(Clone, Debug, Serialize)]
@@ -61,12 +35,6 @@ pub struct Figures {
     duplicated: Vec<(Value, u64)>,
     /// The smallest and the greatest id.
     range: Option<(Value, Value)>,
-}
-
-impl Interface for UniqueIds {
-    type Request = Request;
-    type Response = Response;
-    type Event = Event;
 }
 
 impl Workload for UniqueIds {

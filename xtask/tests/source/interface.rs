@@ -43,7 +43,7 @@ fn is_hidden_in(library: &Library, module: &Item, owner: &str, binding: &Binding
         return library.scopes[&module.path].iter().any(|it| it.name == "*" && it.is_hidden);
     }
     // Rustdoc ignores the attribute on the re-exports of another crate.
-    binding.is_hidden && !module.file.starts_with("core/")
+    binding.is_hidden && !module.file.starts_with("core/") && !module.file.starts_with("node/")
 }
 
 fn find_interface(library: &Library) -> Interface {

@@ -33,7 +33,7 @@ fn parts_below(heading: &str) -> Vec<Part> {
 
 /// Returns the path of a file within its package. The files of the tracer keep their folder.
 fn within_package(file: &str) -> &str {
-    file.trim_start_matches("core/").trim_start_matches("src/")
+    ["src/", "core/src/", "node/src/"].iter().find_map(|folder| file.strip_prefix(folder)).unwrap_or(file)
 }
 
 /// Returns the part to which a file belongs. `sim` names a file and its folder, `protocol/mod.rs` only a file. The longest name wins.
@@ -96,7 +96,7 @@ fn the_parts_of_the_tracer_import_only_from_lower_layers_and_know_no_workload() 
             let Target::Item(id) = target else { continue };
             let file = &LIBRARY.items[id].file;
             let is_forbidden =
-                ["workload", "protocol", "run"].iter().any(|it| file.starts_with(&format!("core/src/{it}")));
+                ["workload", "protocol", "run"].iter().any(|it| within_package(file).starts_with(it));
             assert!(!is_forbidden, "{} uses {}", mention.file, mention.path.join("::"));
         }
     }

@@ -10,7 +10,7 @@ pub(crate) type Segments = Vec<String>;
 /// The position of an item in [`Library::items`].
 pub(crate) type ItemId = usize;
 
-/// The modules and items of both packages.
+/// The modules and items of all packages.
 #[derive(Default)]
 pub(crate) struct Library {
     pub(crate) items: Vec<Item>,
@@ -83,7 +83,7 @@ impl Library {
         let (first, rest) = path.split_first().unwrap();
         let start = match first.as_str() {
             "crate" => module.split("::").next().unwrap(),
-            "rumormill" | "rumormill_core" | "rumormill_linux" => first,
+            "rumormill" | "rumormill_core" | "rumormill_linux" | "rumormill_node" => first,
             "self" | "super" => return self.resolve_within(module, path),
             _ if self.has_name(module, first) => return self.resolve_within(module, path),
             _ => return vec![Target::Outside],

@@ -1,4 +1,4 @@
-//! Parses both packages into a [`Library`], from their roots along the `mod` declarations.
+//! Parses all packages into a [`Library`], from their roots along the `mod` declarations.
 //!
 //! It expands no macros. It knows what the three macros define that make public items, and rejects a fourth.
 
@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote};
+use syn::punctuated::Punctuated;
 use syn::{Attribute, Fields, Ident, ImplItem, TraitItem, Visibility};
 
 use crate::library::{Binding, Item, Library, Member, Mention, Segments, Source};
@@ -18,6 +19,7 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
     let mut parser =
         Parser { read, library: Library::default(), impls: Vec::new(), glob_exports: Vec::new() };
     for (name, file) in [
+        ("rumormill_node", "node/src/lib.rs"),
         ("rumormill_core", "core/src/lib.rs"),
         ("rumormill_linux", "linux/src/lib.rs"),
         ("rumormill", "src/lib.rs"),
@@ -208,8 +210,8 @@ impl Parser<'_> {
         };
         self.library.scopes.get_mut(&place.module).unwrap().push(binding);
         let mut derived = Found::default();
-        for attr in attrs.iter().filter(|attr| attr.path().is_ident("derive")) {
-            scan(attr.meta.require_list().unwrap().tokens.clone(), &mut derived);
+        for traits in attrs.iter().filter_map(derived_traits) {
+            scan(traits, &mut derived);
         }
         self.library.items.push(Item {
             keyword,
@@ -347,6 +349,16 @@ fn attributes(item: &syn::Item) -> &[Attribute] {
         syn::Item::Type(it) => &it.attrs,
         _ => &[],
     }
+}
+
+/// Returns the list of a `derive`, also of one that depends on a feature.
+fn derived_traits(attr: &Attribute) -> Option<TokenStream> {
+    let mut meta = attr.meta.clone();
+    if attr.path().is_ident("cfg_attr") {
+        let parts = attr.parse_args_with(Punctuated::<syn::Meta, syn::Token![,]>::parse_terminated).unwrap();
+        meta = parts.last()?.clone();
+    }
+    meta.path().is_ident("derive").then(|| meta.require_list().unwrap().tokens.clone())
 }
 
 fn is_call_of(call: &syn::Macro, name: &str) -> bool {

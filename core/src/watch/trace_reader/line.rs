@@ -13,7 +13,8 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::node::service::Service;
-use crate::node::wire::{Payload, SendFailure, Unsent};
+use crate::node::unsent::Unsent;
+use crate::node::wire::{Payload, SendFailure};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, FaultKind, Partition};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, TraceEvent};
@@ -195,13 +196,12 @@ impl TraceLine<'_> {
                 TraceEvent::Log(node()?, &log_text)
             }
             FILE => {
-                file_operation = FileOperation {
-                    call: FileCall::from_id(self.call.as_deref()?)?,
-                    path: log_line::clean(self.path.as_deref()?),
-                    new_path: self.new_path.as_deref().map(log_line::clean),
-                    bytes: self.bytes,
-                    error: self.error.as_deref().map(log_line::clean),
-                };
+                let call = FileCall::from_id(self.call.as_deref()?)?;
+                let mut operation = FileOperation::new(call, log_line::clean(self.path.as_deref()?));
+                operation.new_path = self.new_path.as_deref().map(log_line::clean);
+                operation.bytes = self.bytes;
+                operation.error = self.error.as_deref().map(log_line::clean);
+                file_operation = operation;
                 TraceEvent::File(node()?, &file_operation)
             }
             WAIT => {

@@ -5,6 +5,7 @@ use expect_test::{Expect, expect};
 use super::*;
 use crate::base::figure::Unit;
 use crate::base::id::{ClientId, NodeId, abbreviate_nodes};
+use crate::base::ratio::Quotient;
 use crate::base::time::{Span, Time};
 use crate::workload::load::Load as Config;
 use crate::workload::set_figures::build_report;

@@ -50,11 +50,11 @@ pub(super) fn check(
             continue;
         }
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
-        let mut missing = live.to_vec();
+        let mut missing = Vec::from_iter(live.iter());
         missing.retain(|peer| !is_listed(*peer) && components.must_list(node, *peer));
         let may_list =
             |peer| liveness.may_have_left(peer) || (live.contains(peer) && components.may_list(node, peer));
-        let mut ghosts = [alive.to_vec(), suspect.to_vec()].concat();
+        let mut ghosts: Vec<NodeId> = alive.iter().chain(suspect.iter()).collect();
         ghosts.retain(|peer| !may_list(*peer));
         agreement.missing_count += missing.len() as u64;
         agreement.ghost_count += ghosts.len() as u64;
@@ -97,7 +97,7 @@ impl ConnectedComponents<'_> {
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
-        let nodes = live.to_vec();
+        let nodes = Vec::from_iter(live.iter());
         let id_count = nodes.last().map_or(0, |last| last.index() + 1);
         let mut components = ConnectedComponents { permanent_cuts, component_of: vec![UNVISITED; id_count] };
         for (component, start) in (0..).zip(&nodes) {

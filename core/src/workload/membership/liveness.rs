@@ -176,7 +176,7 @@ impl NodeLiveness<'_> {
 
     /// Returns the nodes that may or may not be members in the end.
     pub(super) fn uncertain_nodes(&self) -> Vec<NodeId> {
-        self.maybe_left.to_vec()
+        self.maybe_left.iter().collect()
     }
 
     /// Returns whether `node` was asked to leave, and may or may not be a member in the end.

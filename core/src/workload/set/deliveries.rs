@@ -5,8 +5,6 @@
 
 use std::borrow::Cow;
 
-use serde::{Deserialize, Serialize};
-
 use crate::base::figure::Metric;
 use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
@@ -19,32 +17,10 @@ use crate::workload::time_to_all::{self, Arrivals, Basis, UNKNOWN, Uptimes};
 mod by_region;
 
 use by_region::RegionLog;
+pub use rumormill_node::workload::broadcast::Event;
 
 /// Percentages of the nodes. For each percentage the log records when a value had reached that many nodes.
 pub const SHARES: [u32; 4] = [50, 95, 99, 100];
-
-/// An event of a node that spreads values.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Event {
-    /// The node got a value for the first time.
-    Delivered {
-        /// The value.
-        value: Value,
-        /// Number of hops that the value took; 0 at the node that received it from a client.
-        hops: u32,
-    },
-    /// The node got a value for the first time, through a repair: an exchange in which nodes send each other missing values.
-    Repaired {
-        /// The value.
-        value: Value,
-    },
-    /// The node got a value that it had already.
-    Redundant {
-        /// The value.
-        value: Value,
-    },
-}
 
 /// How all values of a run spread.
 #[derive(Clone, Debug)]

@@ -1,0 +1,16 @@
+//! Small types that nodes are built from: ids, times, chances, random streams, values, text. They know nothing of nodes, files or clocks.
+
+pub mod bit_set;
+pub mod byte_size;
+pub mod distribution;
+mod former_name;
+pub mod hash;
+pub mod id;
+mod identifiers;
+pub mod ratio;
+pub mod rng;
+pub mod rounded;
+pub mod text;
+pub mod time;
+pub mod topology;
+pub mod value;

@@ -1,0 +1,51 @@
+//! Text for people: escapes control characters, truncates long text, and splits a quantity into number and unit.
+
+use std::borrow::Cow;
+
+pub mod file_names;
+pub mod log_line;
+
+/// Returns whether `c` is an invisible character that can reorder a line or make different words look the same.
+/// Zero-width joiners do not count, because some scripts and emoji need them.
+pub fn is_deceptive(c: char) -> bool {
+    matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
+}
+
+/// Escapes control characters and invisible characters that reorder text. Text from a node or a file may contain such characters,
+/// which must not reach the terminal.
+pub fn printable(text: &str) -> String {
+    let escape = |c: char| match file_names::raw_byte(c) {
+        Some(byte) => format!("\\x{byte:02x}"),
+        None if c.is_control() || is_deceptive(c) => c.escape_default().to_string(),
+        None => c.to_string(),
+    };
+    text.chars().map(escape).collect()
+}
+
+/// Truncates a text to at most `max_chars` characters. A truncated text ends with "..".
+pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
+    match text.char_indices().nth(max_chars) {
+        None => Cow::Borrowed(text),
+        Some(_) => Cow::Owned(text.chars().take(max_chars.saturating_sub(2)).chain("..".chars()).collect()),
+    }
+}
+
+/// Splits a text such as "1.5 ms" into its number and its unit. Returns `None` if the text has only digits and dots.
+pub fn split_number_and_unit(text: &str) -> Option<(&str, &str)> {
+    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+    Some((number, unit.trim_start()))
+}
+
+/// Formats a count with its noun: "1 node", "3 nodes".
+pub fn format_count(count: u64, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
+}
+
+/// Formats a number with commas between groups of three digits: "1,830".
+pub fn format_thousands(number: u64) -> String {
+    let mut text = number.to_string();
+    for group_start in (1..text.len().saturating_sub(2)).rev().step_by(3) {
+        text.insert(group_start, ',');
+    }
+    text
+}

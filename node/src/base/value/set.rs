@@ -1,0 +1,317 @@
+//! A set of values in order of arrival, with their fingerprints.
+
+use std::hash::{Hash, Hasher};
+
+use hashbrown::HashTable;
+use hashbrown::hash_table::Entry;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::Value;
+use super::index::{self, Index};
+use super::list::{BlockIter, Blocks, ValueList};
+use crate::base::hash::{hash_of, mix};
+
+/// An insertion-ordered set with constant-time lookup, 16 bytes inline. A set of one value does not allocate, which saves memory in very
+/// large clusters, where nodes often hold a single value.
+#[derive(Clone, Debug, Default)]
+pub struct ValueSet(SetRepr);
+
+#[derive(Clone, Debug, Default)]
+enum SetRepr {
+    #[default]
+    Empty,
+    One(Value),
+    Many(Box<IndexedValues>),
+}
+
+#[derive(Clone, Debug, Default)]
+struct IndexedValues {
+    values: Blocks,
+    /// Lookup table for small integers: `small_ints[n]` is the position of `n` in `values` plus 1, or 0 if `n` is absent. Most workloads
+    /// number their values, and this table is several times as fast as the hash table.
+    small_ints: Vec<u32>,
+    /// Positions in `values` of all values that `small_ints` does not cover. To save memory in very large clusters, hashes are not stored: an
+    /// entry takes four bytes and a control byte.
+    positions: HashTable<u32>,
+    /// Index by fingerprint. Built and updated lazily by `update_index`, so it may lack the newest values.
+    index: Option<Box<Index>>,
+}
+
+impl IndexedValues {
+    /// Inserts the value if it is absent. Returns its position, and whether it is new.
+    #[inline]
+    fn insert_full(&mut self, value: &Value) -> (u32, bool) {
+        let Some(integer) = value.as_index().filter(|integer| *integer < self.small_ints.len()) else {
+            return self.insert_slow(value);
+        };
+        match self.small_ints[integer].checked_sub(1) {
+            Some(pos) => (pos, false),
+            None => {
+                let pos = self.next_position();
+                self.small_ints[integer] = pos + 1;
+                self.values.push(value.clone());
+                (pos, true)
+            }
+        }
+    }
+
+    fn next_position(&self) -> u32 {
+        u32::try_from(self.values.len()).expect("a set holds fewer than 2^32 values")
+    }
+
+    /// Inserts a value that `small_ints` does not cover. Grows `small_ints` if that table stays dense, and otherwise uses the hash table.
+    #[inline(never)]
+    fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
+        const MAX_SLOTS_PER_VALUE: usize = 4;
+        const MIN_SLOTS: usize = 8;
+        let max_slots = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
+        if let Some(integer) = value.as_index().filter(|integer| *integer < max_slots) {
+            let old_len = self.small_ints.len();
+            self.small_ints.resize((integer + 1).next_power_of_two().max(MIN_SLOTS), 0);
+            // Enter the integers that `small_ints` now covers. Their hash table entries remain, but are no longer used.
+            for (pos, member) in (1..).zip(self.values.iter_from(0)) {
+                if let Some(integer) = member.as_index().filter(|integer| *integer >= old_len)
+                    && let Some(slot) = self.small_ints.get_mut(integer)
+                {
+                    *slot = pos;
+                }
+            }
+            return self.insert_full(value);
+        }
+        let pos = self.next_position();
+        let IndexedValues { values, positions, .. } = self;
+        let is_equal = |pos: &u32| values.get(*pos as usize) == value;
+        let hash = |pos: &u32| hash_of(values.get(*pos as usize));
+        match positions.entry(hash_of(value), is_equal, hash) {
+            Entry::Occupied(entry) => return (*entry.get(), false),
+            Entry::Vacant(vacant) => vacant.insert(pos),
+        };
+        values.push(value.clone());
+        (pos, true)
+    }
+
+    /// Adds the newest values to the index of fingerprints, and returns the index and the values.
+    fn update_index(&mut self) -> (&mut Index, &Blocks) {
+        let index = self.index.get_or_insert_default();
+        index.catch_up(self.values.slices_from(index.len()));
+        (index, &self.values)
+    }
+
+    fn contains(&self, value: &Value) -> bool {
+        if let Some(pos) = value.as_index().and_then(|integer| self.small_ints.get(integer)) {
+            return *pos > 0;
+        }
+        self.positions.find(hash_of(value), |pos| self.values.get(*pos as usize) == value).is_some()
+    }
+}
+
+/// Returns the fingerprint of a value. It is below 2^53, so that JSON readers that use floats do not round it.
+pub fn fingerprint(value: &Value) -> u64 {
+    mix(hash_of(value)) % FINGERPRINTS
+}
+
+/// All fingerprints are less than this number.
+pub const FINGERPRINTS: u64 = 1 << 53;
+
+impl ValueSet {
+    /// Adds the value. Returns `false` if it was already in the set.
+    pub fn insert(&mut self, value: Value) -> bool {
+        self.insert_cloned(&value).1
+    }
+
+    /// Adds a copy of the value if it is not in the set. Returns its position, and whether it is new.
+    #[inline]
+    pub fn insert_cloned(&mut self, value: &Value) -> (u32, bool) {
+        match &mut self.0 {
+            SetRepr::Empty => {
+                self.0 = SetRepr::One(value.clone());
+                (0, true)
+            }
+            SetRepr::One(only) if only == value => (0, false),
+            SetRepr::One(_) => self.insert_second(value),
+            SetRepr::Many(set) => set.insert_full(value),
+        }
+    }
+
+    /// Converts a set of one value to `Many`, and inserts `value`, which must be new.
+    #[cold]
+    fn insert_second(&mut self, value: &Value) -> (u32, bool) {
+        let mut set = IndexedValues::default();
+        self.iter().chain([value]).for_each(|value| _ = set.insert_full(value));
+        self.0 = SetRepr::Many(Box::new(set));
+        (1, true)
+    }
+
+    /// Returns the value at this position in the order of arrival.
+    pub fn nth(&self, pos: u32) -> Option<&Value> {
+        match &self.0 {
+            SetRepr::Empty => None,
+            SetRepr::One(only) => (pos == 0).then_some(only),
+            SetRepr::Many(set) => ((pos as usize) < set.values.len()).then(|| set.values.get(pos as usize)),
+        }
+    }
+
+    /// Returns whether the value is in the set.
+    #[inline]
+    pub fn contains(&self, value: &Value) -> bool {
+        match &self.0 {
+            SetRepr::Empty => false,
+            SetRepr::One(only) => only == value,
+            SetRepr::Many(set) => set.contains(value),
+        }
+    }
+
+    /// Returns the values in order of arrival.
+    #[inline]
+    pub fn iter(&self) -> impl Iterator<Item = &Value> {
+        match &self.0 {
+            SetRepr::Empty => BlockIter::from_slice(&[]),
+            SetRepr::One(only) => BlockIter::from_slice(std::slice::from_ref(only)),
+            SetRepr::Many(set) => set.values.iter_from(0),
+        }
+    }
+
+    /// Groups the values into buckets by `fingerprint % modulus`. Returns each bucket's sum of fingerprints, modulo [`FINGERPRINTS`].
+    ///
+    /// # Panics
+    /// If `modulus` is 0.
+    pub fn bucket_sums(&mut self, modulus: u64) -> Vec<u64> {
+        self.with_sums(modulus, <[u64]>::to_vec)
+    }
+
+    crate::former_name!(sums => bucket_sums(self: &mut Self, modulus: u64) -> Vec<u64>);
+
+    /// Calls `f` with the [`bucket_sums`](ValueSet::bucket_sums), and returns its result. This saves copying the sums.
+    pub fn with_sums<T>(&mut self, modulus: u64, f: impl FnOnce(&[u64]) -> T) -> T {
+        match &mut self.0 {
+            SetRepr::Empty => f(&vec![0; modulus as usize]),
+            SetRepr::One(only) => f(&index::sum_by_bucket(&[fingerprint(only)], modulus)),
+            SetRepr::Many(set) => f(set.update_index().0.bucket_sums(modulus)),
+        }
+    }
+
+    /// Returns the values whose `fingerprint % modulus` is in `buckets`, with their fingerprints, in order of arrival.
+    ///
+    /// # Panics
+    /// If `modulus` is 0.
+    pub fn values_in_buckets(&mut self, modulus: u64, buckets: &[u64]) -> Vec<(u64, &Value)> {
+        match &mut self.0 {
+            SetRepr::Empty => Vec::new(),
+            SetRepr::One(only) => {
+                let hash = fingerprint(only);
+                if buckets.contains(&(hash % modulus)) { vec![(hash, only)] } else { Vec::new() }
+            }
+            SetRepr::Many(set) => {
+                let (index, values) = set.update_index();
+                let positions = index.positions_in(modulus, buckets);
+                let entry = |pos| (index.fingerprint_at(pos), values.get(pos as usize));
+                positions.into_iter().map(entry).collect()
+            }
+        }
+    }
+
+    crate::former_name!(within => values_in_buckets(self: &mut Self, modulus: u64, buckets: &[u64]) -> Vec<(u64, &Value)>);
+
+    /// Returns the fingerprints for which `fingerprint % modulus` is in `buckets`, in order of arrival.
+    pub fn fingerprints_in(&mut self, modulus: u64, buckets: &[u64]) -> Vec<u64> {
+        match &mut self.0 {
+            SetRepr::Many(set) => set.update_index().0.fingerprints_in(modulus, buckets),
+            _ => self.values_in_buckets(modulus, buckets).into_iter().map(|(hash, _)| hash).collect(),
+        }
+    }
+
+    /// Compares the values whose `fingerprint % modulus` is in `buckets` with `remote`, a peer's fingerprints in the same buckets. Returns
+    /// the values that the peer lacks, in order of arrival, and the fingerprints that only the peer has.
+    ///
+    /// # Panics
+    /// If `modulus` is 0.
+    pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
+        let SetRepr::Many(set) = &mut self.0 else {
+            let local = self.values_in_buckets(modulus, buckets);
+            let is_remote_only = |hash: &u64| local.iter().all(|(local_hash, _)| local_hash != hash);
+            let remote_only = remote.iter().copied().filter(is_remote_only).collect();
+            let local_only = local.into_iter().filter(|(hash, _)| !remote.contains(hash));
+            return (local_only.map(|(_, value)| value.clone()).collect(), remote_only);
+        };
+        let (index, values) = set.update_index();
+        index.diff_buckets(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
+    }
+
+    crate::former_name!(differ => diff_buckets(self: &mut Self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>));
+
+    /// Returns the values with these fingerprints, in order of arrival.
+    pub fn values_with_fingerprints(&mut self, hashes: &[u64]) -> Vec<Value> {
+        match &mut self.0 {
+            SetRepr::Empty => Vec::new(),
+            SetRepr::One(only) => {
+                hashes.contains(&fingerprint(only)).then(|| only.clone()).into_iter().collect()
+            }
+            SetRepr::Many(set) => {
+                let (index, values) = set.update_index();
+                index.find_by_fingerprints(hashes, |pos| values.get(pos as usize).clone())
+            }
+        }
+    }
+
+    crate::former_name!(with_prints => values_with_fingerprints(self: &mut Self, hashes: &[u64]) -> Vec<Value>);
+
+    /// Returns a copy of the values in order of arrival. It shares all full blocks with the set.
+    pub fn list(&self) -> ValueList {
+        match &self.0 {
+            SetRepr::Empty => ValueList::default(),
+            SetRepr::One(only) => std::iter::once(only.clone()).collect(),
+            SetRepr::Many(set) => set.values.to_list(),
+        }
+    }
+
+    /// Returns the number of values.
+    #[inline]
+    pub fn len(&self) -> usize {
+        match &self.0 {
+            SetRepr::Empty => 0,
+            SetRepr::One(_) => 1,
+            SetRepr::Many(set) => set.values.len(),
+        }
+    }
+
+    /// Returns whether the set is empty.
+    #[inline]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+}
+
+impl FromIterator<Value> for ValueSet {
+    fn from_iter<I: IntoIterator<Item = Value>>(values: I) -> ValueSet {
+        let mut set = ValueSet::default();
+        values.into_iter().for_each(|value| _ = set.insert(value));
+        set
+    }
+}
+
+impl Serialize for ValueSet {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.iter())
+    }
+}
+
+impl<'de> Deserialize<'de> for ValueSet {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ValueSet, D::Error> {
+        Vec::<Value>::deserialize(deserializer).map(|values| values.into_iter().collect())
+    }
+}
+
+impl PartialEq for ValueSet {
+    fn eq(&self, other: &ValueSet) -> bool {
+        self.iter().eq(other.iter())
+    }
+}
+
+impl Eq for ValueSet {}
+
+impl Hash for ValueSet {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_usize(self.len());
+        self.iter().for_each(|value| value.hash(state));
+    }
+}

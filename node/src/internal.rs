@@ -1,0 +1,27 @@
+//! What the simulator needs from this crate, but does not re-export. Nothing here is promised to users.
+
+pub use crate::base::id::labels::{find_node_by_label, label_of, set_node_labels};
+use crate::node::file_operation::FileOperation;
+use crate::node::kernel::ThreadStall;
+use crate::node::log::LogQueue;
+use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
+
+/// Returns the queue to which a handler's notes go, if they are read.
+pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {
+    ctx.outbox.notes.0.clone()
+}
+
+/// Tells the simulator that a thread of the handler's node begins to stall.
+pub fn report_stall<N: Node>(ctx: &mut Context<'_, N>, stall: ThreadStall) {
+    ctx.outbox.effects.push(QueuedEffect::Stall(Box::new(stall)));
+}
+
+/// Tells the observers and the nemesis what the handler's node has done to a file.
+pub fn report_file_operation<N: Node>(ctx: &mut Context<'_, N>, operation: FileOperation) {
+    ctx.outbox.effects.push(QueuedEffect::File(Box::new(operation)));
+}
+
+/// Returns the view that invariants have of a cluster.
+pub fn view_of<N>(cluster: &dyn ClusterState<N>) -> View<'_, N> {
+    View(cluster)
+}

@@ -1,0 +1,274 @@
+//! The context of a handler: what a node can read besides its own state, and the effects that it can request.
+
+use std::fmt;
+
+use super::{
+    Call, Effect, ErrorCode, EventOf, HandlerEnv, Node, Outbox, QueuedEffect, Rejection, ResponseOf, Source,
+};
+use crate::base::byte_size::ByteSize;
+use crate::base::id::{Members, NodeId};
+use crate::base::rng::Stream;
+use crate::base::time::{Span, Time};
+use crate::base::value::Value;
+use crate::node::service::{Ask, Service};
+
+/// What a handler can access besides its own state: settings, clock, cluster, random numbers and effects.
+/// Results of getters such as [`config`](Context::config) do not borrow the context, so a handler can keep them while it sends.
+#[derive(Debug)]
+pub struct Context<'a, N: Node> {
+    config: &'a N::Config,
+    env: HandlerEnv<'a>,
+    stream: Option<Stream>,
+    pub(crate) outbox: &'a mut Outbox<N>,
+}
+
+impl<'a, N: Node> Context<'a, N> {
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn new(config: &'a N::Config, env: HandlerEnv<'a>, outbox: &'a mut Outbox<N>) -> Context<'a, N> {
+        outbox.begin();
+        Context { config, env, stream: None, outbox }
+    }
+
+    /// Returns the protocol's settings. A node need not store them.
+    pub fn config(&self) -> &'a N::Config {
+        self.config
+    }
+
+    /// Returns the id of this node.
+    pub fn me(&self) -> NodeId {
+        self.env.me
+    }
+
+    /// Returns the time on this node's clock. The clock may be wrong, run at another rate, and jump forward and back.
+    pub fn now(&self) -> Time {
+        self.env.now
+    }
+
+    /// Returns the true time of the run, without the offset, drift and jumps of the node's clock.
+    pub fn host_time(&self) -> Time {
+        self.env.host_time
+    }
+
+    /// Returns the source of the current input.
+    #[doc(hidden)]
+    pub fn source(&self) -> Source {
+        self.env.rng.source
+    }
+
+    /// Returns all members of the cluster, including this node.
+    pub fn nodes(&self) -> &'a Members {
+        self.env.members
+    }
+
+    /// Returns all other members of the cluster.
+    pub fn peers(&self) -> impl Iterator<Item = NodeId> + use<'a, N> {
+        let HandlerEnv { me, members, .. } = self.env;
+        members.iter().filter(move |node| *node != me)
+    }
+
+    /// Returns this node's neighbours in the scenario's topology (a grid by default). [`peers`](Context::peers) ignores the topology.
+    pub fn neighbours(&self) -> Neighbours<'a> {
+        let HandlerEnv { me, members, adjacency, .. } = &self.env;
+        Neighbours::new(*me, members, adjacency.neighbours_of(*me))
+    }
+
+    /// Returns the bytes that a value adds to a message: its JSON text, plus the simulated size from the workload's setting `size`.
+    pub fn size_of(&self, value: &Value) -> ByteSize {
+        ByteSize::from_bytes(value.size() as u64 + self.env.value_sizes.size_of(value).as_bytes())
+    }
+
+    /// Returns the random number generator for the current input. Its seed depends on the time and the source of the input.
+    ///
+    /// The sequence of numbers stays the same in all future versions. The generator also implements the traits of `rand`: after
+    /// `use rumormill_node::rand::RngExt as _;`, `ctx.rng().random_range(1..=6)` works.
+    pub fn rng(&mut self) -> &mut Stream {
+        let env = &mut self.env;
+        self.stream.get_or_insert_with(|| env.stream())
+    }
+
+    /// Appends `k` distinct random peers to `picked`.
+    ///
+    /// It never picks this node, `except`, or a peer that is already in `picked`. If only `k` peers or fewer are left, it appends all of
+    /// them and draws no random number.
+    ///
+    /// Otherwise it draws random node ids, about one for each pick, and skips those that it cannot pick. So removing a node from the
+    /// cluster does not change the other picks.
+    pub fn pick_peers(&mut self, k: usize, except: Option<NodeId>, picked: &mut Vec<NodeId>) {
+        self.sample_peers(k, except, picked, 0);
+    }
+
+    /// Appends up to `k` random peers to `list`, other than `except` and those in `list[start..]`.
+    #[inline]
+    fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
+        let (me, members) = (self.me(), self.nodes());
+        let except = except.unwrap_or(me);
+        let are_all_present = members.present_count() == members.id_count();
+        let is_member = |node: NodeId| are_all_present || members.contains(node);
+        let is_peer = |node: NodeId| node != me && node != except && is_member(node);
+        let can_pick =
+            |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
+        let is_except_a_peer = except != me && members.contains(except);
+        let mut excluded_count = usize::from(is_member(me)) + usize::from(is_except_a_peer);
+        for node in &list[start..] {
+            excluded_count += usize::from(is_peer(*node) && members.contains(*node));
+        }
+        let available = members.present_count() as usize - excluded_count;
+        let target_len = list.len() + k.min(available);
+        if k >= available || 2 * (target_len - start) > members.id_count() as usize {
+            // All candidates or over half of all ids are needed, so random draws would mostly hit picked nodes. Shuffle instead.
+            let mut candidates: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
+            if k < available {
+                self.rng().shuffle(&mut candidates);
+            }
+            candidates.retain(|node| can_pick(*node, list));
+            return list.extend(&candidates[..k.min(available)]);
+        }
+        // Move the generator into a local variable, so that its state can stay in registers during the loop.
+        let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
+        while list.len() < target_len {
+            let node = NodeId(stream.below(members.id_count().into()) as u32);
+            if can_pick(node, list) {
+                list.push(node);
+            }
+        }
+        self.stream = Some(stream);
+    }
+
+    /// Sends a message to a peer.
+    ///
+    /// # Panics
+    /// If `to` is this node or no node of the cluster.
+    #[inline]
+    #[track_caller]
+    pub fn send(&mut self, to: NodeId, message: N::Message) {
+        assert!(to != self.env.me, "{to} sends a message to itself");
+        assert!(to.0 < self.env.members.id_count(), "{to} is not a node of the cluster");
+        self.outbox.push(Effect::Send(to, message));
+    }
+
+    /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers). Returns the number of receivers, which is
+    /// less than `k` in a small cluster.
+    pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
+        let mut receivers = std::mem::take(&mut self.outbox.receivers);
+        let start = receivers.len();
+        self.sample_peers(k, except, &mut receivers, start);
+        let count = receivers.len() - start;
+        // A message with one receiver is moved, not copied.
+        let only_receiver = if count == 1 { receivers.pop() } else { None };
+        self.outbox.receivers = receivers;
+        match only_receiver {
+            Some(to) => self.outbox.push(Effect::Send(to, message)),
+            None if count > 0 => self.outbox.effects.push(QueuedEffect::SendToMany(count as u32, message)),
+            None => {}
+        }
+        count
+    }
+
+    /// Answers a client's request.
+    pub fn reply(&mut self, call: Call, response: ResponseOf<N>) {
+        self.outbox.push_reply(Effect::Reply(call, response));
+    }
+
+    /// Answers a client's request with an error.
+    pub fn reject(&mut self, call: Call, code: ErrorCode, text: impl Into<String>) {
+        self.outbox.push_reply(Effect::Reject(call, Rejection { code, text: text.into() }));
+    }
+
+    /// Sets a timer to fire after a delay. If the timer is already pending, it fires only at the new time. With [`Span::FOREVER`]
+    /// it never fires.
+    pub fn set_timer(&mut self, timer: N::Timer, delay: Span) {
+        self.outbox.push(match delay {
+            Span::FOREVER => Effect::CancelTimer(timer),
+            delay => Effect::SetTimer(timer, delay),
+        });
+    }
+
+    /// Cancels a timer, if it is pending.
+    pub fn cancel_timer(&mut self, timer: N::Timer) {
+        self.outbox.push(Effect::CancelTimer(timer));
+    }
+
+    /// Sends a request to a service. [`on_answer`](Node::on_answer) gets the answer together with `question`, an id of your choice.
+    /// Services always answer, even during a partition. The answer is lost only if the node crashes before it arrives.
+    ///
+    /// # Panics
+    /// If the service does not support the request. Only `lin-tso` returns timestamps, and `lin-tso` supports no other request.
+    #[track_caller]
+    pub fn ask(&mut self, service: Service, question: u64, ask: Ask) {
+        assert!(service.answers(&ask), "{service} does not support {ask:?}");
+        self.outbox.push(Effect::Ask(service, question, Box::new(ask)));
+    }
+
+    /// Reports an event to observers of the run.
+    #[inline]
+    pub fn emit(&mut self, event: EventOf<N>) {
+        self.outbox.effects.push(QueuedEffect::Emit(event));
+    }
+
+    /// Writes a line to the node's log: `ctx.note(format_args!("leader of term {term}"))`.
+    ///
+    /// Notes appear with the node and the time in reports, traces and pages, and on stderr if the node is served. They are no part of the run
+    /// or of its digest. The text is formatted only if the log is read, so formatting must have no side effects.
+    #[inline]
+    pub fn note(&self, text: impl fmt::Display) {
+        if let Some(log) = &self.outbox.notes.0 {
+            log.push(self.env.host_time, self.env.me, &text);
+        }
+    }
+}
+
+/// The neighbours of a node in the topology.
+#[derive(Clone, Copy, Debug)]
+pub enum Neighbours<'a> {
+    /// All other members of the cluster.
+    All(NodeId, &'a Members),
+    /// Only the listed nodes.
+    Listed(&'a [NodeId]),
+}
+
+/// An iterator over neighbours. It is one type for both variants of [`Neighbours`].
+struct NeighbourIter<'a> {
+    neighbours: Neighbours<'a>,
+    /// The next node id for `All`, or the next list index for `Listed`.
+    next: u32,
+}
+
+impl Iterator for NeighbourIter<'_> {
+    type Item = NodeId;
+
+    fn next(&mut self) -> Option<NodeId> {
+        loop {
+            let i = self.next;
+            let (node, is_neighbour) = match self.neighbours {
+                Neighbours::All(_, members) if i == members.id_count() => return None,
+                Neighbours::All(me, members) => (NodeId(i), i != me.0 && members.contains(NodeId(i))),
+                Neighbours::Listed(nodes) => (*nodes.get(i as usize)?, true),
+            };
+            self.next += 1;
+            if is_neighbour {
+                return Some(node);
+            }
+        }
+    }
+}
+
+impl<'a> Neighbours<'a> {
+    /// Creates the neighbours from a list. Without a list, all other members are neighbours.
+    pub fn new(me: NodeId, members: &'a Members, list: Option<&'a [NodeId]>) -> Neighbours<'a> {
+        list.map_or(Neighbours::All(me, members), Neighbours::Listed)
+    }
+
+    /// Iterates over the neighbours, each once.
+    pub fn iter(self) -> impl Iterator<Item = NodeId> + 'a {
+        NeighbourIter { neighbours: self, next: 0 }
+    }
+
+    /// Returns whether a node is a neighbour.
+    pub fn contains(self, node: NodeId) -> bool {
+        match self {
+            Neighbours::All(me, members) => node != me && members.contains(node),
+            Neighbours::Listed(nodes) => nodes.contains(&node),
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! The interface for hosts that run a [`Node`]: starting nodes, dispatching inputs, and collecting effects.
+//!
+//! Every host uses these functions, so a node behaves the same under every host. This module knows no particular host.
+
+use std::hash::Hash;
+
+use super::file_operation::FileOperation;
+use super::kernel::ThreadStall;
+use super::log::{LogQueue, NoteSink};
+use super::{Context, Effect, EffectOf, EventOf, Input, InputOf, Node, SyncRequest};
+use crate::base::hash::hash_of;
+use crate::base::id::{ClientId, Members, NodeId};
+use crate::base::rng::{DomainKeys, OccurrenceCounter, Stream};
+use crate::base::time::{Span, Time};
+use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
+use crate::node::service::Service;
+
+/// The source of an input. It is part of the seed for the handler's random numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// The start of the node.
+    Start,
+    /// The topology.
+    Topology,
+    /// A message from another node.
+    Peer(NodeId),
+    /// A request of a client.
+    Client(ClientId),
+    /// A reply of a service.
+    Service(Service),
+    /// A timer, with its hash.
+    Timer(u64),
+}
+
+impl Source {
+    /// Returns the source for a timer of the node.
+    pub fn timer<T: Hash>(timer: &T) -> Source {
+        Source::Timer(hash_of(timer))
+    }
+
+    /// Encodes the source as a `u64` for seeding: the variant in the high bits, and its id or hash in the low bits.
+    #[inline]
+    pub const fn to_seed_word(self) -> u64 {
+        match self {
+            Source::Start => 0,
+            Source::Topology => 1,
+            Source::Peer(peer) => 1 << 32 | peer.0 as u64,
+            Source::Client(client) => 2 << 32 | client.0 as u64,
+            Source::Service(service) => 3 << 32 | service as u64,
+            Source::Timer(hash) => 1 << 63 | hash,
+        }
+    }
+}
+
+/// The parts of the seed for a handler's random numbers. Most handlers need none, so the generator is created on first use.
+#[derive(Debug)]
+pub struct RngScope<'a> {
+    /// The keys of this run's random decisions in the domain "node".
+    pub run: &'a DomainKeys,
+    /// Number of restarts of the node.
+    pub incarnation: u32,
+    /// The source of the current input.
+    pub source: Source,
+    /// Earlier inputs from this source at this instant.
+    pub earlier: EarlierInputs<'a>,
+}
+
+/// Number of earlier inputs from the same source at the same instant. It gives each of these inputs different random numbers.
+#[derive(Debug)]
+pub enum EarlierInputs<'a> {
+    /// The count is known.
+    Known(u64),
+    /// The count is computed on demand, as few handlers need it, from a log of inputs that ends with the current one.
+    Lazy(&'a mut OccurrenceCounter),
+}
+
+impl EarlierInputs<'_> {
+    pub(super) fn count(&mut self) -> u64 {
+        match self {
+            EarlierInputs::Known(count) => *count,
+            EarlierInputs::Lazy(counter) => counter.count_earlier(),
+        }
+    }
+}
+
+/// The environment of a handler call: node, time, cluster and random numbers.
+#[derive(Debug)]
+pub struct HandlerEnv<'a> {
+    /// The node whose handler is called.
+    pub me: NodeId,
+    /// The host's time, which does not depend on the node's clock. It is part of the seed for random numbers.
+    pub host_time: Time,
+    /// The time on the node's clock, which may be wrong.
+    pub now: Time,
+    /// All nodes of the cluster.
+    pub members: &'a Members,
+    /// The topology. It is read only if the node asks for its neighbours.
+    pub adjacency: &'a Adjacency,
+    /// The simulated sizes of values.
+    pub value_sizes: &'a ValueSizes,
+    /// The seed of the handler's random numbers.
+    pub rng: RngScope<'a>,
+}
+
+impl HandlerEnv<'_> {
+    /// Creates the handler's random number generator.
+    #[inline]
+    pub(super) fn stream(&mut self) -> Stream {
+        let HandlerEnv { me, host_time, rng, .. } = self;
+        let key = rng.run.key_at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
+        key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
+    }
+}
+
+/// The effects that a handler requests. The host reuses one outbox for all handlers, to avoid allocations.
+#[derive(Debug)]
+pub struct Outbox<N: Node> {
+    /// The requested effects, with the replies to clients first.
+    pub effects: Vec<QueuedEffect<N>>,
+    /// The receivers of all [`QueuedEffect::SendToMany`] messages, in the order of these messages in `effects`.
+    pub receivers: Vec<NodeId>,
+    /// Where the next reply is inserted into `effects`.
+    next_reply: usize,
+    #[doc(hidden)]
+    pub syncs: Vec<SyncRequest<N>>,
+    #[doc(hidden)]
+    pub notes: NoteSink,
+}
+
+/// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
+#[derive(Debug)]
+pub enum QueuedEffect<N: Node> {
+    /// `SendToMany(count, message)`: send the message to the next `count` nodes of [`Outbox::receivers`].
+    SendToMany(u32, N::Message),
+    /// Report an event to observers of the run.
+    Emit(EventOf<N>),
+    /// Any other effect. `None` after the host has taken it.
+    Effect(Option<EffectOf<N>>),
+    /// Report that a thread stalls. Only traced programs have threads.
+    #[doc(hidden)]
+    Stall(Box<ThreadStall>),
+    /// Report an operation on a file. Only traced programs have files.
+    #[doc(hidden)]
+    File(Box<FileOperation>),
+}
+
+impl<N: Node> Default for Outbox<N> {
+    fn default() -> Outbox<N> {
+        Outbox::new()
+    }
+}
+
+impl<N: Node> Outbox<N> {
+    /// Creates an empty outbox.
+    pub const fn new() -> Outbox<N> {
+        Outbox {
+            effects: Vec::new(),
+            receivers: Vec::new(),
+            next_reply: 0,
+            syncs: Vec::new(),
+            notes: NoteSink(None),
+        }
+    }
+
+    /// Creates an empty outbox whose handlers write their notes to `log`.
+    #[doc(hidden)]
+    pub fn with_log(log: &LogQueue) -> Outbox<N> {
+        Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
+    }
+
+    /// Prepares the outbox for the next handler.
+    ///
+    /// # Panics
+    /// If the effects of the previous handler were not applied.
+    #[inline(always)]
+    pub(super) fn begin(&mut self) {
+        let is_drained = self.effects.is_empty();
+        assert!(is_drained, "a host applies the effects of one handler before it calls the next");
+        self.next_reply = 0;
+    }
+
+    #[inline]
+    pub(super) fn push(&mut self, effect: EffectOf<N>) {
+        self.effects.push(QueuedEffect::Effect(Some(effect)));
+    }
+
+    /// Adds a reply to a client after the earlier replies, but before all other effects.
+    pub(super) fn push_reply(&mut self, effect: EffectOf<N>) {
+        self.effects.insert(self.next_reply, QueuedEffect::Effect(Some(effect)));
+        self.next_reply += 1;
+    }
+
+    /// Adds a sync. A sync without a `timer` blocks the node, so later replies must not move ahead of it.
+    pub(super) fn push_sync(&mut self, state: N::Durable, timer: Option<N::Timer>) {
+        let (effects_before, receivers_before) = (self.effects.len(), self.receivers.len());
+        let is_blocking = timer.is_none();
+        self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });
+        if is_blocking {
+            self.next_reply = effects_before;
+        }
+    }
+
+    /// Removes and returns the effects and syncs that follow the first blocking sync. Returns `None` if no sync blocks.
+    #[doc(hidden)]
+    pub fn split_off_blocked(&mut self) -> Option<Box<Outbox<N>>> {
+        let is_blocking = |sync: &SyncRequest<N>| sync.timer.is_none();
+        let index = self.syncs.iter().position(is_blocking)?;
+        let SyncRequest { effects_before, receivers_before, .. } = self.syncs[index];
+        let mut syncs = self.syncs.split_off(index + 1);
+        for sync in &mut syncs {
+            sync.effects_before -= effects_before;
+            sync.receivers_before -= receivers_before;
+        }
+        let effects = self.effects.split_off(effects_before);
+        let receivers = self.receivers.split_off(receivers_before);
+        Some(Box::new(Outbox { effects, receivers, next_reply: 0, syncs, notes: self.notes.clone() }))
+    }
+
+    /// Removes all effects after the host has applied them.
+    #[inline]
+    pub fn clear(&mut self) {
+        self.effects.clear();
+        self.receivers.clear();
+    }
+
+    /// Returns all effects, with one [`Effect::Send`] for each receiver. A background sync becomes a timer that fires at once.
+    pub fn effects(self) -> Vec<EffectOf<N>> {
+        let (mut receivers, mut effects) = (&self.receivers[..], Vec::new());
+        for effect in self.effects {
+            match effect {
+                QueuedEffect::SendToMany(count, message) => {
+                    for to in receivers.split_off(..count as usize).expect("each message has its receivers") {
+                        effects.push(Effect::Send(*to, message.clone()));
+                    }
+                }
+                QueuedEffect::Emit(event) => effects.push(Effect::Emit(event)),
+                QueuedEffect::Effect(Some(effect)) => effects.push(effect),
+                QueuedEffect::Effect(None) | QueuedEffect::Stall(_) | QueuedEffect::File(_) => {}
+            }
+        }
+        if const { N::DURABILITY.needs_sync() } {
+            let timers = self.syncs.iter().filter_map(|sync| sync.timer);
+            effects.extend(timers.map(|timer| Effect::SetTimer(timer, Span::ZERO)));
+        }
+        effects
+    }
+}
+
+/// Starts a node.
+pub fn start<N: Node>(
+    config: &N::Config,
+    durable: N::Durable,
+    env: HandlerEnv<'_>,
+    outbox: &mut Outbox<N>,
+) -> N {
+    N::start(config, durable, &mut Context::new(config, env, outbox))
+}
+
+/// Calls the handler for an input. Inlined, so that the context is built in place and not copied.
+#[inline(always)]
+pub fn dispatch<N: Node>(
+    node: &mut N,
+    config: &N::Config,
+    input: InputOf<N>,
+    env: HandlerEnv<'_>,
+    outbox: &mut Outbox<N>,
+) {
+    let ctx = &mut Context::new(config, env, outbox);
+    match input {
+        Input::Request(request, call) => node.on_request(request, call, ctx),
+        Input::Message(from, message) => node.on_message(from, message, ctx),
+        Input::Timer(timer) => node.on_timer(timer, ctx),
+        Input::Topology => node.on_topology(ctx),
+        Input::Answer(request_id, answer) => node.on_answer(request_id, *answer, ctx),
+    }
+}

@@ -1,0 +1,214 @@
+//! The interface between a protocol and its host: nodes, their inputs and their effects. Start reading here.
+//!
+//! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the context it requests [`Effect`]s,
+//! and the host applies them after the handler has returned. So the same node runs in the simulator, on stdin and
+//! stdout ([`stdio`]), and step by step in a test ([`solo`]). `examples/own_node.rs` is a complete example.
+//! This module knows none of these hosts.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::base::id::NodeId;
+use crate::node::service::Answer;
+
+#[doc(hidden)]
+pub mod client_hosts;
+mod context;
+mod durability;
+mod effect;
+mod error;
+#[doc(hidden)]
+pub mod file_operation;
+mod host;
+mod input;
+mod invariants;
+#[doc(hidden)]
+pub mod kernel;
+pub mod library;
+#[doc(hidden)]
+pub mod log;
+#[doc(hidden)]
+pub mod program_disks;
+#[doc(hidden)]
+pub mod service;
+mod settings;
+pub mod solo;
+#[doc(hidden)]
+pub mod stdio;
+#[doc(hidden)]
+pub mod wire;
+
+pub use context::Context;
+#[doc(hidden)]
+pub use context::Neighbours;
+pub use durability::Durability;
+#[doc(hidden)]
+pub use durability::SyncRequest;
+pub use effect::Effect;
+#[doc(hidden)]
+pub use effect::EffectOf;
+pub use error::{ErrorCode, Rejection};
+#[doc(hidden)]
+pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
+pub use input::Call;
+#[doc(hidden)]
+pub use input::{Input, InputOf};
+#[doc(hidden)]
+pub use invariants::ClusterState;
+#[doc(hidden)]
+pub use invariants::Violation;
+pub use invariants::{Holds, Invariants, View};
+pub use log::LogLine;
+#[doc(hidden)]
+pub use settings::SettingsReview;
+
+/// Data that a node exchanges with its host. It can be cloned, hashed, printed, serialized and parsed.
+pub trait Data: Clone + Debug + Hash + Serialize + DeserializeOwned + 'static {}
+impl<T: Clone + Debug + Hash + Serialize + DeserializeOwned + 'static> Data for T {}
+
+/// The types that all protocols of a workload share: requests, responses and events.
+pub trait Interface: 'static {
+    /// A request of a client.
+    type Request: Data;
+    /// The response to a request.
+    type Response: Data;
+    /// An event that a node reports to observers of the run.
+    type Event: Data;
+}
+
+/// A member of a cluster: a state machine that handles inputs and does no I/O.
+///
+/// The host applies effects in the order of the calls, except that replies to clients go first.
+///
+/// # Rules for nodes
+/// - *Total*: a handler accepts any input in any state. Broken invariants are assertions, and a failed assertion fails the run.
+/// - *Closed*: a handler uses only its state, its input and its context: no clock, no threads, no global state.
+/// - *Ordered*: no container with a random iteration order.
+/// - *Atomic*: effects are applied after the handler has returned. By then, the handler's changes to the node's durable state are on disk,
+///   unless the node says when it [syncs](Context::sync).
+/// - *Crash-only*: a crash drops the node, and [`Node::start`] creates a new incarnation. Messages in flight survive, but timers are lost.
+///   Open calls are never answered, so their clients time out. Services may still execute open requests, but the node gets no answer.
+/// - *Amnesia*: a node that starts with an empty [`Node::Durable`] may have run before and lost its disk. So the ids, slots and versions
+///   that it assigns must contain a nonce drawn in `start`.
+///
+/// A node never sends messages to itself. If a node sets a timer that is already pending, the timer fires only at the new time.
+pub trait Node: Sized + 'static {
+    /// Description of the protocol in one sentence, for `rumormill list`.
+    const ABOUT: &'static str = "";
+
+    /// The workload, such as [`Broadcast`](crate::workload::broadcast::Broadcast). It defines requests, responses and events.
+    type Workload: Interface;
+    /// Settings of the protocol, as in the scenario file; `()` if there are none.
+    ///
+    /// To register the protocol, the type must also be `JsonSchema`. With `#[serde(default, deny_unknown_fields)]`, settings have defaults,
+    /// and misspelt keys are errors.
+    type Config: Data;
+    /// A message between nodes.
+    type Message: Data;
+    /// The key of a timer. At most one timer is pending for each value.
+    type Timer: Copy + Eq + Hash + Debug;
+    /// State that survives a crash; `()` if there is none.
+    type Durable: Data + Default;
+
+    /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
+    const DURABILITY: Durability = Durability::AtOnce;
+
+    /// Starts a node, for the first time or after a crash, with the state that is on its disk.
+    fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;
+
+    /// Handles a client's request. The node may answer the call at once, later, or never, but at most once.
+    fn on_request(&mut self, request: RequestOf<Self>, call: Call, ctx: &mut Context<'_, Self>);
+
+    /// Handles a message from a peer.
+    fn on_message(&mut self, from: NodeId, message: Self::Message, ctx: &mut Context<'_, Self>);
+
+    /// Handles a timer that fires.
+    fn on_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self>);
+
+    /// Handles a change of the node's neighbours.
+    fn on_topology(&mut self, _ctx: &mut Context<'_, Self>) {}
+
+    /// Handles a service's answer. `question` is the id that the node passed to [`Context::ask`] since its last start.
+    fn on_answer(
+        &mut self,
+        _question: u64,
+        _answer: Result<Answer, Rejection>,
+        _ctx: &mut Context<'_, Self>,
+    ) {
+    }
+
+    /// Returns the state that the node has written to disk. Implement either this method or [`to_durable`](Node::to_durable).
+    fn durable(&self) -> &Self::Durable {
+        panic!("{} must implement `durable` or `to_durable`", std::any::type_name::<Self>())
+    }
+
+    /// Returns a copy of the state that the node has written to disk. Implement this if a library owns the state, for example in a `RefCell`.
+    fn to_durable(&self) -> Self::Durable {
+        self.durable().clone()
+    }
+
+    /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes cannot be copied.
+    ///
+    /// With copies, `rumormill why` resumes from a saved cluster instead of rerunning from the start. That is faster, with equal results.
+    fn snapshot(&self) -> Option<Self> {
+        None
+    }
+
+    /// Returns the invariants of the protocol. Every command and test that runs a simulated cluster checks them.
+    ///
+    /// ```
+    /// # use rumormill_node::node::Invariants;
+    /// # struct Raft { term: u64 }
+    /// # impl Raft {
+    /// # fn is_leader(&self) -> bool { true }
+    /// fn invariants() -> Invariants<Self> {
+    ///     Invariants::<Self>::new()
+    ///         .always("at most one leader", |view| view.nodes().filter(|(_, node)| node.is_leader()).count() <= 1)
+    ///         .eventually("a leader exists", |view| view.nodes().any(|(_, node)| node.is_leader()))
+    ///         .sometimes("an election was repeated", |view| view.nodes().any(|(_, node)| node.term > 1))
+    /// }
+    /// # }
+    /// ```
+    fn invariants() -> Invariants<Self> {
+        Invariants::new()
+    }
+
+    /// Reports the settings that the node cannot use as written, and those that are periods. Only built-in protocols can implement this:
+    /// no public path leads to the type of the review.
+    #[doc(hidden)]
+    fn review_settings(_config: &Self::Config, _review: &mut SettingsReview) {}
+
+    /// Returns whether a timer only wakes the node to check its own deadlines. Such timers are left out of traces and digests.
+    #[doc(hidden)]
+    fn is_tick(_: &Self::Timer) -> bool {
+        false
+    }
+
+    /// Returns what acts for the node while it is killed. Only external programs with sockets have a kernel.
+    #[doc(hidden)]
+    fn kernel(_config: &Self::Config) -> Option<kernel::Kernel<Self>> {
+        None
+    }
+
+    /// Returns the disks that hold files in place of the durable state. Only external programs have them.
+    #[doc(hidden)]
+    fn program_disks(_config: &Self::Config) -> Option<&dyn program_disks::ProgramDisks> {
+        None
+    }
+
+    /// Returns what takes the requests of clients in place of the node. Only external servers have such hosts.
+    #[doc(hidden)]
+    fn client_hosts(_config: &Self::Config) -> Option<&dyn client_hosts::ClientHosts<Self>> {
+        None
+    }
+}
+
+/// The requests that a node handles.
+pub type RequestOf<N> = <<N as Node>::Workload as Interface>::Request;
+/// The responses of a node.
+pub type ResponseOf<N> = <<N as Node>::Workload as Interface>::Response;
+/// The events that a node reports.
+pub type EventOf<N> = <<N as Node>::Workload as Interface>::Event;
