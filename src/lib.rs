@@ -70,6 +70,7 @@
 //! |---|---|
 //! | control a cluster in a test, step by step | [`cluster`] |
 //! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example |
+//! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; the small package `rumormill-node` has them, too |
 //! | test a library that you use | [`library`] |
 //! | use Maelstrom's key-value stores from a node | [`service`] |
 //! | find replies that leave before their `fsync` | [`Durability`](node::Durability) |
@@ -139,7 +140,9 @@ pub use rumormill_core::rand;
 #[doc(inline)]
 pub use rumormill_core::strategy;
 #[doc(inline)]
-pub use rumormill_core::{ByteSize, Members, NodeId, Value, ValueSet, cluster, library, solo, time};
+pub use rumormill_core::{
+    ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, library, solo, time,
+};
 #[doc(hidden)]
 pub use rumormill_core::{hash, stdio, text, topology, watch, why};
 

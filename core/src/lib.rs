@@ -33,6 +33,7 @@ pub use node::solo;
 #[doc(hidden)]
 pub use node::{service, stdio, wire};
 pub use rand;
+pub use rumormill_node::{data_folder, driver};
 #[doc(hidden)]
 pub use rumormill_node::{former_name, identifiers};
 #[cfg(any(test, feature = "proptest"))]

@@ -2,6 +2,13 @@
 //!
 //! A library that implements a protocol depends on this crate, and on `rumormill` only for its tests and tools. `rumormill` has the same
 //! items under the same paths, and its promise for later versions covers those paths here, too.
+//!
+//! | you want to | look at |
+//! |---|---|
+//! | write a node | [`node`], and [`workload`] for its requests |
+//! | serve it on stdin and stdout | [`stdio`] |
+//! | run it in your own event loop | [`driver`] |
+//! | keep its state on disk | [`data_folder`] |
 
 #[doc(hidden)]
 pub mod base;
@@ -20,7 +27,7 @@ pub use base::value::{Value, ValueSet};
 pub use base::{hash, topology};
 #[doc(inline)]
 pub use base::{id, ratio, rng, time, value};
-pub use node::{library, solo};
+pub use node::{data_folder, driver, library, solo};
 #[doc(inline)]
 pub use node::{service, stdio, wire};
 /// The crate `rand`, in the version that [`Context::rng`](node::Context::rng) works with.

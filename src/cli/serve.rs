@@ -2,9 +2,11 @@
 
 use std::hash::{BuildHasher, Hasher};
 use std::io;
+use std::path::PathBuf;
 
 use super::fanout_requests::FanoutRequests;
 use super::{CliResult, Exit, Failure};
+use crate::data_folder::{DataError, DataFolder};
 use crate::node::stdio;
 use crate::registry::Protocols;
 use crate::scenario::document::Document;
@@ -13,7 +15,8 @@ use crate::workload::Workload as _;
 use crate::workload::broadcast::Broadcast;
 
 const EXAMPLES: &str = "\
-Example:
+Examples:
+  rumormill serve caspaxos --data data/n0
   maelstrom test -w broadcast --bin rumormill -- serve gossip";
 
 #[derive(clap::Args)]
@@ -25,6 +28,9 @@ pub(super) struct Args {
     /// Change a setting of the protocol, such as fanout=3. The value is JSON, or else a string. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
+    /// Keep the node's durable state in this folder, and start from it. Each node needs its own. Without it, a restart loses all state.
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
     /// Seed for all random numbers of the node, for tests (default: a random one).
     #[arg(long, value_name = "N", value_parser = super::load::parse_u64, allow_hyphen_values = true)]
     seed: Option<u64>,
@@ -45,12 +51,28 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let node = (protocol.serve)(&config, seed).map_err(Failure::usage)?;
     let node =
         if protocol.workload == Broadcast::NAME { node.with_extra_handler(&FanoutRequests) } else { node };
-    match stdio::serve(node, Box::new(io::stdin()), &mut io::stdout().lock(), &mut io::stderr()) {
+
+    let input = Box::new(io::stdin());
+    let output = &mut io::stdout().lock();
+    let result = match &args.data {
+        Some(path) => {
+            let folder = DataFolder::open(path, protocol.name).map_err(data_failure)?;
+            stdio::serve_with_data(node, folder, input, output, &mut io::stderr())
+        }
+        None => stdio::serve(node, input, output, &mut io::stderr()),
+    };
+    match result {
         Ok(()) => Ok(0),
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),
         Err(error @ stdio::Failure::NoThread(_)) => Err(Failure { exit: Exit::Io, text: error.to_string() }),
         Err(stdio::Failure::Stranded(error)) => Err(Failure::internal(error)),
+        Err(stdio::Failure::Data(error)) => Err(data_failure(error)),
     }
+}
+
+fn data_failure(error: DataError) -> Failure {
+    let is_bug_of_node = matches!(error, DataError::NotSerializable { .. });
+    Failure { exit: if is_bug_of_node { Exit::Internal } else { Exit::Io }, text: error.to_string() }
 }
 
 /// Returns a random seed from the system, so that each node draws different numbers.

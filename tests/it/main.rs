@@ -19,6 +19,7 @@ mod by_hand;
 mod ci;
 mod cli;
 mod convergence;
+mod data_folder;
 mod definitions;
 mod determinism;
 mod diagrams;

@@ -2,7 +2,7 @@
 //!
 //! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the context it requests [`Effect`]s,
 //! and the host applies them after the handler has returned. So the same node runs in the simulator, on stdin and
-//! stdout ([`stdio`]), and step by step in a test ([`solo`]). `examples/own_node.rs` is a complete example.
+//! stdout ([`stdio`]), in an event loop of your own ([`driver`]), and step by step in a test ([`solo`]).
 //! This module knows none of these hosts.
 
 use std::fmt::Debug;
@@ -17,6 +17,8 @@ use crate::node::service::Answer;
 #[doc(hidden)]
 pub mod client_hosts;
 mod context;
+pub mod data_folder;
+pub mod driver;
 mod durability;
 mod effect;
 mod error;

@@ -3,7 +3,7 @@
 //! [`Stdio`] does no I/O: the caller passes in lines and gets lines back. Its node is type-erased and exchanges JSON bodies. [`serve`]
 //! drives a `Stdio` with a real clock and a thread that reads stdin.
 //!
-//! Nothing is stored on disk, so a killed process loses all its state. Only messages go to stdout. Lines that cannot be parsed or answered
+//! Only [`serve_with_data`] keeps the node's durable state on disk. Only messages go to stdout. Lines that cannot be parsed or answered
 //! are logged to stderr, counted and skipped.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -11,8 +11,9 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::hash_of;
-use crate::base::id::{ClientId, Members, NodeId};
+use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
+use crate::node::data_folder::DataFolder;
 use crate::node::service::{Reply, Service};
 use crate::node::wire::{DecodeError, Line, NotSerializable, decode};
 use crate::node::{ErrorCode, Node};
@@ -21,10 +22,9 @@ mod erased_node;
 mod event_loop;
 mod extra_requests;
 mod output;
-mod timers;
 
 pub use crate::node::wire::LONGEST_LINE;
-pub use event_loop::{Failure, serve};
+pub use event_loop::{Failure, serve, serve_with_data};
 pub use extra_requests::ExtraRequestHandler;
 pub use output::Output;
 
@@ -66,6 +66,8 @@ pub struct Stdio {
     state: InitState,
     line_number: u64,
     wire_error: Option<NotSerializable>,
+    /// Set only by [`serve_with_data`], which also performs the stores.
+    folder: Option<DataFolder>,
 }
 
 enum InitState {
@@ -103,7 +105,7 @@ impl Stdio {
     fn from_node(node: Box<dyn ErasedNode>) -> Stdio {
         let state = InitState::Waiting { lines: VecDeque::new(), bytes: 0 };
         let writer = Writer::default();
-        Stdio { node, extra_requests: None, writer, state, line_number: 0, wire_error: None }
+        Stdio { node, extra_requests: None, writer, state, line_number: 0, wire_error: None, folder: None }
     }
 
     /// Adds a handler for requests that the host answers without the node.
@@ -226,8 +228,10 @@ impl Stdio {
                 return self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
             }
         };
+        if let Err(error) = self.node.start(me, &names, self.folder.as_mut(), now) {
+            return self.writer.queue_store(Err(error));
+        }
         self.writer.reply(&names[me.index()], caller, &HostResponse::InitOk);
-        self.node.start(me, Members::all(names.len() as u32), now);
         let ids = names.iter().enumerate().map(|(index, name)| (name.clone(), NodeId(index as u32)));
         let (ids, calls, open_requests) = (ids.collect(), BTreeMap::new(), BTreeMap::new());
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
@@ -318,6 +322,10 @@ impl Stdio {
     /// Writes the messages and responses that the node has produced since the last call.
     fn apply_effects(&mut self) {
         let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
+        // The effects that were dropped at the error may include a store, on which later ones depend.
+        if wire_error.is_some() {
+            return;
+        }
         for effect in node.take_effects() {
             match effect {
                 WireEffect::Send(to, body) => {
@@ -335,6 +343,7 @@ impl Stdio {
                         writer.reply_json(running.name(), &caller, &body);
                     }
                 }
+                WireEffect::Store(state) => writer.queue_store(state),
                 // The host stops serving the node, so the node's remaining effects are dropped.
                 WireEffect::Abort(error) => {
                     wire_error.get_or_insert(error);

@@ -7,7 +7,8 @@ use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
 use super::{LONGEST_LINE, Stdio};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
+use crate::node::data_folder::{DataError, DataFolder};
 use crate::node::wire::NotSerializable;
 
 /// Maximum number of lines that the reader thread has read and the node has not handled yet.
@@ -34,6 +35,25 @@ pub enum Failure {
     /// A message of the node cannot be sent as JSON.
     #[error(transparent)]
     Stranded(#[from] NotSerializable),
+    /// The durable state cannot be loaded or stored.
+    #[error(transparent)]
+    Data(DataError),
+}
+
+/// Like [`serve`], but the node starts from the state in `folder`, and stores its state there. As in the simulator, no effect leaves before
+/// the state that precedes it is on disk.
+///
+/// # Errors
+/// Those of [`serve`], and if the state cannot be loaded or stored.
+pub fn serve_with_data(
+    host: Stdio,
+    folder: DataFolder,
+    input: Box<dyn Read + Send>,
+    output: &mut dyn Write,
+    log: &mut dyn Write,
+) -> Result<(), Failure> {
+    assert!(host.node.node().is_none(), "a node gets its folder before `init`");
+    serve(Stdio { folder: Some(folder), ..host }, input, output, log)
 }
 
 /// Serves a node until `input` ends or `output` is closed. Both are normal ends, not errors.
@@ -52,8 +72,9 @@ pub fn serve(
     reader.map_err(Failure::NoThread)?;
     #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
     let start = Instant::now();
+    let age = host.folder.as_ref().map_or(Span::ZERO, DataFolder::age);
     loop {
-        let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX));
+        let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)) + age;
         let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
         let event = match timeout {
             None => receiver.recv().map_err(RecvTimeoutError::from),
@@ -75,8 +96,8 @@ pub fn serve(
         for note in &out.notes {
             _ = log.write_all(format!("{note}\n").as_bytes());
         }
-        match output.write_all(&out.lines).and_then(|()| output.flush()) {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
+        match store_and_write(&mut host, &out.lines, output) {
+            Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
             result => result?,
         }
         if let Some(error) = host.serialization_error() {
@@ -86,6 +107,18 @@ pub fn serve(
             return Ok(());
         }
     }
+}
+
+/// Performs the pending stores, each after the lines that precede it, and then writes the last lines.
+fn store_and_write(host: &mut Stdio, last_lines: &[u8], output: &mut dyn Write) -> Result<(), Failure> {
+    for store in host.writer.stores.drain(..) {
+        output.write_all(&store.lines_before)?;
+        output.flush()?;
+        let folder = host.folder.as_mut().expect("only a node with a folder stores");
+        store.state.and_then(|state| folder.store_encoded(state)).map_err(Failure::Data)?;
+    }
+    output.write_all(last_lines)?;
+    Ok(output.flush()?)
 }
 
 /// Reads lines and sends them to the event loop, until the input ends or the event loop has ended.

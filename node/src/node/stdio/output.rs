@@ -1,7 +1,9 @@
 //! The output of a node that runs as a process: numbered messages for stdout, and log lines for stderr. This module does not know the node.
 
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
+use crate::node::data_folder::DataError;
 use crate::node::wire::{Envelope, Payload as _, write_line};
 use crate::node::{ErrorCode, Rejection};
 
@@ -31,6 +33,16 @@ pub(super) struct Writer {
     next_msg_id: u64,
     pub(super) skipped: u64,
     pub(super) out: Output,
+    pub(super) stores: Vec<PendingStore>,
+}
+
+/// A store that must finish before any later output leaves.
+#[derive(Debug)]
+pub(super) struct PendingStore {
+    /// The lines for stdout since the previous store. They do not wait for this one.
+    pub(super) lines_before: Vec<u8>,
+    /// The state, or the error at which the host stops.
+    pub(super) state: Result<Box<RawValue>, DataError>,
 }
 
 /// The sender of a request, and the request's `msg_id`. Without a `msg_id`, the sender expects no response.
@@ -41,6 +53,10 @@ pub(super) struct Caller {
 }
 
 impl Writer {
+    pub(super) fn queue_store(&mut self, state: Result<Box<RawValue>, DataError>) {
+        self.stores.push(PendingStore { lines_before: std::mem::take(&mut self.out.lines), state });
+    }
+
     /// Writes a message and returns its `msg_id`.
     pub(super) fn send(&mut self, src: &str, dest: &str, in_reply_to: Option<u64>, body: &str) -> u64 {
         let msg_id = self.next_msg_id;

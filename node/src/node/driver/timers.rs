@@ -1,10 +1,10 @@
-//! Real-time timers of a node that runs as a process and talks over stdin and stdout. This module does not know the node.
+//! The timers of a node that runs in real time. This module does not know the node.
 
 use crate::base::time::{Span, Time};
 
 /// The pending timers with their deadlines, in the order in which they will fire. Each timer occurs at most once.
 #[derive(Debug)]
-pub(super) struct StdioTimers<T>(Vec<(Time, T)>);
+pub(super) struct Timers<T>(Vec<(Time, T)>);
 
 /// When a handler was due, and when it ran. In real time, a handler runs a little later than it is due.
 #[derive(Clone, Copy, Debug)]
@@ -29,9 +29,9 @@ impl HandlerTime {
     }
 }
 
-impl<T: Copy + Eq> StdioTimers<T> {
-    pub(super) fn new() -> StdioTimers<T> {
-        StdioTimers(Vec::new())
+impl<T: Copy + Eq> Timers<T> {
+    pub(super) fn new() -> Timers<T> {
+        Timers(Vec::new())
     }
 
     pub(super) fn len(&self) -> usize {

@@ -1,0 +1,274 @@
+//! Runs a node from an event loop of your own, with any transport and any storage.
+//!
+//! A [`Driver`] does no I/O and reads no clock. The loop passes in each input with the current time, and then performs the [`Action`]s in
+//! their order. `examples/udp_cluster.rs` is a complete program.
+
+use std::collections::VecDeque;
+
+use crate::base::id::{ClientId, Members, NodeId, max_node_id};
+use crate::base::rng::{DomainKeys, OccurrenceCounter};
+use crate::base::time::Time;
+use crate::base::topology::Adjacency;
+use crate::base::value::ValueSizes;
+use crate::node::log::{LogLine, LogQueue};
+use crate::node::service::{Answer, Ask, Service};
+use crate::node::{
+    self, Call, EarlierInputs, Effect, EventOf, HandlerEnv, Input, InputOf, Node, Outbox, Rejection,
+    RequestOf, ResponseOf, RngScope, Source,
+};
+
+mod timers;
+
+use timers::{HandlerTime, Timers};
+
+/// What an event loop must do for its node. Later versions add no variants, because a loop could not safely ignore them.
+#[derive(Debug)]
+pub enum Action<N: Node> {
+    /// Replace the stored state atomically, and wait until it is on disk before the next action. If that fails, stop the node.
+    ///
+    /// A node that does not [sync](crate::node::Context::sync) by itself asks for this after all its inputs, whether or not they have changed
+    /// the state. A [`DataFolder`](crate::node::data_folder::DataFolder) then skips the write.
+    Store(N::Durable),
+    /// Send a message to a peer. The transport may lose, delay or duplicate it.
+    Send(NodeId, N::Message),
+    /// Answer the request that was passed to [`Driver::request`] with this number.
+    Reply(u64, Result<ResponseOf<N>, Rejection>),
+    /// Send a request to a service, and pass its answer to [`Driver::answer`] with this number.
+    Ask(Service, u64, Box<Ask>),
+    /// Report an event, for example to the application. It may be ignored.
+    Emit(EventOf<N>),
+}
+
+/// The error for a message that the simulator could never deliver, so that a node need not be prepared for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum InvalidMessage {
+    /// The sender is the node itself, or no member of the cluster.
+    #[error("the sender {0} is not a peer")]
+    Sender(NodeId),
+    /// The message contains the id of a node outside the cluster.
+    #[error("there is no node number {}", .0.0)]
+    UnknownNode(NodeId),
+}
+
+/// A running node with its timers, and the actions that it waits for.
+#[non_exhaustive]
+pub struct Driver<N: Node> {
+    node: N,
+    config: N::Config,
+    env: Environment,
+    /// The effects of the start, until they are released.
+    held_start: Option<Outbox<N>>,
+    timers: Timers<N::Timer>,
+    actions: VecDeque<Action<N>>,
+    /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
+    needs_store: bool,
+    log: LogQueue,
+}
+
+/// What handlers can read besides the state of their node.
+struct Environment {
+    keys: DomainKeys,
+    me: NodeId,
+    members: Members,
+    adjacency: Adjacency,
+    inputs: OccurrenceCounter,
+}
+
+impl Environment {
+    fn for_handler(&mut self, source: Source, now: Time) -> HandlerEnv<'_> {
+        let Environment { keys, me, members, adjacency, inputs } = self;
+        let earlier = inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
+        let rng = RngScope { run: keys, incarnation: 0, source, earlier: EarlierInputs::Known(earlier) };
+        HandlerEnv { me: *me, host_time: now, now, members, adjacency, value_sizes: &ValueSizes::NONE, rng }
+    }
+}
+
+impl<N: Node> Driver<N> {
+    /// Starts a node from the state that it has stored last, or for the first time from the default state.
+    ///
+    /// Use another `seed` for each start, because nodes draw nonces that must not repeat.
+    ///
+    /// # Panics
+    /// If `me` is not one of the `members`.
+    pub fn start(
+        config: N::Config,
+        stored: N::Durable,
+        me: NodeId,
+        members: Members,
+        seed: u64,
+        now: Time,
+    ) -> Driver<N> {
+        let mut driver = Driver::start_held(config, stored, me, members, seed, now);
+        driver.release_start(now);
+        driver
+    }
+
+    /// Starts a node, but holds the effects and timers of its start back until its first input.
+    pub(super) fn start_held(
+        config: N::Config,
+        stored: N::Durable,
+        me: NodeId,
+        members: Members,
+        seed: u64,
+        now: Time,
+    ) -> Driver<N> {
+        assert!(members.contains(me), "{me} is not a member of its cluster");
+        let mut env = Environment {
+            keys: DomainKeys::new(seed, None, "node"),
+            me,
+            members,
+            adjacency: Adjacency::default(),
+            inputs: OccurrenceCounter::default(),
+        };
+        let log = LogQueue::default();
+        let mut outbox = Outbox::with_log(&log);
+        let node = node::start(&config, stored, env.for_handler(Source::Start, now), &mut outbox);
+        Driver {
+            node,
+            config,
+            env,
+            held_start: Some(outbox),
+            timers: Timers::new(),
+            actions: VecDeque::new(),
+            needs_store: false,
+            log,
+        }
+    }
+
+    /// Returns the node.
+    pub fn node(&self) -> &N {
+        &self.node
+    }
+
+    /// Passes a client's request to the node. `call` is a number of your choice, which comes back in [`Action::Reply`].
+    pub fn request(&mut self, call: u64, request: RequestOf<N>, now: Time) {
+        self.request_from(ClientId(0), call, request, now);
+    }
+
+    pub(super) fn request_from(&mut self, client: ClientId, call: u64, request: RequestOf<N>, now: Time) {
+        self.handle(
+            Input::Request(request, Call::new(call)),
+            Source::Client(client),
+            HandlerTime::on_time(now),
+        );
+    }
+
+    /// Passes a peer's message to the node.
+    ///
+    /// # Errors
+    /// If the sender or the message does not fit the cluster. The node does not see such a message.
+    pub fn message(&mut self, from: NodeId, message: N::Message, now: Time) -> Result<(), InvalidMessage> {
+        if from == self.env.me || !self.env.members.contains(from) {
+            return Err(InvalidMessage::Sender(from));
+        }
+        if let Some(node) = max_node_id(&message)
+            && node.0 >= self.env.members.id_count()
+        {
+            return Err(InvalidMessage::UnknownNode(node));
+        }
+        self.handle(Input::Message(from, message), Source::Peer(from), HandlerTime::on_time(now));
+        Ok(())
+    }
+
+    /// Sets the node's neighbours. Until then, all its peers are neighbours.
+    pub fn topology(&mut self, neighbours: Vec<NodeId>, now: Time) {
+        self.env.adjacency = Adjacency::for_node(self.env.me, neighbours);
+        self.handle(Input::Topology, Source::Topology, HandlerTime::on_time(now));
+    }
+
+    /// Passes a service's answer to the node. `question` is the number in the [`Action::Ask`].
+    pub fn answer(&mut self, service: Service, question: u64, answer: Result<Answer, Rejection>, now: Time) {
+        self.handle(
+            Input::Answer(question, Box::new(answer)),
+            Source::Service(service),
+            HandlerTime::on_time(now),
+        );
+    }
+
+    /// Returns when [`fire_timers`](Driver::fire_timers) must be called next. That time may have passed.
+    pub fn next_timer(&self) -> Option<Time> {
+        self.timers.next_due()
+    }
+
+    /// Fires the timers that are due.
+    pub fn fire_timers(&mut self, now: Time) {
+        // Fire at most as many timers as are pending now. Otherwise a node that keeps setting timers without delay would starve the input.
+        for _ in 0..self.timers.len() {
+            let Some((due, timer)) = self.timers.take_due(now) else { return };
+            self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime { due, now });
+        }
+    }
+
+    /// Removes and returns the next action. Call it until it returns `None`, after the start and after each input or batch of inputs.
+    pub fn next_action(&mut self) -> Option<Action<N>> {
+        if std::mem::take(&mut self.needs_store) {
+            return Some(Action::Store(self.node.to_durable()));
+        }
+        self.actions.pop_front()
+    }
+
+    /// Drops the pending stores, for a host without a disk. This saves a copy of the state for each input.
+    pub(super) fn skip_stores(&mut self) {
+        self.needs_store = false;
+        self.actions.retain(|action| !matches!(action, Action::Store(_)));
+    }
+
+    /// Removes and returns the node's [notes](crate::node::Context::note).
+    pub fn take_notes(&mut self) -> Vec<LogLine> {
+        self.log.take()
+    }
+
+    fn release_start(&mut self, now: Time) {
+        if let Some(outbox) = self.held_start.take() {
+            self.queue_actions(outbox, HandlerTime::on_time(now));
+        }
+    }
+
+    fn handle(&mut self, input: InputOf<N>, source: Source, time: HandlerTime) {
+        self.release_start(time.now);
+        let mut outbox = Outbox::with_log(&self.log);
+        node::dispatch(
+            &mut self.node,
+            &self.config,
+            input,
+            self.env.for_handler(source, time.now),
+            &mut outbox,
+        );
+        self.queue_actions(outbox, time);
+    }
+
+    /// Queues the effects of a handler in the simulator's order: those up to a blocking sync, then the sync, then those that it held back.
+    ///
+    /// The timer of a background sync is due at once. That is safe, because the effects of its handler are queued behind the store.
+    fn queue_actions(&mut self, outbox: Outbox<N>, time: HandlerTime) {
+        // A node without durable state need not implement `durable`.
+        self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;
+
+        let mut rest = Some(Box::new(outbox));
+        while let Some(mut part) = rest {
+            rest = part.split_off_blocked();
+            // Nothing happens between the syncs of one part, so only the last state is stored.
+            let synced = part.syncs.last_mut().map(|sync| std::mem::take(&mut sync.state));
+            for effect in part.effects() {
+                match effect {
+                    Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),
+                    Effect::Reply(call, response) => {
+                        self.actions.push_back(Action::Reply(call.number(), Ok(response)))
+                    }
+                    Effect::Reject(call, error) => {
+                        self.actions.push_back(Action::Reply(call.number(), Err(error)))
+                    }
+                    Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
+                    Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
+                    Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
+                    Effect::CancelTimer(timer) => self.timers.cancel(timer),
+                }
+            }
+            self.actions.extend(synced.map(Action::Store));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,122 @@
+//! Tests of the order of stores and effects, in a driver and on stdout.
+
+use std::io::{self, Write};
+use std::path::Path;
+
+use super::*;
+use crate::node::data_folder::DataFolder;
+use crate::node::stdio::{Stdio, serve_with_data};
+use crate::node::{Context, Durability};
+use crate::workload::unique_ids::{Request, Response, UniqueIds};
+
+#[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
+enum Message {
+    BeforeSync,
+    DuringSync,
+    Synced,
+}
+
+/// A counter that syncs twice for each request: first it blocks, and then it syncs in the background.
+#[derive(Debug)]
+struct Syncing(i64);
+
+impl Node for Syncing {
+    const DURABILITY: Durability = Durability::OnSync;
+    type Workload = UniqueIds;
+    type Config = ();
+    type Message = Message;
+    type Timer = ();
+    type Durable = i64;
+
+    fn start((): &(), count: i64, _: &mut Context<'_, Self>) -> Self {
+        Syncing(count)
+    }
+
+    fn on_request(&mut self, _: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        self.0 += 1;
+        ctx.send_to_peers(1, None, Message::BeforeSync);
+        ctx.sync(&self.0);
+        ctx.reply(call, Response::GenerateOk { id: self.0.into() });
+
+        self.0 += 1;
+        ctx.start_sync(&self.0, ());
+        ctx.send_to_peers(1, None, Message::DuringSync);
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+        ctx.send_to_peers(1, None, Message::Synced);
+    }
+}
+
+fn start_from(count: i64) -> Driver<Syncing> {
+    Driver::start((), count, NodeId(0), Members::all(2), 1, Time::ZERO)
+}
+
+#[test]
+fn only_the_effects_that_follow_a_sync_wait_for_its_store() {
+    let mut driver = start_from(10);
+    driver.request(7, Request::Generate, Time::ZERO);
+    driver.fire_timers(Time::ZERO);
+
+    let actions: Vec<_> = std::iter::from_fn(|| driver.next_action()).collect();
+    let is_in_order = matches!(
+        actions[..],
+        [
+            Action::Send(_, Message::BeforeSync),
+            Action::Store(11),
+            Action::Reply(7, Ok(_)),
+            Action::Send(_, Message::DuringSync),
+            Action::Store(12),
+            Action::Send(_, Message::Synced),
+        ]
+    );
+    assert!(is_in_order, "{actions:?}");
+}
+
+#[test]
+fn a_message_must_come_from_a_peer() {
+    for sender in [NodeId(0), NodeId(2)] {
+        assert_eq!(
+            start_from(0).message(sender, Message::Synced, Time::ZERO),
+            Err(InvalidMessage::Sender(sender))
+        );
+    }
+}
+
+/// An output that notes the type of each message, with the state that is in the file when the message leaves.
+struct StateAtOutput<'a>(&'a Path, Vec<String>);
+
+impl Write for StateAtOutput<'_> {
+    fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
+        let file: serde_json::Value = serde_json::from_slice(&std::fs::read(self.0.join("state.json"))?)?;
+        for line in str::from_utf8(lines).unwrap().lines() {
+            let line: serde_json::Value = serde_json::from_str(line)?;
+            self.1.push(format!("{} {}", line["body"]["type"].as_str().unwrap(), file["data"]["state"]));
+        }
+        Ok(lines.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
+fn the_stdio_host_keeps_that_order() {
+    let input = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}
+        {"src":"c0","dest":"n0","body":{"type":"generate","msg_id":2}}"#;
+    let temporary = tempfile::tempdir().unwrap();
+    let folder = DataFolder::open(temporary.path(), "syncing").unwrap();
+    let mut output = StateAtOutput(temporary.path(), Vec::new());
+    serve_with_data(
+        Stdio::new::<Syncing>((), 1),
+        folder,
+        Box::new(input.as_bytes()),
+        &mut output,
+        &mut io::sink(),
+    )
+    .unwrap();
+    assert_eq!(output.1, ["init_ok 0", "BeforeSync 0", "generate_ok 1", "DuringSync 1", "Synced 2"]);
+}

@@ -1,0 +1,104 @@
+//! A node that runs for real keeps its durable state: under `serve --data`, and in an event loop of one's own.
+
+use std::time::Duration;
+
+use rumormill::data_folder::DataFolder;
+use serde_json::{Value, json};
+
+use crate::program::{CommandOutput, Workspace, example, fixed_command};
+
+/// A file of format 1, which every later version must read. Its checksum is that of Python's `zlib.crc32`.
+const FORMAT_1: &str = r#"{"format":1,"crc32":1185195447,"data":{"protocol":"gossip","node":"n0","nodes":["n0"],"created_ns":1767225600000000000,"starts":1,"state":[42]}}"#;
+
+/// Serves the first of `nodes` from the workspace's folder, with one request after `init`.
+fn serve(workspace: &Workspace, protocol: &str, nodes: &[&str], mut request: Value) -> CommandOutput {
+    request["msg_id"] = json!(2);
+    let init = json!({ "type": "init", "msg_id": 1, "node_id": nodes[0], "node_ids": nodes });
+    let lines =
+        [init, request].map(|body| format!("{}\n", json!({ "src": "c0", "dest": nodes[0], "body": body })));
+    let mut command = workspace.command();
+    command.args(["serve", protocol, "--data", "."]).write_stdin(lines.concat());
+    CommandOutput::new(command.output().unwrap())
+}
+
+fn broadcast(value: u32) -> Value {
+    json!({ "type": "broadcast", "message": value })
+}
+
+#[test]
+fn a_served_node_continues_from_its_file() {
+    let workspace = Workspace::with("state.json", FORMAT_1);
+    workspace.write("state.json.new", "half a file, from a crash");
+    assert!(serve(&workspace, "gossip", &["n0"], broadcast(7)).contains("broadcast_ok"));
+    let output = serve(&workspace, "gossip", &["n0"], json!({ "type": "read" }));
+    assert!(output.contains("[42, 7]"), "{output:?}");
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_explained_and_kept() {
+    for (file, protocol, nodes, error) in [
+        (&*FORMAT_1.replace("[42]", "[43]"), "gossip", &["n0"][..], "damaged (its checksum does not match)"),
+        ("", "gossip", &["n0"], "state.json: the file is damaged"),
+        (r#"{"format":2}"#, "gossip", &["n0"], "cannot read format 2"),
+        (FORMAT_1, "plumtree", &["n0"], "the state of the protocol gossip, not of plumtree"),
+        (FORMAT_1, "gossip", &["n1"], "the state of n0 in the cluster n0, not of n1"),
+        (FORMAT_1, "gossip", &["n0", "n1"], "not of n0 in the cluster n0 n1"),
+    ] {
+        let workspace = Workspace::with("state.json", file);
+        let output = serve(&workspace, protocol, nodes, broadcast(7));
+        assert!(output.code == 74 && output.stdout.is_empty() && output.stderr.contains(error), "{output:?}");
+        assert_eq!(workspace.read("state.json"), file);
+    }
+}
+
+#[test]
+fn a_state_of_another_type_is_kept() {
+    let workspace = Workspace::with("state.json", FORMAT_1);
+    let mut folder = DataFolder::open(workspace.path("."), "gossip").unwrap();
+    let error = folder.load::<String>("n0", &["n0".to_owned()]).unwrap_err();
+    assert!(error.to_string().contains("does not fit the node's type"), "{error}");
+    assert_eq!(workspace.read("state.json"), FORMAT_1);
+}
+
+#[test]
+fn a_folder_in_use_is_refused() {
+    let workspace = Workspace::with("state.json", FORMAT_1);
+    let _folder = DataFolder::open(workspace.path("."), "gossip").unwrap();
+    let output = serve(&workspace, "gossip", &["n0"], broadcast(7));
+    assert!(output.code == 74 && output.stderr.contains("another process uses this folder"), "{output:?}");
+    assert_eq!(workspace.read("state.json"), FORMAT_1);
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn served_caspaxos_survives_power_losses_only_with_a_folder() {
+    let scenario = json!({
+        "name": "power", "nodes": 3, "settle": "1s",
+        "workload": { "lin-kv": { "rate": 15, "time_limit": "3s" } },
+        "faults": [
+            { "at": "1s", "for": "100ms", "fault": { "crash": ["n0..n2"] } },
+            { "at": "2s", "for": "100ms", "fault": { "crash": ["n0..n2"] } },
+        ],
+    });
+    let workspace = Workspace::with("power.json", scenario.to_string());
+    let program = crate::program::program().to_str().unwrap();
+    let run = |seed, options: &[&str]| {
+        let command = ["run", "power.json", "--seed", seed, "--virtual", "--disk=strict", "--bin", program];
+        workspace.run([&command[..], &["--", "serve", "caspaxos"], options].concat())
+    };
+    for seed in ["1", "2"] {
+        let output = run(seed, &["--data", "/simdisk/data/new/folder"]);
+        assert_eq!(output.code, 0, "{output:?}");
+    }
+    let output = run("1", &[]);
+    assert!(output.code == 1 && output.contains("linearizable"), "{output:?}");
+}
+
+#[test]
+fn three_processes_replicate_over_udp_and_survive_a_kill() {
+    let workspace = Workspace::new();
+    let mut command = assert_cmd::Command::from_std(fixed_command(example("udp_cluster")));
+    command.arg(workspace.path("data")).timeout(Duration::from_secs(300)).assert().success().stdout(
+        "n0 has 42\nn1 has 42\nn2 has 42\nall nodes are killed\nn0 has kept [42]\nn1 has kept [42]\nn2 has kept [42]\n",
+    );
+}
