@@ -15,6 +15,7 @@ use crate::epidemic::{Setting, monte_carlo::Trials, monte_carlo::run_trials};
 pub use crate::node::client_hosts::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedRequest,
 };
+pub use crate::node::inspection::InspectedState;
 pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
@@ -62,6 +63,7 @@ pub use crate::watch::selection::{Arrow, Focus, Label, LaneState, Mark, Row, Sel
 pub use crate::watch::sequence_diagram::draw::symbol as mark_symbol;
 pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
+pub use crate::watch::states::{LastStates, StateComparison};
 pub use crate::watch::trace_reader::comparison::is_annotation;
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::recovery::RecoveryPlan;
@@ -138,4 +140,9 @@ pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim
 /// Describes a payload by its type and its fields, in at most this many characters.
 pub fn describe_payload(payload: &dyn crate::node::wire::Payload, max_chars: usize) -> String {
     crate::watch::descriptions::describe_payload(payload, max_chars)
+}
+
+/// Returns the last states of the nodes that a transcript has seen.
+pub fn last_states<W: std::io::Write>(transcript: &crate::watch::transcript::Transcript<W>) -> &LastStates {
+    &transcript.states
 }

@@ -3,6 +3,8 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use rumormill_core::internal::{StateComparison, last_states};
+
 use super::load::LoadedScenario;
 use super::page::format_verdict;
 use super::run::write_temporary_trace;
@@ -24,6 +26,7 @@ use crate::run::{QuietPanics, Summary, run_with_stories};
 use crate::sim::ENGINE;
 use crate::watch::trace_reader::{Header, TraceReader, header, replay_trace};
 use crate::watch::transcript::{Transcript, Window};
+use crate::workload::Verdict;
 
 const FILE_HELP: &str = "A scenario file, the name of a built-in scenario, or a trace that `--trace` wrote";
 
@@ -143,7 +146,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
     Ok(0)
 }
 
-/// Runs the scenario, and prints the events in the window.
+/// Runs the scenario, and prints the events in the window. If the run fails, also prints how the states of its nodes differ.
 fn print_events(
     loaded: &LoadedScenario<'_>,
     window: Window,
@@ -155,14 +158,20 @@ fn print_events(
     let work = move |lines| {
         let mut transcript = Transcript::new(lines, window);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
-        (summary, transcript.finish())
+        let offender = summary.evidence().and_then(|evidence| evidence.nodes.first().copied());
+        let comparison =
+            if summary.verdict == Verdict::Fail { last_states(&transcript).compare(offender) } else { None };
+        ((summary, comparison), transcript.finish())
     };
     let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
     write_result.map_err(|error| Failure::stdout(&error))?;
-    let (summary, counts) = result.ok_or_else(|| interrupt.to_failure(NOT_JUDGED))?;
+    let ((summary, comparison), counts) = result.ok_or_else(|| interrupt.to_failure(NOT_JUDGED))?;
     let (printed_count, event_count) = counts.map_err(|error| Failure::stdout(&error))?;
     if window != Window::ALL {
         print(out, &format!("\n{printed_count} of {event_count} events\n"))?;
+    }
+    if let Some(StateComparison { title, lines }) = comparison {
+        print(out, &format!("\n{title}:\n  {}\n", lines.join("\n  ")))?;
     }
     Ok(summary)
 }

@@ -12,14 +12,14 @@ use super::moments::key_moments;
 use super::node_order::{Network, Shape, cluster_areas, partition_groups};
 use super::report_data::ReportData;
 use super::run::RunDescription;
-use super::tables::{add_activity, add_logs, body_columns, event_columns};
+use super::tables::{add_activity, add_logs, add_states, body_columns, event_columns};
 use super::thinned::ThinnedRun;
 use super::words::describe_fault;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::watch::recording::{RecordedFault, Recording};
-use rumormill_core::internal::label_of;
+use rumormill_core::internal::{StateComparison, label_of};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;
@@ -59,6 +59,10 @@ struct PageData<'a> {
     failure: Option<FailureData<'a>>,
     /// The first and the last time at which the table `logs` has the last line of each node.
     log_period: [u64; 2],
+    /// The same for the table `states`.
+    state_period: [u64; 2],
+    /// How the states of two nodes differ at the end of a run that fails.
+    state_comparison: Option<StateComparison>,
     open: InitialView,
     columns: Vec<ColumnHeader>,
     body_columns: Vec<ColumnHeader>,
@@ -150,6 +154,7 @@ pub(super) fn page_data(
     let mut columns = event_columns(view, run, periods, &links, unit);
     add_logs(&mut columns, &logs, run.ended, unit);
     add_activity(&mut columns, select_activity(view.run, focus), run.ended, unit);
+    add_states(&mut columns, view.run, unit);
     let (columns, packed_columns) = columns.pack();
     let (body_columns, packed_bodies) = body_columns(run).pack();
     let moments = key_moments(view, subject, periods);
@@ -185,6 +190,8 @@ pub(super) fn page_data(
             text: &failure.text,
         }),
         log_period: [*logs.period.start(), *logs.period.end()].map(|time| unit.time(time)),
+        state_period: view.run.states.period(run.ended).map(|time| unit.time(time)),
+        state_comparison: opening.failure.and_then(|failure| view.run.states.last.compare(failure.node)),
         open: InitialView::choose(view, subject, opening, &moments, unit),
         moments: moment_data.collect(),
         columns,

@@ -76,6 +76,17 @@ pub(super) fn add_activity(columns: &mut Columns, lines: &[RecordedLine], end: T
     }
 }
 
+/// Adds the table `states`, if the nodes offer theirs.
+pub(super) fn add_states(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
+    let states = run.states.to_list();
+    if !states.is_empty() {
+        columns.ascending("states.at", states.iter().map(|state| unit.time(state.at)));
+        columns.numbers("states.node", states.iter().map(|state| state.node.0));
+        columns.lines("states.json", &join_lines(states.iter().map(|state| &*state.json), usize::MAX));
+        columns.lines("states.changes", &join_lines(states.iter().map(|state| &*state.changes), usize::MAX));
+    }
+}
+
 fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     let messages = || run.messages.iter();
     columns.ascending("messages.at", messages().map(|message| unit.time(message.at)));

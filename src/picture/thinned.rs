@@ -81,6 +81,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         logs: run.logs.clone(),
         logs_left_out: run.logs_left_out,
         activity: Vec::new(),
+        states: Default::default(),
         messages,
         firings,
         ended: run.ended,

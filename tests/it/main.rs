@@ -50,6 +50,7 @@ mod member_faults;
 mod nemeses;
 mod network;
 mod node_logs;
+mod node_states;
 mod own_node;
 mod panic_hook;
 mod pictures;

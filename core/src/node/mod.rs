@@ -1,5 +1,6 @@
 //! The interface of a node, which `rumormill-node` defines, and the simulator's models of its services and of torn writes.
 
+pub(crate) mod inspection;
 #[doc(hidden)]
 pub mod service;
 pub(crate) mod torn_writes;

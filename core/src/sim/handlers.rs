@@ -3,13 +3,14 @@
 use super::clock::Clocks;
 use super::disk::Disk;
 use super::host::NodeState;
-use super::{Sim, TraceEvent};
+use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
+use crate::node::inspection::{InspectedState, offers_state};
 use crate::node::kernel::KernelEvent;
 use crate::node::{
     self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, Input, InputOf, Node, Outbox,
@@ -53,7 +54,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let env = self.env.for_handler(id, host.incarnation, source, self.now);
         self.active_handler = Some((id, describe_input(&input)));
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
-        self.active_handler = None;
+        self.end_handler(id);
         self.apply_effects_rare(id, outbox);
     }
 
@@ -64,6 +65,20 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.network.begin_sends(self.now, may_repeat);
         self.env.inputs.begin_batch(self.now, may_repeat);
         self.env.inputs.record((u64::from(id.0), source.to_seed_word()));
+    }
+
+    /// Notes that a handler has returned, and shows the node's state to an observer that wants it.
+    #[inline(always)]
+    fn end_handler(&mut self, id: NodeId) {
+        self.active_handler = None;
+        if const { offers_state::<N>() }
+            && let Some(attached) = &mut self.observer
+            && attached.observer.wants_states()
+        {
+            attached.report_logs();
+            let state = InspectedState::of(self.hosts[id.index()].running_node());
+            attached.observer.see_state(self.now, id, &state);
+        }
     }
 
     /// Gives a node the message in `slot` of `in_flight`. The message is moved only once, from there to the handler.
@@ -77,7 +92,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.active_handler = Some((id, "a message"));
         let ctx = &mut Context::new(&self.config, env, &mut outbox);
         node.on_message(from, self.in_flight.remove(slot).1, ctx);
-        self.active_handler = None;
+        self.end_handler(id);
         self.apply_effects(id, outbox);
     }
 
@@ -100,7 +115,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.active_handler = Some((id, "its start"));
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
-        self.active_handler = None;
+        self.end_handler(id);
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects_rare(id, outbox);
     }

@@ -7,6 +7,7 @@ use super::reactive::reactor::Reactor;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
 use crate::node::Rejection;
+use crate::node::inspection::InspectedState;
 use crate::node::log::LogQueue;
 use crate::node::service::Reply;
 use crate::node::wire::Payload;
@@ -31,6 +32,16 @@ pub trait Observer {
     /// Called when a node sends a message, a response or a request to a service. The events of a run show them only when they arrive.
     #[doc(hidden)]
     fn see_send(&mut self, _now: Time, _src: NodeId, _dst: &dyn fmt::Display, _body: &str) {}
+
+    /// Returns whether [`see_state`](Observer::see_state) is to be called.
+    #[doc(hidden)]
+    fn wants_states(&self) -> bool {
+        false
+    }
+
+    /// Called after each handler of a node that [offers its state](crate::node::Node::inspect_state), before the handler's effects.
+    #[doc(hidden)]
+    fn see_state(&mut self, _now: Time, _node: NodeId, _state: &InspectedState) {}
 
     /// Forgets all events, so that the run can be made again. Returns whether it can.
     #[doc(hidden)]
@@ -131,6 +142,16 @@ impl Observer for Option<&mut dyn Observer> {
     fn wants_logs(&self) -> bool {
         self.as_ref().is_some_and(|observer| observer.wants_logs())
     }
+
+    fn wants_states(&self) -> bool {
+        self.as_ref().is_some_and(|observer| observer.wants_states())
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        if let Some(observer) = self {
+            observer.see_state(now, node, state);
+        }
+    }
 }
 
 /// Several observers of the same run.
@@ -153,5 +174,13 @@ impl Observer for MultiObserver<'_> {
 
     fn wants_logs(&self) -> bool {
         self.0.iter().any(|observer| observer.wants_logs())
+    }
+
+    fn wants_states(&self) -> bool {
+        self.0.iter().any(|observer| observer.wants_states())
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        self.0.iter_mut().for_each(|observer| observer.see_state(now, node, state));
     }
 }

@@ -7,6 +7,7 @@ use std::fmt;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
 use crate::sim::{Observer, TraceEvent};
 
 /// A kind of line in the log of a run.
@@ -95,5 +96,13 @@ impl Observer for LogObserver<'_, '_> {
 
     fn see_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &str) {
         self.sink.write_line(now, src, LineKind::Sent, &format_message(&src, dst, body));
+    }
+
+    fn wants_states(&self) -> bool {
+        self.next.wants_states()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        self.next.see_state(now, node, state);
     }
 }

@@ -12,6 +12,7 @@ pub mod lost_values;
 pub mod recording;
 pub(crate) mod selection;
 pub mod sequence_diagram;
+pub(crate) mod states;
 pub mod trace;
 pub mod trace_reader;
 pub mod traffic;

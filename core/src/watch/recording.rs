@@ -14,6 +14,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope};
 use crate::watch::selection::Timeline;
+use crate::watch::states::recorded::RecordedStates;
 use crate::workload::{ReadOrWrite, membership};
 
 #[cfg(all(unix, feature = "cli"))]
@@ -97,6 +98,8 @@ pub struct Recording {
     pub logs_left_out: u64,
     /// The last file operations and waits of programs, in words. They are limited like `logs`.
     pub activity: Vec<RecordedLine>,
+    /// The states of nodes that offer them.
+    pub states: RecordedStates,
 }
 
 impl Recording {

@@ -9,6 +9,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::ValueSizes;
+use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, line_length, value_bytes};
 use crate::sim::regions::RegionLinks;
 use crate::sim::{Envelope, Observer, TraceEvent};
@@ -126,5 +127,13 @@ impl Observer for Traffic<'_> {
         if let Some(next) = &mut self.next {
             next.see_send(now, src, dst, body);
         }
+    }
+
+    fn wants_states(&self) -> bool {
+        self.next.wants_states()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        self.next.see_state(now, node, state);
     }
 }

@@ -7,11 +7,13 @@ use std::io::{self, Write};
 use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
 };
 use crate::watch::event_fields::EventFields;
+use crate::watch::states::LastStates;
 
 const MAX_BODY_CHARS: usize = 100;
 
@@ -44,12 +46,20 @@ pub struct Transcript<W: Write> {
     error: Option<io::Error>,
     lines_written: u64,
     events_seen: u64,
+    pub(crate) states: LastStates,
 }
 
 impl<W: Write> Transcript<W> {
     /// Creates a transcript of the events in a window.
     pub fn new(out: W, window: Window) -> Transcript<W> {
-        Transcript { out, window, error: None, lines_written: 0, events_seen: 0 }
+        Transcript {
+            out,
+            window,
+            error: None,
+            lines_written: 0,
+            events_seen: 0,
+            states: LastStates::default(),
+        }
     }
 
     /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Annotations do not count.
@@ -62,10 +72,17 @@ impl<W: Write> Transcript<W> {
             None => self.out.flush().map(|()| (self.lines_written, self.events_seen)),
         }
     }
+
+    fn write_line(&mut self, line: &str) {
+        if self.error.is_none() {
+            self.error = writeln!(self.out, "{}", line.trim_end()).err();
+        }
+    }
 }
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+        self.states.see(event);
         let count = u64::from(!event.is_annotation());
         self.events_seen += count;
         let Window { from, until, node } = self.window;
@@ -74,8 +91,21 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
         self.lines_written += count;
-        if self.error.is_none() {
-            self.error = writeln!(self.out, "{}", format_line(time, event).trim_end()).err();
+        self.write_line(&format_line(time, event));
+    }
+
+    fn wants_states(&self) -> bool {
+        true
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        let changes = self.states.update(node, state);
+        let Window { from, until, node: selected } = self.window;
+        if now < from || now > until || selected.is_some_and(|selected| selected != node) {
+            return;
+        }
+        for change in changes {
+            self.write_line(&format_columns(now, &node.to_string(), "state", &change));
         }
     }
 }
@@ -83,8 +113,11 @@ impl<W: Write> Observer for Transcript<W> {
 fn format_line(time: Time, event: &TraceEvent<'_>) -> String {
     let fields = EventFields::from_event(event);
     let endpoints: Vec<_> = fields.src.iter().chain(&fields.dst).map(ToString::to_string).collect();
-    let (endpoints, details) = (endpoints.join(" -> "), describe_details(event, &fields));
-    format!("{:>12}  {endpoints:<12}  {:<12}  {details}", format_time(time), fields.kind)
+    format_columns(time, &endpoints.join(" -> "), fields.kind, &describe_details(event, &fields))
+}
+
+fn format_columns(time: Time, endpoints: &str, kind: &str, details: &str) -> String {
+    format!("{:>12}  {endpoints:<12}  {kind:<12}  {details}", format_time(time))
 }
 
 /// Returns the last column of an event's line.

@@ -152,6 +152,12 @@ pub trait Node: Sized + 'static {
         self.durable().clone()
     }
 
+    /// Returns the state that `replay` and `view` show, such as `&self.log` or `json!({ "term": self.term })`. By default there is none.
+    ///
+    /// Only commands that show the state call this method, after each handler. The result is no part of the run or of its digest, so the
+    /// method must have no side effects.
+    fn inspect_state(&self) -> impl Serialize {}
+
     /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes cannot be copied.
     ///
     /// With copies, `rumormill why` resumes from a saved cluster instead of rerunning from the start. That is faster, with equal results.

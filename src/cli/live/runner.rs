@@ -9,7 +9,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
+use rumormill_core::internal::InspectedState;
+
 use super::settings::{Changes, Settings};
+use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::campaign::progress::now;
 use crate::cli::Failure;
@@ -156,5 +159,13 @@ impl Observer for CancellableRecorder<'_> {
         }
         self.event_count += 1;
         self.recorder.see(time, event);
+    }
+
+    fn wants_states(&self) -> bool {
+        self.recorder.wants_states()
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        self.recorder.see_state(now, node, state);
     }
 }

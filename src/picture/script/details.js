@@ -16,8 +16,9 @@ function showDetails() {
   const describe = (key, about) => (view[key] === null ? [] : about(view[key]));
   const details = [describe("message", aboutMessage), describe("operation", aboutOperation), describe("node", aboutNode)];
   const back = button("← whole run", () => setView(NOTHING), { class: "back" }), logs = element("div", { id: "logs" });
+  const states = run.states ? [view.message === null ? stateComparison() : [], element("div", { id: "node-state" })] : [];
   // The details of a value are long, so they follow a log that belongs to the selection.
-  const rest = loggedNode() === null ? [describe("value", aboutValue), logs] : [logs, describe("value", aboutValue)];
+  const rest = loggedNode() === null ? [states, describe("value", aboutValue), logs] : [states, logs, describe("value", aboutValue)];
   const isSelected = Object.keys(NOTHING).some((key) => view[key] !== null);
   byId("details").replaceChildren(...(isSelected ? [back, details, rest] : [aboutRun(), logs]).flat(Infinity));
   byId("value").value = run.values.label[view.value] ?? "";
@@ -51,7 +52,7 @@ function aboutRun() {
   const slowest = byId("slowest") ? Object.assign(byId("slowest").cloneNode(true), { open: true, id: "" }) : [];
   const requests = run.shows === "requests" ? [heading("Requests"), element("ul", { id: "requests" })] : [];
   const moments = [...run.moments, ...(run.failure ? [{ at: run.failure.at, text: `✗ ${run.failure.text}` }] : [])];
-  return [heading("The run"), thumbnails(moments.sort((one, other) => one.at - other.at)), slowest, requests];
+  return [heading("The run"), stateComparison(), thumbnails(moments.sort((one, other) => one.at - other.at)), slowest, requests];
 }
 
 function aboutNode(node) {
@@ -77,6 +78,35 @@ function showActivity() {
   const item = (row) => element("li", {}, element("span", { class: "quiet" }, `${seconds(at[row])} `), text[row]);
   const list = [element("h3", {}, "Its last file operations and waits"), element("ul", {}, rows.map(item))];
   byId("activity").replaceChildren(...(rows.length === 0 ? [] : list));
+}
+
+/** @returns {HTMLElement[]} How the states of two nodes differ at the end of a run that fails. */
+function stateComparison() {
+  if (!run.stateComparison) return [];
+  const { title, lines } = run.stateComparison;
+  return [element("h3", {}, title), element("ul", { class: "changes" }, lines.map((line) => element("li", {}, line)))];
+}
+
+/**
+ * Shows the last changes and the current state of the selected node, or of the node that got the selected message or request.
+ * @returns {void}
+ */
+function showNodeState() {
+  const panel = byId("node-state");
+  const node = view.message === null ? loggedNode() : run.messages.dst[view.message];
+  if (!panel || node === null) return;
+
+  const title = element("h3", {}, `The state of ${nodeName(node)}, and its last changes`);
+  const [from, until] = run.statePeriod;
+  if (view.at < from || view.at > until) {
+    panel.replaceChildren(title, paragraph(`The page has the states from ${seconds(from)} to ${seconds(until)}. For another time, use --until.`));
+    return;
+  }
+
+  const { at, json, changes } = run.states;
+  const rows = rowsWith(run.states.node, node).filter((row) => at[row] <= view.at).slice(-4);
+  const items = rows.flatMap((row) => changes[row].split("\t").map((change) => element("li", {}, timeLink(at[row]), ` ${change}`)));
+  panel.replaceChildren(title, element("pre", {}, json[rows.at(-1)] ?? "It has not started yet."), element("ul", { class: "changes" }, items));
 }
 
 // Describes a message, with the messages that may have caused it, and those that it caused.

@@ -54,6 +54,7 @@ function paint() {
   paintTimeline(run, colours, byId("time").clientWidth, JSON.stringify({ ...view, at: 0 }));
   if (run.shows === "requests") showRequests();
   showActivity();
+  showNodeState();
   showLogs();
   page.classList.toggle("squares", hasSquares(run, layout));
   for (const row of document.querySelectorAll("#failure .row")) row.classList.toggle("current", timeOfRow(row) === view.at);

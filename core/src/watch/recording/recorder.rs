@@ -14,6 +14,7 @@ use super::{
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
 use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
@@ -374,6 +375,7 @@ impl Observer for Recorder {
         if let Some(timeline) = &mut self.timeline {
             timeline.see(now, event);
         }
+        self.recording.states.last.see(event);
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {
             TraceEvent::Deviates(_, deviation) => self.recording.deviations.push((now, **deviation)),
@@ -469,5 +471,13 @@ impl Observer for Recorder {
                 self.logs.push(now, *node, text, self.recording.messages.len() as u32)
             }
         }
+    }
+
+    fn wants_states(&self) -> bool {
+        self.window != Window::NONE
+    }
+
+    fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState) {
+        self.recording.states.push(now, node, state, self.window.until);
     }
 }

@@ -1,0 +1,30 @@
+//! Takes the state that a node [offers](Node::inspect_state), in a form that does not depend on the node's type.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use serde_json::Value as Json;
+
+use super::Node;
+
+/// The state of a node as JSON.
+#[derive(Clone, Debug)]
+pub struct InspectedState(pub(crate) Json);
+
+impl InspectedState {
+    /// Inspects a node. An error or a panic becomes the state, because looking at a run must not change it.
+    pub(crate) fn of<N: Node>(node: &N) -> InspectedState {
+        InspectedState(match catch_unwind(AssertUnwindSafe(|| serde_json::to_value(node.inspect_state()))) {
+            Ok(Ok(state)) => state,
+            Ok(Err(error)) => Json::from(format!("inspect_state is not JSON: {error}")),
+            Err(_) => Json::from("inspect_state has panicked"),
+        })
+    }
+}
+
+/// Returns whether nodes of this type offer a state: the default, `()`, has no size. As a constant, this costs other nodes nothing.
+pub(crate) const fn offers_state<N: Node>() -> bool {
+    const fn size_of_result<A, R>(_: &impl Fn(A) -> R) -> usize {
+        size_of::<R>()
+    }
+    size_of_result(&N::inspect_state) > 0
+}

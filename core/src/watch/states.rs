@@ -1,0 +1,88 @@
+//! The states that nodes [offer](crate::node::Node::inspect_state): what each handler has changed, and how two nodes differ in the end.
+//!
+//! This module knows only their JSON.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use serde_json::Value as Json;
+
+use crate::base::id::NodeId;
+use crate::base::text::format_count;
+use crate::node::inspection::InspectedState;
+use crate::sim::TraceEvent;
+
+mod difference;
+pub(crate) mod recorded;
+
+use difference::{Difference, find_differences, show};
+
+/// Maximum number of differences that are listed for one handler, or for two nodes.
+const MAX_DIFFERENCES: usize = 12;
+
+/// The last state of each node.
+#[derive(Clone, Debug, Default)]
+pub struct LastStates {
+    /// A state outlives a crash here, so that the restart shows what was lost.
+    states: BTreeMap<NodeId, Json>,
+    down: BTreeSet<NodeId>,
+}
+
+/// How the states of two nodes differ, in words.
+#[derive(Clone, Debug, Serialize)]
+pub struct StateComparison {
+    /// A heading that names both nodes.
+    pub title: String,
+    /// One line for each difference.
+    pub lines: Vec<String>,
+}
+
+impl LastStates {
+    /// Notes which nodes go down.
+    pub(crate) fn see(&mut self, event: &TraceEvent<'_>) {
+        if let TraceEvent::Crash(node) | TraceEvent::Wipe(node) = event {
+            self.down.insert(*node);
+        }
+    }
+
+    /// Replaces the state of a node, and returns one line for each change.
+    pub(crate) fn update(&mut self, node: NodeId, InspectedState(state): &InspectedState) -> Vec<String> {
+        self.down.remove(&node);
+        let lines = match self.states.get(&node) {
+            Some(old) if old == state => return Vec::new(),
+            Some(old) => list(&find_differences(old, state), &Difference::describe_change),
+            None => vec![show(Some(state))],
+        };
+        self.states.insert(node, state.clone());
+        lines
+    }
+
+    /// Compares the node at which a run fails, or else the first one, with the node that differs most from it. Nodes that are down do not count.
+    ///
+    /// Returns `None` if all states are equal.
+    pub fn compare(&self, offender: Option<NodeId>) -> Option<StateComparison> {
+        let running = || self.states.iter().filter(|(node, _)| !self.down.contains(node));
+        let (node, state) =
+            running().find(|(node, _)| Some(**node) == offender).or_else(|| running().next())?;
+
+        let others = running().rev().filter(|(_, other)| *other != state);
+        let compared = others.map(|(peer, other)| (peer, find_differences(state, other)));
+        let (peer, differences) = compared
+            .max_by_key(|(_, differences)| differences.iter().map(Difference::size).sum::<usize>())?;
+        Some(StateComparison {
+            title: format!("How the states of {node} and {peer} differ in the end"),
+            lines: list(&differences, &|difference| difference.describe_between(*node, *peer)),
+        })
+    }
+}
+
+fn list<'a>(differences: &[Difference<'a>], describe: &dyn Fn(&Difference<'a>) -> String) -> Vec<String> {
+    let mut lines: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(describe).collect();
+    if differences.len() > lines.len() {
+        lines.push(format!(
+            "and {}",
+            format_count((differences.len() - lines.len()) as u64, "more difference")
+        ));
+    }
+    lines
+}

@@ -1,0 +1,99 @@
+//! The states of nodes that a page shows. If they are too large, the last ones of the page's window are kept.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::LastStates;
+use crate::base::id::NodeId;
+use crate::base::text::escape_invisible;
+use crate::base::time::Time;
+use crate::node::inspection::InspectedState;
+
+/// Maximum size of the states and changes in a recording, in bytes, not counting one earlier state for each node.
+const MAX_BYTES: usize = 8 << 20;
+
+/// The state of a node after a handler that has changed it.
+#[derive(Clone, Debug)]
+pub struct RecordedState {
+    /// When the handler ran.
+    pub at: Time,
+    /// The node.
+    pub node: NodeId,
+    /// The whole state, as one line of JSON.
+    pub json: String,
+    /// What the handler has changed, with tabs between the changes.
+    pub changes: String,
+}
+
+impl RecordedState {
+    fn bytes(&self) -> usize {
+        self.json.len() + self.changes.len()
+    }
+}
+
+/// The states of all nodes over a part of a run.
+#[derive(Clone, Debug, Default)]
+pub struct RecordedStates {
+    /// The states at the end of the run.
+    pub last: LastStates,
+    recent: VecDeque<RecordedState>,
+    recent_bytes: usize,
+    /// Each node's last state before `recent`.
+    earlier: BTreeMap<NodeId, RecordedState>,
+    /// The time of the first change after `recent`.
+    cut_at: Option<Time>,
+}
+
+impl RecordedStates {
+    /// Records a state. One after `window_end` does not displace earlier ones.
+    pub(crate) fn push(&mut self, at: Time, node: NodeId, state: &InspectedState, window_end: Time) {
+        let changes = self.last.update(node, state).join("\t");
+        if changes.is_empty() || self.cut_at.is_some() {
+            return;
+        }
+        let state =
+            RecordedState { at, node, json: escape_invisible(&state.0.to_string()).into_owned(), changes };
+        if at > window_end && self.recent_bytes + state.bytes() > MAX_BYTES {
+            self.cut_at = Some(at);
+            return;
+        }
+
+        self.recent_bytes += state.bytes();
+        self.recent.push_back(state);
+        while self.recent_bytes > MAX_BYTES
+            && let Some(oldest) = self.recent.pop_front()
+        {
+            self.recent_bytes -= oldest.bytes();
+            self.earlier.insert(oldest.node, oldest);
+        }
+    }
+
+    /// Returns the states in the order of time.
+    pub fn to_list(&self) -> Vec<&RecordedState> {
+        let mut states: Vec<_> = self.earlier.values().collect();
+        states.sort_by_key(|state| state.at);
+        states.extend(&self.recent);
+        states
+    }
+
+    /// Returns the first and the last time at which the state of each node is known, in a run that ends at `end`.
+    pub fn period(&self, end: Time) -> [Time; 2] {
+        [self.earlier.values().map(|state| state.at).max().unwrap_or(Time::ZERO), self.cut_at.unwrap_or(end)]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_states_are_kept_up_to_the_end_of_the_window() {
+        let mut states = RecordedStates::default();
+        for nanos in 0..6 {
+            let state =
+                InspectedState(serde_json::json!({ "count": nanos, "text": "x".repeat(MAX_BYTES / 3) }));
+            states.push(Time::from_nanos(nanos), NodeId(0), &state, Time::from_nanos(3));
+        }
+        assert_eq!(states.to_list().iter().map(|state| state.at.as_nanos()).collect::<Vec<_>>(), [1, 2, 3]);
+        assert_eq!(states.period(Time::MAX).map(Time::as_nanos), [1, 4]);
+    }
+}

@@ -1,0 +1,45 @@
+//! `replay` and `view` show the state of a node that offers it, and that does not change the run.
+
+use expect_test::expect;
+use serde_json::json;
+
+use crate::program::{CommandOutput, Workspace, example, fixed_command};
+
+/// Writes a scenario for a ring of three nodes, in which this value never reaches n2.
+fn losing(value: i64) -> Workspace {
+    let broadcast =
+        |at, value| json!({ "at": at, "node": "n0", "request": { "type": "broadcast", "message": value } });
+    let scenario = json!({
+        "name": "cut", "nodes": 3, "protocol": { "ring": {} }, "network": { "latency": "5ms" },
+        "workload": { "broadcast": { "time_limit": "3s" } },
+        "operations": [broadcast("100ms", 7), broadcast("1500ms", value)],
+        "faults": [{ "at": "1s", "for": "1s", "fault": { "partition": [["n2"], ["rest"]] } }],
+    });
+    Workspace::with("cut.json", scenario.to_string())
+}
+
+fn run(workspace: &Workspace, arguments: &str) -> CommandOutput {
+    let mut command = fixed_command(example("odd_nodes"));
+    CommandOutput::new(command.current_dir(workspace.path(".")).args(arguments.split(' ')).output().unwrap())
+}
+
+#[test]
+fn replay_shows_what_an_event_changed_and_how_two_nodes_differ() {
+    // The other options put observers between the simulator and the transcript.
+    for options in ["", " --set bytes=true --log-stderr"] {
+        let output = run(&losing(8), &format!("replay cut.json --node n1 --from 1.5s --until 1.6s{options}"));
+        expect![[""]].assert_eq(output.stdout.split("\nFAIL").next().unwrap());
+    }
+}
+
+#[test]
+fn a_page_has_the_states_and_the_digest_of_a_run_without_them() {
+    // With -1, `inspect_state` panics.
+    for (value, difference) in [(8, "seen: only n0 has 8"), (-1, "inspect_state has panicked")] {
+        let workspace = losing(value);
+        run(&workspace, "view cut.json");
+        let page = workspace.read("cut.html");
+        assert!(page.contains(r#"["states","changes","#) && page.contains(difference), "{difference}");
+        assert!(page.contains(run(&workspace, "run cut.json --json").json()["digest"].as_str().unwrap()));
+    }
+}
