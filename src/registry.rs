@@ -53,11 +53,25 @@ pub struct ProtocolEntry {
     /// Runs the workload against real processes and judges the result.
     #[cfg(unix)]
     pub judge: &'static dyn ErasedWorkload,
+    origin: Origin,
+}
+
+/// How a protocol came into the registry.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    BuiltIn,
+    Own,
+    OwnDefault,
 }
 
 impl ProtocolEntry {
     pub(crate) fn subject(&self) -> Subject {
         Subject { protocol: self.protocol, program: self.program }
+    }
+
+    /// Returns whether the protocol was added with [`Protocols::and_default`].
+    pub(crate) fn is_own_default(&self) -> bool {
+        self.origin == Origin::OwnDefault
     }
 
     /// Returns whether the settings of the workload have this key.
@@ -73,7 +87,7 @@ impl ProtocolEntry {
 pub struct Protocols(Vec<ProtocolEntry>);
 
 impl Protocols {
-    /// Adds a protocol.
+    /// Adds a protocol that commands run when it is named. [`and_default`](Protocols::and_default) also makes it their default.
     ///
     /// # Panics
     /// If the name is already registered.
@@ -84,6 +98,45 @@ impl Protocols {
     {
         self.add::<N>(name, compile::<N>());
         self
+    }
+
+    /// Adds a protocol, and makes it the default: commands and scenarios that name no protocol run this one, and `test` and `hunt` need no
+    /// `--workload`. Of several such protocols, the first that fits is the default.
+    ///
+    /// # Panics
+    /// If the name is already registered.
+    #[must_use]
+    pub fn and_default<N>(self, name: &'static str) -> Protocols
+    where
+        N: Node<Workload: Workload, Config: JsonSchema>,
+    {
+        let mut protocols = self.and::<N>(name);
+        protocols.0.last_mut().expect("a protocol was just added").origin = Origin::OwnDefault;
+        protocols
+    }
+
+    /// Returns the protocol for a command that names neither a protocol nor a workload, if the program has chosen one.
+    pub(crate) fn own_default(&self) -> Option<&ProtocolEntry> {
+        self.iter().find(|entry| entry.is_own_default())
+    }
+
+    /// Returns the protocol for a command that names only a workload: the one that the program has chosen, or else the first.
+    pub(crate) fn default_for(&self, workload: &str) -> Option<&ProtocolEntry> {
+        let candidates = || self.iter().filter(|entry| entry.workload == workload);
+        candidates().find(|entry| entry.is_own_default()).or_else(|| candidates().next())
+    }
+
+    /// Returns a warning if a command runs the built-in protocol `default`, although the program has protocols of its own.
+    pub(crate) fn describe_unused_own(&self, default: &ProtocolEntry) -> Option<String> {
+        if default.origin != Origin::BuiltIn {
+            return None;
+        }
+        let own = || self.iter().filter(|entry| entry.origin != Origin::BuiltIn);
+        let unused = own().find(|entry| entry.workload == default.workload).or_else(|| own().next())?;
+        Some(format!(
+            "this runs the built-in protocol `{}`, and not your `{}` (workload {})",
+            default.name, unused.name, unused.workload
+        ))
     }
 
     /// Replaces every protocol by an external program that serves the same workload in virtual time.
@@ -163,6 +216,7 @@ impl Registry for Protocols {
             figures: N::Workload::METRICS,
             schemas: compiled.schemas,
             serve: compiled.serve,
+            origin: Origin::Own,
             #[cfg(unix)]
             judge: erase_workload::<N::Workload>(),
         });
@@ -173,9 +227,13 @@ impl Registry for Protocols {
 pub fn all() -> Protocols {
     let mut protocols = Protocols::default();
     add_built_ins(&mut protocols);
-    protocols
+    protocols = protocols
         .and::<Placeholder<command::Command>>(command::NAME)
-        .and::<Placeholder<requests::Requests>>(REQUESTS)
+        .and::<Placeholder<requests::Requests>>(REQUESTS);
+    for entry in &mut protocols.0 {
+        entry.origin = Origin::BuiltIn;
+    }
+    protocols
 }
 
 /// Returns the JSON Schema of scenario files for these protocols.

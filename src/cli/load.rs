@@ -402,13 +402,13 @@ fn fill_in_protocol(
     let Some(workload) = workload else { return Ok(()) };
     let to_failure = |error| Failure::bad_scenario(document.locate_error(error));
     let Some(&workload) = workload.keys().first() else { return Ok(()) };
-    let Some(entry) = protocols.iter().find(|entry| entry.workload == workload) else {
+    let Some(entry) = protocols.default_for(workload) else {
         let names: Vec<&str> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
         let error = ScenarioError::unknown_name("workload", workload, &names);
         return Err(to_failure(error.under_key(workload).under_key("workload")));
     };
     let protocol = serde_json::json!({ entry.name: {} });
-    if !has_program {
+    if !has_program && !entry.is_own_default() {
         let text = format!(
             "the key `protocol` is missing; add \"protocol\": {protocol} for a built-in protocol, or run your own \
              program as the nodes with --bin PROGRAM --virtual"

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use super::load::equal_ranges;
 use super::{CliResult, Exit, Failure, print};
-use crate::registry::Protocols;
+use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::commands::program_path;
 use crate::scenario::MAX_NODES;
 
@@ -69,7 +69,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         if let Some(advice) = own_crate::write(protocols, given_name, example)? {
             print(out, &advice)?;
         }
-        print(out, &format_next_steps(given_name, example))?;
+        print(out, &format_next_steps(given_name))?;
         return Ok(0);
     }
     let name = given_name.strip_suffix(".json").unwrap_or(given_name);
@@ -81,7 +81,10 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         return Err(Failure::usage(text));
     }
     let path = PathBuf::from(format!("{name}.json"));
-    let text = fill_template(args)?.replace("NAME", name);
+    let mut text = fill_template(args)?.replace("NAME", name);
+    if let Some(own) = protocols.own_default() {
+        text = with_own_node(&text, own);
+    }
     let file = OpenOptions::new().write(true).create_new(true).open(&path);
     let result = file.and_then(|mut file| {
         // A partial file, as on a full disk, is removed.
@@ -123,17 +126,28 @@ fn fill_template(args: &Args) -> Result<String, Failure> {
     Ok(text.replace("COUNT", &count.to_string()).replace("FANOUT", &(count - 1).min(fanout).to_string()))
 }
 
-fn format_next_steps(name: &str, example: Example) -> String {
-    let (workload, nemesis) = match example {
-        Example::Gossip => ("broadcast", "partition,crash,pause"),
-        Example::Consensus => ("lin-kv", "swarm"),
-    };
+/// Replaces the protocol and the workload of a template with those of a program's own node.
+fn with_own_node(template: &str, own: &ProtocolEntry) -> String {
+    let mut text = String::new();
+    for line in template.lines() {
+        text += &match line.split('"').nth(1) {
+            Some("protocol") => format!(r#"  "protocol": {{ {:?}: {{}} }},"#, own.name),
+            Some("workload") => line.replace("broadcast", own.workload),
+            Some("expect") => r#"  "expect": { "verdict": "pass" }"#.to_owned(),
+            _ => line.to_owned(),
+        };
+        text.push('\n');
+    }
+    text
+}
+
+fn format_next_steps(name: &str) -> String {
     format!(
         "{name}/ is written: a node (src/lib.rs), a scenario (storm.json) and tests (tests/node.rs). Next steps:\n\n  \
          cd {name}\n  \
          cargo test\n  \
-         cargo run --release -- run storm.json\n  \
-         cargo run --release -- test -w {workload} -p {name} --nemesis {nemesis} --seeds 0..100\n"
+         cargo run -- run storm.json\n  \
+         cargo run -- sweep storm.json --seeds 0..100\n"
     )
 }
 

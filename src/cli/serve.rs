@@ -22,9 +22,9 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Args {
-    /// The protocol, with settings if needed, such as gossip:fanout=3.
-    #[arg(value_name = "PROTOCOL", default_value = "gossip")]
-    protocol: String,
+    /// The protocol, with settings if needed, such as gossip:fanout=3 (default: gossip, or in a new crate its own node).
+    #[arg(value_name = "PROTOCOL")]
+    protocol: Option<String>,
     /// Change a setting of the protocol, such as fanout=3. The value is JSON, or else a string. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     set: Vec<String>,
@@ -38,7 +38,9 @@ pub(super) struct Args {
 
 pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     let mut config = Document::parse("knobs", "{}").map_err(Failure::bad_scenario)?;
-    let ShortForm { name, settings } = ShortForm::parse(&args.protocol).map_err(Failure::usage)?;
+    let chosen =
+        args.protocol.as_deref().unwrap_or_else(|| protocols.own_default().map_or("gossip", |own| own.name));
+    let ShortForm { name, settings } = ShortForm::parse(chosen).map_err(Failure::usage)?;
     let settings = settings.iter().map(|(key, value)| format!("{key}={value}"));
     for assignment in settings.chain(args.set.iter().cloned()) {
         config.set(&assignment).map_err(Failure::usage)?;
@@ -47,6 +49,12 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
         let error = super::load::unknown_protocol(protocols, name).with_position("serve");
         return Err(Failure::usage(error));
     };
+    if args.protocol.is_none()
+        && let Some(text) = protocols.describe_unused_own(protocol)
+    {
+        super::print_note(&format!("warning: {text}; name it after `serve`"));
+    }
+
     let seed = args.seed.unwrap_or_else(system_seed);
     let node = (protocol.serve)(&config, seed).map_err(Failure::usage)?;
     let node =

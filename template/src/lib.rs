@@ -1,10 +1,12 @@
 //! A gossip protocol: a node sends each new value to a few random peers at once. At regular intervals it also sends all its values to one peer,
 //! so that lost messages are repaired.
+//!
+//! To see the tests find a bug, move the `ctx.sync` in `on_request` behind the reply.
 
-use rumormill::node::{Call, Context, ErrorCode, Node};
-use rumormill::time::Span;
-use rumormill::workload::broadcast::{Broadcast, Event, Request, Response};
-use rumormill::{NodeId, Value, ValueSet};
+use rumormill_node::node::{Call, Context, Durability, ErrorCode, Node};
+use rumormill_node::time::Span;
+use rumormill_node::workload::broadcast::{Broadcast, Event, Request, Response};
+use rumormill_node::{NodeId, Value, ValueSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +42,7 @@ pub enum Timer {
     Repair,
 }
 
-/// The state of a node. `seen` is also on disk, because `durable` returns it.
+/// The state of a node. `seen` survives a crash once it is synced.
 pub struct MyNode {
     seen: ValueSet,
     /// The peer that got the last repair.
@@ -49,6 +51,7 @@ pub struct MyNode {
 
 impl Node for MyNode {
     const ABOUT: &'static str = "sends new values to random peers, and all values to each peer in turn";
+    const DURABILITY: Durability = Durability::OnSync;
     type Workload = Broadcast;
     type Config = Config;
     type Message = Message;
@@ -65,6 +68,8 @@ impl Node for MyNode {
         match request {
             Request::Broadcast { message } => {
                 self.learn(message, 0, None, ctx);
+                // What the handler sends after a sync waits until the state is on disk.
+                ctx.sync(&self.seen);
                 ctx.reply(call, Response::BroadcastOk);
             }
             Request::Read => ctx.reply(call, Response::ReadOk { messages: self.seen.list() }),
@@ -73,6 +78,7 @@ impl Node for MyNode {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
+        let known = self.seen.len();
         match message {
             Message::Tell { message, hops } => self.learn(message, hops, Some(from), ctx),
             Message::All { messages } => {
@@ -82,6 +88,9 @@ impl Node for MyNode {
                     }
                 }
             }
+        }
+        if self.seen.len() > known {
+            ctx.sync(&self.seen);
         }
     }
 
@@ -96,6 +105,11 @@ impl Node for MyNode {
     }
 
     fn durable(&self) -> &ValueSet {
+        &self.seen
+    }
+
+    /// `replay` and `view` show how each event changes this.
+    fn inspect_state(&self) -> impl Serialize {
         &self.seen
     }
 }

@@ -1,7 +1,7 @@
-//! The program: all commands of rumormill, with this node as a protocol: `cargo run --release -- run storm.json`.
+//! The program: all commands of rumormill, with this node as their default: `cargo run -- run storm.json`.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    rumormill::cli::main(rumormill::protocol::all().and::<my_node::MyNode>("my-node"))
+    rumormill::cli::main(rumormill::protocol::all().and_default::<my_node::MyNode>("my-node"))
 }

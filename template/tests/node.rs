@@ -60,6 +60,8 @@ fn the_scenario_passes() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(50))]
 
+    /// The faults in storm.json react to what the nodes do, and also hit their syncs.
+    ///
     /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
     #[test]
     fn any_storm_passes(storm in storms::<MyNode>(STORM)) {

@@ -816,8 +816,8 @@ fn new_crate_writes_all_files_and_never_overwrites() {
         manifest.contains("name = \"two-faced\"") && manifest.contains("rumormill = { path = "),
         "{manifest}"
     );
-    assert!(!manifest.contains("[workspace]"), "{manifest}");
-    for file in ["src/lib.rs", "src/main.rs", "tests/node.rs", "storm.json"] {
+    assert!(!manifest.contains("../rumormill"), "{manifest}");
+    for file in ["tool/Cargo.toml", "src/lib.rs", "src/main.rs", "tests/node.rs", "storm.json"] {
         let text = workspace.read(&format!("two-faced/{file}"));
         assert!(!text.contains("my-node") && !text.contains("my_node"), "{file}: {text}");
     }
@@ -837,14 +837,14 @@ fn new_crate_writes_all_files_and_never_overwrites() {
 
     let inner = Workspace::with("Cargo.toml", "[workspace]\n");
     assert_eq!(inner.run(["new", "--crate", "inner"]).code, 0);
-    assert!(inner.read("inner/Cargo.toml").ends_with("\n[workspace]\n"));
+    assert!(inner.read("inner/Cargo.toml").contains("\n[workspace]\n"));
 }
 
 #[test]
 fn new_crate_writes_the_consensus_example() {
     let workspace = Workspace::new();
     let output = workspace.run(["new", "--crate", "my-store", "--example", "consensus"]);
-    assert!(output.code == 0 && output.contains("-w lin-kv -p my-store --nemesis swarm"), "{output:?}");
+    assert!(output.code == 0 && output.contains("cargo run -- run storm.json"), "{output:?}");
     for (file, expected) in [
         ("src/lib.rs", "ctx.sync("),
         ("src/main.rs", "my_store::MyStore"),

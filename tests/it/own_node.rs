@@ -2,7 +2,7 @@
 
 use std::process::Output;
 
-use crate::program::{example, fixed_command};
+use crate::program::{Workspace, example, fixed_command};
 use crate::support::{root, with_input};
 
 fn text(output: &Output) -> String {
@@ -166,4 +166,32 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
     assert!(told.contains("PASS") && told.contains("known_after"), "{told}");
     let page = std::fs::read_to_string(folder.path().join("page.html")).unwrap();
     assert!(page.contains("raised 9"), "the page has the events of nodes");
+}
+
+#[test]
+fn an_own_default_needs_no_name() {
+    let workspace = Workspace::with(
+        "unnamed.json",
+        r#"{ "name": "unnamed", "nodes": 3, "workload": { "broadcast": {} } }"#,
+    );
+    let run = |arguments: &str, input: &str| {
+        let mut command = fixed_command(example("odd_nodes"));
+        text(&with_input(command.current_dir(workspace.path(".")).args(arguments.split(' ')), input))
+    };
+    run("new written", "");
+    for arguments in ["run unnamed.json", "run written.json"] {
+        let report = run(arguments, "");
+        assert!(report.contains("ring · broadcast"), "{arguments}: {report}");
+    }
+
+    let requests = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}
+        {"src":"c1","dest":"n0","body":{"type":"broadcast","msg_id":2,"message":"x"}}"#;
+    assert!(run("serve", requests).contains(r#""type": "pass""#));
+}
+
+#[test]
+fn a_program_without_an_own_default_says_that_it_runs_gossip() {
+    let output = with_input(fixed_command(example("own_node")).arg("serve"), "");
+    let warning = String::from_utf8_lossy(&output.stderr);
+    assert!(warning.contains("the built-in protocol `gossip`, and not your `shout`"), "{warning}");
 }

@@ -93,7 +93,7 @@ fn every_command_in_help_pages_and_next_steps_parses() {
         text += &command.get_after_help().map(ToString::to_string).unwrap_or_default();
         text += "\n";
     }
-    text += &workspace.run(["new", "--crate", "mine"]).stdout.replace("cargo run --release --", "rumormill");
+    text += &workspace.run(["new", "--crate", "mine"]).stdout.replace("cargo run --", "rumormill");
     text += &workspace
         .run(["new", "--examples", "demo"])
         .stdout

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 /// Where a new crate expects the source if the program cannot find it, relative to the crate.
 const EXPECTED_CHECKOUT: &str = "../rumormill";
 
+/// The packages that a new crate depends on, as what follows the path of a checkout.
+const PACKAGE_FOLDERS: [&str; 3] = ["", "/core", "/node"];
+
 /// Where Cargo gets the library.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum LibrarySource {
@@ -44,16 +47,30 @@ impl LibrarySource {
         }
     }
 
-    /// Returns the keys of a dependency in `Cargo.toml`.
-    pub(super) fn to_dependency_keys(&self) -> String {
+    /// Replaces the source of each package of rumormill in a manifest of the template, where it is a path into [`EXPECTED_CHECKOUT`].
+    pub(super) fn fill_in(&self, manifest: &str) -> String {
+        let mut manifest = manifest.to_owned();
+        for folder in PACKAGE_FOLDERS {
+            manifest = manifest.replace(
+                &LibrarySource::Unknown.to_dependency_keys(folder),
+                &self.to_dependency_keys(folder),
+            );
+        }
+        manifest
+    }
+
+    /// Returns the keys of a dependency on the package in one of the [`PACKAGE_FOLDERS`].
+    fn to_dependency_keys(&self, folder: &str) -> String {
         // TOML has the escapes of JSON.
         let quote = |text: &str| serde_json::Value::from(text).to_string();
         match self {
             LibrarySource::Git { url, commit } => format!("git = {}, rev = {}", quote(url), quote(commit)),
-            LibrarySource::Checkout(path) => format!("path = {}", quote(&path.to_string_lossy())),
+            LibrarySource::Checkout(path) => {
+                format!("path = {}", quote(&format!("{}{folder}", path.display())))
+            }
             LibrarySource::Registry => format!("version = {}", quote(env!("CARGO_PKG_VERSION"))),
             // A version would fetch whatever a registry has under this name.
-            LibrarySource::Unknown => format!("path = {}", quote(EXPECTED_CHECKOUT)),
+            LibrarySource::Unknown => format!("path = \"{EXPECTED_CHECKOUT}{folder}\""),
         }
     }
 
@@ -64,11 +81,9 @@ impl LibrarySource {
                 "The crate needs the source of rumormill {}, and this program does not know where it is.\n\
                  With the URL of rumormill's repository, run this in the current folder:\n\n  \
                  git clone URL rumormill\n\n\
-                 Or replace `{}` in both lines of {name}/Cargo.toml with one of these:\n\n  \
-                 git = \"URL\"\n  \
-                 path = \"/path/to/your/checkout\"\n\n",
+                 Or change the three paths that begin with {EXPECTED_CHECKOUT} in {name}/Cargo.toml:\n\
+                 let them lead to your checkout, or replace each `path = ...` with `git = \"URL\"`.\n\n",
                 env!("CARGO_PKG_VERSION"),
-                self.to_dependency_keys(),
             )
         })
     }
@@ -102,7 +117,7 @@ mod tests {
         {
             std::fs::write(database.join("FETCH_HEAD"), fetch_head).unwrap();
             let source = LibrarySource::of_folder(&checkout);
-            assert_eq!(source.to_dependency_keys(), r#"git = "https://host/mill", rev = "4f5e""#);
+            assert_eq!(source.to_dependency_keys("/node"), r#"git = "https://host/mill", rev = "4f5e""#);
             assert_eq!(source.advice("my-node"), None);
         }
     }
@@ -114,11 +129,8 @@ mod tests {
         assert_eq!(LibrarySource::of_folder(&unpacked), LibrarySource::Registry);
 
         let source = LibrarySource::of_folder(&home.path().join("deleted"));
-        assert_eq!(source.to_dependency_keys(), r#"path = "../rumormill""#);
+        assert_eq!(source.to_dependency_keys("/node"), r#"path = "../rumormill/node""#);
         let advice = source.advice("my-node").unwrap();
-        assert!(
-            advice.contains(r#"`path = "../rumormill"` in both lines of my-node/Cargo.toml"#),
-            "{advice}"
-        );
+        assert!(advice.contains("../rumormill in my-node/Cargo.toml"), "{advice}");
     }
 }

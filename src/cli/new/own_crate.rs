@@ -17,8 +17,9 @@ macro_rules! template {
 
 /// The path and the text of each file that all examples share. In the template the crate is called my-node.
 const SHARED_FILES: &[(&str, &str)] = template![
-    // Cargo leaves out folders with a Cargo.toml when it packages a crate, so this file has another name in the template.
+    // Cargo leaves out folders with a Cargo.toml when it packages a crate, so these files have other names in the template.
     "Cargo.toml" from "manifest.toml",
+    "tool/Cargo.toml" from "tool/manifest.toml",
     "src/main.rs" from "src/main.rs",
     ".gitignore" from "gitignore",
     "rustfmt.toml" from "../rustfmt.toml",
@@ -61,11 +62,12 @@ impl Example {
 
 /// Names that the crate cannot have: keywords, crates of the standard library, and dependencies of the template.
 #[rustfmt::skip]
-const RESERVED_NAMES: [&str; 45] = [
+const RESERVED_NAMES: [&str; 48] = [
     "alloc", "as", "async", "await", "break", "const", "continue", "core", "crate", "dyn", "else", "enum",
     "extern", "false", "fn", "for", "if", "impl", "in", "let", "loop", "match", "mod", "move", "mut",
     "proptest", "pub", "ref", "return", "rumormill", "schemars", "self", "serde", "static", "std", "struct",
     "super", "test", "trait", "true", "type", "unsafe", "use", "where", "while",
+    "rumormill-core", "rumormill-linux", "rumormill-node",
 ];
 
 /// Creates the crate in a new folder of its name. Returns what the user must do before it builds, if anything.
@@ -77,23 +79,15 @@ pub(super) fn write(protocols: &Protocols, name: &str, example: Example) -> Resu
         );
         return Err(Failure::usage(text));
     }
-    if RESERVED_NAMES.contains(&name) || protocols.find(name).is_some() {
+    if RESERVED_NAMES.contains(&name.replace('_', "-").as_str()) || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
     let folder = Path::new(name);
-    // Cargo rejects a crate below a workspace that does not list it as a member.
-    let has_manifest = |parent: &Path| parent.join("Cargo.toml").exists();
-    let is_below_cargo_project = std::env::current_dir().is_ok_and(|here| here.ancestors().any(has_manifest));
     let source = LibrarySource::of_this_program();
     let files = SHARED_FILES.iter().chain(example.files()).map(|(path, text)| {
         let text = rename_node_type(text, name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
-        let mut text = text.replace(TEMPLATE_SOURCE, &source.to_dependency_keys());
-        let path = folder.join(path);
-        if path.ends_with("Cargo.toml") && is_below_cargo_project {
-            text.push_str(OWN_WORKSPACE);
-        }
-        (path, text)
+        (folder.join(path), source.fill_in(&text))
     });
     write_new_folder(folder, files)?;
     format_sources(folder);
@@ -106,9 +100,6 @@ fn format_sources(folder: &Path) {
     rustfmt.current_dir(folder).args(["src/lib.rs", "src/main.rs", "tests/node.rs"]);
     _ = rustfmt.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
 }
-
-/// Lines for the crate's `Cargo.toml` that make it a workspace of its own.
-const OWN_WORKSPACE: &str = "\n# This crate is not part of the workspace in the folder above.\n[workspace]\n";
 
 /// Renames `MyNode` after the crate, such as `FooBar` for `foo-bar`, because tests derive the protocol's name from the type's name.
 /// If no type name yields the crate's name, or the type name is taken, makes the tests set the protocol's name explicitly.
@@ -125,6 +116,3 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     };
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
-
-/// How the template's manifest refers to this library. New crates get a [`LibrarySource`] instead.
-const TEMPLATE_SOURCE: &str = r#"version = "0.1""#;

@@ -7,10 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill::node::{Call, Context, Durability, ErrorCode, Invariants, Node, View};
-use rumormill::time::Span;
-use rumormill::workload::lin_kv::{LinKv, Request, Response};
-use rumormill::{NodeId, Value};
+use rumormill_node::node::{Call, Context, Durability, ErrorCode, Invariants, Node, View};
+use rumormill_node::time::Span;
+use rumormill_node::workload::lin_kv::{LinKv, Request, Response};
+use rumormill_node::{NodeId, Value};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -142,6 +142,11 @@ impl Node for MyNode {
     }
 
     fn durable(&self) -> &Disk {
+        &self.disk
+    }
+
+    /// `replay` and `view` show how each event changes this.
+    fn inspect_state(&self) -> impl Serialize {
         &self.disk
     }
 

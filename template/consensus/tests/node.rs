@@ -67,6 +67,8 @@ fn a_write_survives_any_two_faults() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 
+    /// The faults in storm.json react to what the nodes do, and also hit their syncs.
+    ///
     /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
     #[test]
     fn no_storm_fails(storm in storms::<MyNode>(include_str!("../storm.json"))) {

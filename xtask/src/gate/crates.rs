@@ -1,6 +1,7 @@
 //! Steps that build other crates against the library, as users do.
 
 use std::path::Path;
+use std::process::Command;
 
 use super::{Outcome, background, built, files, output};
 use crate::root;
@@ -23,18 +24,46 @@ pub(super) fn test_new_crates() -> Outcome {
         output(
             background(built("rumormill")).current_dir(&folder).args(["new", "--crate", name]).args(options),
         )?;
-        output(background("cargo").current_dir(folder.join(name)).args(["fmt", "--check"]))?;
-        let mut cargo = background("cargo");
-        cargo.current_dir(folder.join(name)).args(["test", "--target-dir", "../target"]);
-        // No optimiser and no checks: this is quick to build, and differs most from the program of the tests.
-        for (setting, value) in
-            [("OPT_LEVEL", "0"), ("DEBUG", "0"), ("DEBUG_ASSERTIONS", "false"), ("OVERFLOW_CHECKS", "false")]
-        {
-            cargo.env(format!("CARGO_PROFILE_DEV_{setting}"), value);
-        }
-        printed += &output(cargo.env("CARGO_INCREMENTAL", "0"))?;
+        let package = folder.join(name);
+        output(cargo_in(&package).args(["fmt", "--all", "--check"]))?;
+        printed += &output(cargo_in(&package).arg("test"))?;
+        check_simulator_is_shared(&package)?;
+        output(cargo_in(&package).args(["run", "--", "run", "storm.json"]))?;
     }
     Ok(printed + &compare_digests(&folder.join("target/debug/my-node"))?)
+}
+
+fn cargo_in(package: &Path) -> Command {
+    let mut cargo = background("cargo");
+    cargo.current_dir(package).env("CARGO_TARGET_DIR", "../target").env("CARGO_INCREMENTAL", "0");
+    // No optimiser and no checks: this is quick to build, and differs most from the program of the tests.
+    for (setting, value) in
+        [("OPT_LEVEL", "0"), ("DEBUG", "0"), ("DEBUG_ASSERTIONS", "false"), ("OVERFLOW_CHECKS", "false")]
+    {
+        cargo.env(format!("CARGO_PROFILE_DEV_{setting}"), value);
+    }
+    cargo
+}
+
+/// Checks that the program of a new crate reuses the simulator that its tests have built, and that its library has none.
+fn check_simulator_is_shared(package: &Path) -> Result<(), String> {
+    let messages = output(cargo_in(package).args(["build", "--message-format", "json"]))?;
+    let mut messages =
+        messages.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
+    if !messages.any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true) {
+        return Err(format!(
+            "{}: `cargo build` after `cargo test` builds the simulator again",
+            package.display()
+        ));
+    }
+
+    let library = package.file_name().unwrap_or_default();
+    if output(cargo_in(package).args(["tree", "--edges", "normal", "--package"]).arg(library))?
+        .contains("rumormill-core")
+    {
+        return Err(format!("{}: the library depends on the simulator", package.display()));
+    }
+    Ok(())
 }
 
 /// Checks that another build of the program gives the same digest for each scenario.
