@@ -41,6 +41,7 @@ mod log_options;
 mod man;
 mod merge;
 mod new;
+mod node_option;
 mod output_paths;
 mod page;
 mod probability_format;

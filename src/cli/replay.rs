@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use rumormill_core::internal::{StateComparison, last_states};
 
 use super::load::LoadedScenario;
+use super::node_option::{find_in_scenario, find_in_trace};
 use super::page::format_verdict;
 use super::run::write_temporary_trace;
 use super::tested_program::{RunArgs, note_unused, note_unused_program};
@@ -46,9 +47,9 @@ pub(super) struct Args {
     /// Only events up to and including this time, such as 5.2s.
     #[arg(long, value_name = "T", help_heading = super::WINDOW)]
     until: Option<Time>,
-    /// Only events of this node, such as n3: its messages, its requests, and what it does. Ends of faults are always shown.
+    /// Only events of this node, such as n3 or web: its messages, its requests, and what it does. Ends of faults are always shown.
     #[arg(long, value_name = "NODE", help_heading = super::WINDOW)]
-    node: Option<NodeId>,
+    node: Option<String>,
     /// Compare the run with a trace that `run --trace` wrote, and show only the first event that differs. Exit with 1 if an
     /// event differs, and else with 0, whatever the verdict.
     #[arg(long, value_name = "TRACE", conflicts_with_all = ["from", "until", "node"])]
@@ -77,14 +78,22 @@ pub(super) fn replay(
     let interrupt = Interrupt::install()?;
     let (summary, traces_differ) = match &args.against {
         Some(trace) => compare_with_trace(&loaded, trace, &interrupt, out)?,
-        None => (print_events(&loaded, args.checked_window(&loaded)?, &interrupt, out)?, false),
+        None => (
+            print_events(
+                &loaded,
+                args.window(|node| find_in_scenario(node, &loaded.scenario))?,
+                &interrupt,
+                out,
+            )?,
+            false,
+        ),
     };
     let names = (0..)
         .map(NodeId)
         .zip(&loaded.scenario.names)
         .map(|(node, name)| format!("{node:?} is {}", printable(name)));
     if !loaded.scenario.names.is_empty() {
-        print(out, &format!("\nIn these events, {}.\n", names.collect::<Vec<_>>().join(", ")))?;
+        print(out, &format!("\nWhere an id appears, {}.\n", names.collect::<Vec<_>>().join(", ")))?;
     }
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
@@ -95,25 +104,12 @@ pub(super) fn replay(
 
 impl Args {
     /// Returns the window of events that `--from`, `--until` and `--node` select.
-    fn window(&self) -> Result<Window, Failure> {
+    fn window(&self, find_node: impl Fn(&str) -> Result<NodeId, Failure>) -> Result<Window, Failure> {
         let (from, until) = (self.from.unwrap_or(Window::ALL.from), self.until.unwrap_or(Window::ALL.until));
         if from > until {
             return Err(Failure::usage(format!("--from {from} is after --until {until}")));
         }
-        Ok(Window { from, until, node: self.node })
-    }
-
-    /// Like `window`, but also checks that `--node` is a member of the cluster.
-    fn checked_window(&self, loaded: &LoadedScenario<'_>) -> Result<Window, Failure> {
-        let window = self.window()?;
-        let scenario = &loaded.scenario;
-        let Some(node) = self.node.filter(|node| !scenario.members().contains(*node)) else {
-            return Ok(window);
-        };
-        let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
-        let last = scenario.nodes - 1;
-        let text = format!("--node {node}: there is no {node}; the nodes are n0 to n{last}{absent_note}");
-        Err(Failure::usage(text))
+        Ok(Window { from, until, node: self.node.as_deref().map(find_node).transpose()? })
     }
 }
 
@@ -126,7 +122,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
         return Err(Failure::usage(text));
     }
     note_unused(&args.run.overrides.given(), "a trace is printed as it is");
-    let window = args.window()?;
+    let window = args.window(find_in_trace)?;
     let file = open_text(trace)?;
     let mut transcript = Transcript::new(BufWriter::with_capacity(1 << 16, &mut *out), window);
     let parsed = replay_trace(file, &mut transcript);
@@ -156,7 +152,7 @@ fn print_events(
     let _quiet = QuietPanics::begin();
     let (protocol, scenario) = (loaded.protocol(), loaded.scenario.clone());
     let work = move |lines| {
-        let mut transcript = Transcript::new(lines, window);
+        let mut transcript = Transcript::new(lines, window).with_names(&scenario.names);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
         let offender = summary.evidence().and_then(|evidence| evidence.nodes.first().copied());
         let comparison =

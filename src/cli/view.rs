@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::load::{LoadedScenario, Overrides};
 use super::log_options::LogArgs;
+use super::node_option::{find_in_scenario, find_in_trace};
 use super::output_paths::check_conflicts;
 use super::page::{Annotations, RunPage, format_verdict, write_picture_file};
 use super::program::ExternalProgramArgs;
@@ -14,7 +15,6 @@ use super::summary::{Exports, FinishedSweep};
 use super::tested_program::{load_to_run, note_unused, note_unused_program};
 use super::{CliResult, Failure, format_row, print};
 use crate::atomic_file::Draft;
-use crate::base::id::NodeId;
 use crate::base::text::decode::utf8_reader;
 use crate::base::text::file_names::to_path;
 use crate::base::text::format_count;
@@ -80,9 +80,9 @@ pub(super) struct Args {
     /// ui.perfetto.dev). They go to stdout, unless --out names a file.
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "svg", help_heading = super::OUTPUT)]
     format: Option<FormatName>,
-    /// With --format: export only events of this node.
+    /// With --format: export only events of this node, such as n3 or web.
     #[arg(long, value_name = "NODE", requires = "format", help_heading = super::OUTPUT)]
-    node: Option<NodeId>,
+    node: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
@@ -234,7 +234,6 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     check_conflicts(&[("the input", file.to_owned())], &[("--out", args.out.as_deref())])?;
     let value = args.value.as_deref().map(Value::parse).transpose();
     let value = value.map_err(|error| Failure::usage(format!("--value: {error}")))?;
-    let filter = Part { window: Window { node: args.node, ..args.window() }, value };
     let format = match format {
         FormatName::Csv => Format::Csv,
         FormatName::Mermaid => Format::Mermaid,
@@ -250,6 +249,12 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
     // Load the scenario before the output is opened, so that an error in it leaves no partial output.
     let loaded = protocols.as_ref().map(|protocols| load_to_run(protocols, &args.input, &args.overrides));
     let loaded = loaded.transpose()?;
+    let node = args.node.as_deref().map(|text| match &loaded {
+        // Any id is accepted. One outside the cluster selects only the faults.
+        Some(loaded) => text.parse().or_else(|_| find_in_scenario(text, &loaded.scenario)),
+        None => find_in_trace(text),
+    });
+    let filter = Part { window: Window { node: node.transpose()?, ..args.window() }, value };
     let draft =
         args.out.as_deref().map(|path| Draft::create(path).map_err(|error| write_failure(path, &error)));
     let mut draft = draft.transpose()?;

@@ -84,7 +84,7 @@ fn an_invalid_window_exits_with_64_and_shows_the_valid_range() {
         (&["--from", "5"][..], "is not a length of time; write a number and a unit"),
         (&["--from", "2s", "--until", "1s"], "--from 2.000s is after --until 1.000s"),
         (&["--node", "n3"], "there is no n3; the nodes are n0 to n2"),
-        (&["--node", "3"], "for '--node <NODE>'"),
+        (&["--node", "3"], "there is no 3; the nodes are n0 to n2"),
         (
             &["--node", "n1", "--set", r#"absent=["n1"]"#],
             "there is no n1; the nodes are n0 to n2, without the absent ones",
@@ -243,4 +243,17 @@ fn an_option_without_effect_is_named() {
             );
         }
     }
+}
+
+#[test]
+fn nodes_are_selected_and_shown_by_their_names() {
+    let run = |command: &str| {
+        let names = ["line.json", "--set", r#"names=["web","app","db"]"#];
+        workspace().run(command.split(' ').chain(names))
+    };
+    let output = run("replay --node db");
+    assert!(output.contains("app -> db") && !output.contains("web -> app"), "{output:?}");
+    assert_eq!(output.stdout, run("replay --node n2").stdout);
+    assert_eq!(run("view --format csv --node db").stdout, run("view --format csv --node n2").stdout);
+    assert!(run("replay --node cache").stderr.contains("there is no cache; the nodes are web, app, db"));
 }

@@ -12,7 +12,7 @@ use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
 };
-use crate::watch::event_fields::EventFields;
+use crate::watch::event_fields::{Endpoint, EventFields};
 use crate::watch::states::LastStates;
 
 const MAX_BODY_CHARS: usize = 100;
@@ -43,6 +43,8 @@ impl Window {
 pub struct Transcript<W: Write> {
     out: W,
     window: Window,
+    /// The names of n0, n1 and so on, as far as they have any.
+    names: Vec<String>,
     error: Option<io::Error>,
     lines_written: u64,
     events_seen: u64,
@@ -55,11 +57,18 @@ impl<W: Write> Transcript<W> {
         Transcript {
             out,
             window,
+            names: Vec::new(),
             error: None,
             lines_written: 0,
             events_seen: 0,
             states: LastStates::default(),
         }
+    }
+
+    /// Shows the senders and receivers n0, n1 and so on under these names.
+    #[must_use]
+    pub fn with_names(self, names: &[String]) -> Transcript<W> {
+        Transcript { names: names.iter().map(|name| printable(name)).collect(), ..self }
     }
 
     /// Flushes the output. Returns the number of events in the window, and the number of events in the whole run. Annotations do not count.
@@ -91,7 +100,7 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
         self.lines_written += count;
-        self.write_line(&format_line(time, event));
+        self.write_line(&format_line(time, event, &self.names));
     }
 
     fn wants_states(&self) -> bool {
@@ -105,14 +114,29 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
         for change in changes {
-            self.write_line(&format_columns(now, &node.to_string(), "state", &change));
+            self.write_line(&format_columns(
+                now,
+                &name_of(Endpoint::Node(node), &self.names),
+                "state",
+                &change,
+            ));
         }
     }
 }
 
-fn format_line(time: Time, event: &TraceEvent<'_>) -> String {
+fn name_of(endpoint: Endpoint, names: &[String]) -> String {
+    if let Endpoint::Node(node) = endpoint
+        && let Some(name) = names.get(node.index())
+    {
+        return name.clone();
+    }
+    endpoint.to_string()
+}
+
+fn format_line(time: Time, event: &TraceEvent<'_>, names: &[String]) -> String {
     let fields = EventFields::from_event(event);
-    let endpoints: Vec<_> = fields.src.iter().chain(&fields.dst).map(ToString::to_string).collect();
+    let endpoints: Vec<_> =
+        fields.src.iter().chain(&fields.dst).map(|endpoint| name_of(*endpoint, names)).collect();
     format_columns(time, &endpoints.join(" -> "), fields.kind, &describe_details(event, &fields))
 }
 

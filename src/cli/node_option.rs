@@ -1,0 +1,32 @@
+//! The value of `--node` in `replay` and `view`: an id such as n3, or a name that the scenario or the system file gives to a node.
+
+use super::Failure;
+use crate::base::id::NodeId;
+use crate::scenario::Scenario;
+
+/// Maximum number of names that an error lists.
+const MAX_LISTED_NAMES: usize = 12;
+
+/// Returns the member of a scenario's cluster that `text` stands for. An id wins over a name that looks like one.
+pub(super) fn find_in_scenario(text: &str, scenario: &Scenario) -> Result<NodeId, Failure> {
+    let by_name = || scenario.names.iter().position(|name| name == text).map(|index| NodeId(index as u32));
+    if let Some(node) = text.parse().ok().or_else(by_name)
+        && scenario.members().contains(node)
+    {
+        return Ok(node);
+    }
+
+    let nodes = match scenario.names.len() {
+        0 => format!("n0 to n{}", scenario.nodes - 1),
+        1..=MAX_LISTED_NAMES => scenario.names.join(", "),
+        _ => format!("{} and others", scenario.names[..MAX_LISTED_NAMES].join(", ")),
+    };
+    let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
+    Err(Failure::usage(format!("--node {text}: there is no {text}; the nodes are {nodes}{absent_note}")))
+}
+
+/// Parses the id of a node in a trace.
+pub(super) fn find_in_trace(text: &str) -> Result<NodeId, Failure> {
+    text.parse()
+        .map_err(|_| Failure::usage(format!("--node {text}: a trace has no names; write an id, such as n3")))
+}
