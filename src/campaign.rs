@@ -1,15 +1,24 @@
 //! Many runs of one subject: the engine of `test`, `hunt`, `sweep` and `regress`.
 //!
 //! It parses no command line and prints nothing. Commands give it settings, and render what it returns.
+//! [`settings`] become a [`plan`], which gives each seed its scenario. The [`runner`] runs those, the [`tally`] gives their verdict, and
+//! [`findings`] groups, saves and shrinks those that fail.
 
+mod calibration;
 pub(crate) mod difference;
 pub(crate) mod findings;
+pub(crate) mod hunt;
 pub(crate) mod hunt_result;
 pub(crate) mod neighbours;
 pub(crate) mod pace;
+pub(crate) mod plan;
 pub(crate) mod progress;
 pub(crate) mod reach;
 pub(crate) mod runner;
+pub(crate) mod saved_requests;
+pub(crate) mod seeds;
+pub(crate) mod settings;
+pub(crate) mod stored_hunt;
 pub(crate) mod subject;
 pub(crate) mod tally;
 pub(crate) mod tracing;

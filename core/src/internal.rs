@@ -50,6 +50,7 @@ pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
 pub use crate::sim::aimed_faults::aimed_hits;
 pub use crate::sim::continuation::with_next_observer;
+pub use crate::sim::fault::swarm::DEFAULT_KINDS;
 pub use crate::sim::fault::system::{Action, ClientCut, Direction};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;

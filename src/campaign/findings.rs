@@ -1,7 +1,202 @@
-//! What follows a failing run: it is saved, repeated and shrunk.
+//! What follows failing runs: they are sorted into different failures, and one of each is saved, repeated and shrunk.
+//!
+//! Two runs have the same failure if their problems have the same identity, and one has all kinds of faults that the other needs.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::hunt_result::Finding;
+use super::progress::ProgressOutput;
+use super::reach::FaultGroup;
+use super::subject::Subject;
+use super::tally::Cause;
+use crate::base::hash::IndexMap;
+use crate::base::text::file_names::from_os;
+use crate::base::text::shell_word;
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
+use crate::registry::Protocols;
+use crate::report::commands::run_command;
+use crate::report::{Overridden, Report};
+use crate::scenario::Scenario;
 
 pub(crate) mod budget;
 pub(crate) mod determinism;
 pub(crate) mod failing_run;
 pub(crate) mod save;
 pub(crate) mod shrink;
+
+use failing_run::FailingRun;
+use save::save_failing_scenario;
+use shrink::{ScenarioRun, SearchLimits};
+
+/// Maximum number of searches for one problem, and for all.
+const MAX_SEARCHES_OF_A_PROBLEM: usize = 3;
+const MAX_SEARCHES: usize = 8;
+
+/// Maximum number of identities that are told apart under one title. A check may print a new sentence in every run.
+const MAX_IDENTITIES_OF_A_TITLE: usize = 16;
+
+/// Maximum number of files that a hunt saves before it ends.
+pub(super) const MAX_DIFFERENT_FAILURES: usize = 256;
+
+/// A run that fails, and stands for `count` runs with the same problem and kinds of faults.
+#[derive(Clone)]
+pub(crate) struct FailedRun {
+    pub(super) cause: Cause,
+    /// The faults that took effect.
+    pub(super) faults: BTreeSet<FaultGroup>,
+    pub(super) count: u64,
+    /// With all requests and faults.
+    pub(super) scenario: Scenario,
+}
+
+impl FailedRun {
+    /// Smaller runs are easier to shrink, and say more about which faults a failure needs.
+    fn size(&self) -> (usize, usize) {
+        (self.faults.len(), self.scenario.faults.len())
+    }
+
+    /// Returns whether the run has the problem of a finding, and all its kinds of faults.
+    pub(super) fn is_explained_by(&self, finding: &Finding) -> bool {
+        self.cause.identity == finding.identity
+            && finding.faults.iter().all(|group| group.is_covered_by(&self.faults))
+    }
+
+    pub(super) fn to_saved_finding(&self, subject: Subject, file: &Path) -> Finding {
+        let rerun = run_command(subject.protocol, &self.scenario, &shell_word(&from_os(file.as_os_str())));
+        Finding { file: Some(file.to_owned()), ..self.to_finding(rerun) }
+    }
+
+    fn to_finding(&self, rerun: String) -> Finding {
+        let Cause { identity, title, message } = self.cause.clone();
+        Finding {
+            kind: title,
+            identity,
+            message,
+            faults: self.faults.clone(),
+            is_minimal: false,
+            runs: self.count,
+            seed: self.scenario.seed,
+            rerun,
+            file: None,
+            continue_command: None,
+        }
+    }
+}
+
+/// The smallest run for each problem and set of faults.
+#[derive(Default)]
+pub(super) struct FailedRuns {
+    smallest: IndexMap<(String, BTreeSet<FaultGroup>), FailedRun>,
+    identities_by_title: IndexMap<String, BTreeSet<String>>,
+}
+
+impl FailedRuns {
+    pub(super) fn add(&mut self, mut run: FailedRun) {
+        let identities = self.identities_by_title.entry(run.cause.title.clone()).or_default();
+        if identities.len() < MAX_IDENTITIES_OF_A_TITLE {
+            identities.insert(run.cause.identity.clone());
+        } else if !identities.contains(&run.cause.identity) {
+            run.cause.identity.clone_from(&run.cause.title);
+        }
+
+        let key = (run.cause.identity.clone(), run.faults.clone());
+        match self.smallest.get_mut(&key) {
+            Some(known) if run.size() < known.size() => *known = FailedRun { count: known.count + 1, ..run },
+            Some(known) => known.count += 1,
+            None => _ = self.smallest.insert(key, run),
+        }
+    }
+}
+
+/// What saving and shrinking the failures of many runs needs.
+pub(super) struct Examiner<'a> {
+    pub(super) subject: Subject,
+    pub(super) built_in: &'a Protocols,
+    pub(super) limits: SearchLimits,
+    pub(super) progress: ProgressOutput,
+    pub(super) interrupt: &'a Interrupt,
+    /// Returns the command that repeats a run which could not be saved.
+    pub(super) format_repeat: &'a dyn Fn(&FailedRun) -> String,
+}
+
+/// The different failures of many runs.
+pub(super) struct Examined {
+    pub(super) findings: Vec<Finding>,
+    /// Their scenarios before shrinking.
+    pub(super) files: Vec<PathBuf>,
+    /// Says for each failure that could not be shrunk why not.
+    pub(super) notes: Vec<String>,
+    /// An error if one could not be saved.
+    pub(super) status: Result<(), Failure>,
+}
+
+impl Examiner<'_> {
+    /// Saves and shrinks one run of each different failure. After a signal it still saves one of each problem.
+    pub(super) fn examine(&self, failed: FailedRuns) -> Examined {
+        let mut runs: Vec<FailedRun> = failed.smallest.into_values().collect();
+        runs.sort_by_key(FailedRun::size);
+        let mut examined =
+            Examined { findings: Vec::new(), files: Vec::new(), notes: Vec::new(), status: Ok(()) };
+
+        // Each problem has its turn before one has a second.
+        while let Some(index) = (0..runs.len()).min_by_key(|index| examined.count_turns(&runs[*index])) {
+            let run = runs.remove(index);
+            let mut finding = self.save_and_shrink(&run, &mut examined);
+            let is_last = !finding.is_minimal || examined.count_turns(&run) + 1 == MAX_SEARCHES_OF_A_PROBLEM;
+            let is_same = |other: &mut FailedRun| {
+                other.is_explained_by(&finding) || (is_last && other.cause.identity == finding.identity)
+            };
+            finding.runs += runs.extract_if(.., is_same).map(|other| other.count).sum::<u64>();
+            examined.findings.push(finding);
+        }
+        examined
+    }
+
+    fn save_and_shrink(&self, run: &FailedRun, examined: &mut Examined) -> Finding {
+        let file = match save_failing_scenario(self.subject, &run.scenario) {
+            Ok(file) => file,
+            Err(failure) => {
+                examined.status = Err(failure);
+                return run.to_finding((self.format_repeat)(run));
+            }
+        };
+        examined.files.push(file.clone());
+
+        if examined.findings.len() < MAX_SEARCHES && !self.limits.budget.is_zero() && !self.interrupt.is_set()
+        {
+            match self.shrink(run, &file) {
+                Ok(finding) => return finding,
+                Err(_) if self.interrupt.is_set() => {}
+                Err(failure) => {
+                    examined.notes.push(format!("{} was not shrunk: {}", file.display(), failure.text))
+                }
+            }
+        }
+        run.to_saved_finding(self.subject, &file)
+    }
+
+    fn shrink(&self, run: &FailedRun, file: &Path) -> Result<Finding, Failure> {
+        let path = file.with_extension("small.json");
+        let mut failing = FailingRun::new(self.subject, &run.scenario, self.progress);
+        let shrunk = shrink::search(self.built_in, &mut failing, &path, self.limits, self.interrupt)?;
+        shrunk.write_result?;
+
+        let ScenarioRun { scenario, summary } = &shrunk.after;
+        Ok(Finding {
+            message: Report::new(scenario, summary, Overridden::Yes, "").describe_cause(),
+            faults: scenario.faults.iter().map(|fault| FaultGroup::of(&fault.fault)).collect(),
+            is_minimal: shrunk.continue_command.is_none(),
+            file: Some(path),
+            continue_command: shrunk.continue_command,
+            ..run.to_finding(shrunk.rerun_command)
+        })
+    }
+}
+
+impl Examined {
+    fn count_turns(&self, run: &FailedRun) -> usize {
+        self.findings.iter().filter(|finding| finding.identity == run.cause.identity).count()
+    }
+}

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::pace::{Pace, Stress};
 use super::reach::{FaultGroup, Reach};
+use super::tally::{CountedWarning, Tally, Tolerance};
 use crate::workload::Verdict;
 
 /// The version of the JSON.
@@ -15,36 +16,34 @@ pub(crate) const FORMAT: u32 = 1;
 /// A hunt proves nothing if fewer than one in this many requests are served.
 const MIN_SERVED_SHARE: u64 = 50;
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HuntResult {
     pub(crate) format: u32,
     /// What was tested, in a few words.
     pub(crate) subject: String,
     /// `None` if the hunt ended before it knew them.
-    pub(crate) settings: Option<Settings>,
+    pub(crate) settings: Option<Calibrated>,
     /// A hash of the scenarios that the seeds share, if any has run.
     pub(crate) scenario: Option<String>,
+    /// A hash of the commands, variables and disks of the programs, if the nodes are programs.
+    pub(crate) system: Option<String>,
     /// Number of shards that a merged hunt lacks.
     pub(crate) missing_shards: u64,
     /// The shards that it consists of, such as [1, 4] for the first of four.
     pub(crate) shards: Vec<[u64; 2]>,
     /// The ranges of seeds, such as "0..212".
     pub(crate) seeds: Vec<String>,
-    pub(crate) runs: u64,
-    /// How many of them are stress runs that have a verdict.
+    #[serde(flatten)]
+    pub(crate) tally: Tally,
+    /// How many runs are stress runs that have a verdict.
     #[serde(default)]
     pub(crate) judged_stress_runs: u64,
-    /// Number of runs without a verdict.
-    pub(crate) unknown: u64,
-    /// The cause of the first of them.
-    pub(crate) first_unknown: Option<String>,
-    /// Whether threads of a server have computed without end in one of them. That may be a bug, so the hunt does not pass.
+    /// Whether threads of a server have computed without end in a run. That may be a bug, so the hunt does not pass.
     #[serde(default)]
     pub(crate) spins: bool,
-    /// Number of runs that passed although their judge left something out, and what that was in the first.
-    pub(crate) warned: u64,
-    pub(crate) warning: Option<String>,
-    /// False after a signal.
+    /// The most important warning. Hunts that were stored without `warnings` have only this one.
+    warning: Option<String>,
+    /// False after a signal, and while the hunt is under way.
     pub(crate) complete: bool,
     pub(crate) reached: Reach,
     pub(crate) failures: Vec<Finding>,
@@ -52,7 +51,7 @@ pub(crate) struct HuntResult {
 
 /// What the calibration has measured and chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Settings {
+pub(crate) struct Calibrated {
     #[serde(flatten)]
     pub(crate) pace: Pace,
     /// `--nemesis-interval`.
@@ -70,6 +69,9 @@ pub(crate) struct Settings {
 pub(crate) struct Finding {
     /// A few words, such as "value lost".
     pub(crate) kind: String,
+    /// Equal for runs with the same problem. It is empty in hunts that were stored without it.
+    #[serde(default)]
+    pub(crate) identity: String,
     /// The cause in `file`, in a sentence.
     pub(crate) message: String,
     /// The faults of `file`.
@@ -80,6 +82,7 @@ pub(crate) struct Finding {
     /// The seed that `file` comes from.
     pub(crate) seed: u64,
     /// `None` if it could not be written.
+    #[serde(serialize_with = "serialize_lossily")]
     pub(crate) file: Option<PathBuf>,
     /// The command that runs `file`, or else the seed.
     pub(crate) rerun: String,
@@ -88,36 +91,66 @@ pub(crate) struct Finding {
     pub(crate) continue_command: Option<String>,
 }
 
+/// Writes a path that may not be UTF-8. Only its file name is read back, which always is.
+fn serialize_lossily<S: serde::Serializer>(path: &Option<PathBuf>, serializer: S) -> Result<S::Ok, S::Error> {
+    path.as_ref().map(|path| path.to_string_lossy()).serialize(serializer)
+}
+
+/// The reason why a hunt without a failure does not pass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    Interrupted,
+    MissingShards,
+    EndlessComputation,
+    UnknownVerdicts,
+    OnlyStressRuns,
+    NoFault,
+    FewSuccesses,
+}
+
 impl HuntResult {
     pub(crate) fn new(subject: String) -> HuntResult {
-        HuntResult {
-            format: FORMAT,
-            subject,
-            settings: None,
-            scenario: None,
-            missing_shards: 0,
-            shards: Vec::new(),
-            seeds: Vec::new(),
-            runs: 0,
-            judged_stress_runs: 0,
-            unknown: 0,
-            first_unknown: None,
-            spins: false,
-            warned: 0,
-            warning: None,
-            complete: true,
-            reached: Reach::default(),
-            failures: Vec::new(),
+        HuntResult { format: FORMAT, subject, ..HuntResult::default() }
+    }
+
+    /// Parses a stored result, and derives the keys that earlier versions did not write.
+    pub(crate) fn from_json(bytes: &[u8]) -> Result<HuntResult, String> {
+        let mut result: HuntResult = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+        if result.format != FORMAT {
+            return Err("another version wrote it".to_owned());
         }
+        let tally = &mut result.tally;
+        tally.failed_runs = result.failures.iter().map(|finding| finding.runs.max(1)).sum();
+        if let Some(text) = result.warning.take()
+            && tally.warnings.is_empty()
+        {
+            tally.warnings.push(CountedWarning { kind: String::new(), runs: tally.warned, text });
+        }
+        Ok(result)
+    }
+
+    pub(crate) fn to_json(&self) -> String {
+        #[derive(Serialize)]
+        struct WithVerdict {
+            #[serde(flatten)]
+            result: HuntResult,
+            verdict: Verdict,
+            version: &'static str,
+        }
+        let warning = self.tally.warnings.first().map(|warning| warning.text.clone());
+        let json = WithVerdict {
+            result: HuntResult { warning, ..self.clone() },
+            verdict: self.verdict(),
+            version: env!("CARGO_PKG_VERSION"),
+        };
+        serde_json::to_string_pretty(&json).expect("a result can be written as JSON") + "\n"
     }
 
     /// Adds a failure, or its runs to an equal one.
     pub(crate) fn add_failure(&mut self, finding: Finding) {
-        match self
-            .failures
-            .iter_mut()
-            .find(|known| known.kind == finding.kind && known.faults == finding.faults)
-        {
+        match self.failures.iter_mut().find(|known| {
+            known.kind == finding.kind && known.identity == finding.identity && known.faults == finding.faults
+        }) {
             Some(known) if finding.is_minimal && !known.is_minimal => {
                 *known = Finding { runs: known.runs + finding.runs, ..finding }
             }
@@ -130,14 +163,12 @@ impl HuntResult {
     pub(crate) fn add(&mut self, other: HuntResult) {
         self.shards.extend(other.shards);
         self.seeds.extend(other.seeds);
-        self.runs += other.runs;
+        self.tally.merge(other.tally);
         self.judged_stress_runs += other.judged_stress_runs;
-        self.unknown += other.unknown;
-        self.warned += other.warned;
+        self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
         self.settings = self.settings.or(other.settings);
-        self.first_unknown = self.first_unknown.take().or(other.first_unknown);
-        self.warning = self.warning.take().or(other.warning);
+
         self.spins |= other.spins;
         self.complete &= other.complete;
         self.reached.add(&other.reached);
@@ -145,32 +176,35 @@ impl HuntResult {
     }
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.
-    pub(crate) fn find_obstacle(&self) -> Option<&'static str> {
+    ///
+    /// A pass of a hunt claims that the nodes survive faults. So its runs must pass, and must also have had faults and successes.
+    pub(crate) fn find_obstacle(&self) -> Option<Obstacle> {
         let Reach { requests, served, .. } = self.reached;
-        if !self.failures.is_empty() {
+        let of_runs = self.judge_runs();
+        if of_runs == Verdict::Fail {
             None
         } else if !self.complete {
-            Some("the hunt was interrupted")
+            Some(Obstacle::Interrupted)
         } else if self.missing_shards > 0 {
-            Some("shards are missing")
+            Some(Obstacle::MissingShards)
         } else if self.spins {
-            Some("a server computed without end, so it polls or hangs")
-        } else if self.unknown == self.runs {
-            Some("no run had a verdict")
-        } else if self.unknown + self.judged_stress_runs == self.runs {
-            Some("only stress runs had a verdict, and they have no faults")
+            Some(Obstacle::EndlessComputation)
+        } else if of_runs == Verdict::Unknown {
+            Some(Obstacle::UnknownVerdicts)
+        } else if self.judged_stress_runs == self.tally.runs {
+            Some(Obstacle::OnlyStressRuns)
         } else if self.reached.fault_count() == 0 {
-            Some("no fault took effect")
+            Some(Obstacle::NoFault)
         } else {
-            (served * MIN_SERVED_SHARE < requests).then_some("hardly a request succeeded")
+            (served * MIN_SERVED_SHARE < requests).then_some(Obstacle::FewSuccesses)
         }
     }
 
+    fn judge_runs(&self) -> Verdict {
+        self.tally.verdicts().verdict_with(Tolerance::OneInHundred)
+    }
+
     pub(crate) fn verdict(&self) -> Verdict {
-        match self.find_obstacle() {
-            Some(_) => Verdict::Unknown,
-            None if self.failures.is_empty() => Verdict::Pass,
-            None => Verdict::Fail,
-        }
+        if self.find_obstacle().is_some() { Verdict::Unknown } else { self.judge_runs() }
     }
 }

@@ -5,10 +5,14 @@
 
 use std::ops::ControlFlow;
 
+use rumormill_core::internal::{WarningKind, WarningTopic};
+
+use super::tally::{RunOutcome, Tally};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::{Span, Time};
+use crate::report::warnings::list_relevant;
 use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
@@ -54,6 +58,9 @@ pub(crate) struct Search<'a> {
     pub(crate) as_saved: Finding,
     /// Number of runs besides that of the file, including those that only show where a fault can go.
     pub(crate) run_count: u64,
+    /// The neighbours, with their warnings about the nodes that the run of the file lacks.
+    pub(crate) tally: Tally,
+    known_warnings: Vec<WarningKind>,
     max_runs: u64,
     /// The hashes of all scenarios so far.
     known: IndexSet<u64>,
@@ -76,9 +83,19 @@ impl<'a> Search<'a> {
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
         let affordable = events / best.summary.counters.events.max(1);
         let max_runs = max_runs.unwrap_or(affordable.clamp(DEFAULT_COUNTS.0, DEFAULT_COUNTS.1));
-        let (as_saved, fault_times, points) = (best.finding, IndexMap::default(), IndexMap::default());
-        let mut search =
-            Search { protocol, jobs, best, as_saved, run_count: 0, max_runs, known, fault_times, points };
+        let mut search = Search {
+            protocol,
+            jobs,
+            as_saved: best.finding,
+            known_warnings: list_relevant(&best.summary).iter().map(|warning| warning.kind).collect(),
+            best,
+            run_count: 0,
+            tally: Tally::default(),
+            max_runs,
+            known,
+            fault_times: IndexMap::default(),
+            points: IndexMap::default(),
+        };
         search.try_neighbours();
         search
     }
@@ -127,6 +144,12 @@ impl<'a> Search<'a> {
         let run = |(): &mut (), scenario| Some(Trial::run(protocol, scenario));
         run_in_order(scenarios.into_iter(), &mut vec![(); self.jobs], run, |trial| {
             self.run_count += 1;
+            // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
+            let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
+            outcome.warnings.retain(|warning| {
+                warning.kind.topic == WarningTopic::Nodes && !self.known_warnings.contains(&warning.kind)
+            });
+            self.tally.add(&outcome);
             if trial.finding > self.best.finding {
                 self.best = trial.clone();
             }

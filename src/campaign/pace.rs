@@ -49,10 +49,10 @@ impl Pace {
     }
 }
 
-/// Returns the seconds of requests in a run: enough for a few rounds, or for one if those are long.
-pub(crate) fn to_time_limit(unit: Span) -> f64 {
+/// Returns how long clients send requests in a run: enough for a few rounds, or for one if those are long.
+pub(crate) fn to_time_limit(unit: Span) -> Span {
     let unit = unit.as_secs_f64();
-    (10.0 * unit).min(60.0).max(5.0 * unit).ceil()
+    Span::from_secs((10.0 * unit).min(60.0).max(5.0 * unit).ceil() as u64)
 }
 
 /// What the load costs, in events. Unlike CPU time, they are the same on every machine.

@@ -32,6 +32,7 @@ pub(crate) fn is_endless(range: &Range<u64>) -> bool {
 }
 
 /// Numbered runs, which are started in their order.
+#[derive(Clone)]
 pub(crate) struct Batch<'a> {
     pub(crate) runs: Range<u64>,
     /// Number of consecutive runs that belong to one seed. The options never stop between them.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use rumormill_core::internal::SavedProgram;
 
 use super::variables::format_fingerprint;
+use crate::base::hash::stable_hash;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::run::{Protocol, Summary};
@@ -65,6 +66,18 @@ impl Subject {
         let mut saved = program.options.clone();
         saved.variables = Some(format_fingerprint(&program.inherited_names));
         Some(saved)
+    }
+
+    /// Returns a hash of the commands, variables and disks of the program. It leaves out where the program or its file is.
+    pub(crate) fn to_hash(self) -> Option<String> {
+        let RunningProgram { options, deployment, .. } = self.program?;
+        let mut deployment = deployment.cloned();
+        if let Some(deployment) = &mut deployment {
+            deployment.file = None;
+        }
+        let variables = BTreeSet::from_iter(&options.env);
+        let disk = options.disk.as_ref().map(|disk| (disk.model, disk.grace));
+        Some(format!("{:016x}", stable_hash(&format!("{deployment:?} {variables:?} {disk:?}"))))
     }
 
     /// Returns the date at which clocks begin, if it depends on today's. A command that repeats a run must then name it.

@@ -47,7 +47,7 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     };
     let path = to_path(name);
     // A scenario could have this extension before there were system files.
-    if path.extension().is_some_and(|extension| extension == "toml")
+    if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
         && load(protocols, name, &args.overrides).is_err()
     {
         note_unused(&args.overrides.given(), "a system file is no scenario");

@@ -2,11 +2,13 @@
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::output_paths::{ReservedFile, check_conflicts};
 use super::summary::export;
 use super::{Failure, shell_word};
 use crate::base::text::file_names::from_os;
+use crate::base::time::Span;
 use crate::campaign::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
@@ -77,6 +79,14 @@ pub(super) fn command_for_seeds(subject: Subject, seeds: &Range<u64>, more_optio
 pub(super) fn command_for_part(subject: Subject, seeds: &Range<u64>) -> String {
     let words = command_without(&[&SEED_OPTIONS[..], &["--jobs", "--shard", "--out"]].concat());
     join_for_rerun(subject, words, ["--seeds".to_owned(), format_seeds(seeds)])
+}
+
+/// Returns this process's command line for a further hunt, which begins at `first`.
+pub(super) fn command_from_seed(first: u64, duration: Duration) -> String {
+    let mut words = command_without(&["--seeds", "--seed", "--for", "--jobs", "--shard", "--out"]);
+    let duration = Span::from_millis(duration.as_millis() as u64);
+    words.insert(find_dashes(&words), format!("--seed {first} --for {duration}"));
+    words.join(" ")
 }
 
 /// Like [`command_without`], but as one string, and with the program's file name instead of its path.

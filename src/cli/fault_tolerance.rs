@@ -2,7 +2,9 @@
 
 use std::io::Write as _;
 
+use crate::campaign::plan::kinds::to_class;
 use crate::registry::ProtocolEntry;
+use crate::sim::fault::NemesisKind;
 use crate::workload::FaultClass;
 
 /// Joins the names of the faults with commas, or returns "nothing" if there are none.
@@ -12,18 +14,9 @@ pub(super) fn format_faults(faults: &[FaultClass]) -> String {
 }
 
 /// Prints a note to stderr if the nemesis injects faults that the protocol need not survive, or combines wipes with other faults.
-pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[&str]) {
-    // `swarm` and `reactive` only mix other kinds of faults, and any program must expect stalls and slow syncs.
-    let kinds =
-        nemesis.iter().copied().filter(|kind| !matches!(*kind, "swarm" | "reactive" | "stall" | "slow-sync"));
-    let kinds = kinds.map(|kind| match kind {
-        "churn" | "disk" | "crash-all" | "crash-in-sync" | "crash-in-stall" => "crash",
-        "kill-all" | "kill-in-sync" | "kill-in-stall" => "kill",
-        "pause-clients" => "pause",
-        kind => kind,
-    });
-    let kinds: Vec<&str> = kinds.collect();
-    let has_mixed_wipes = kinds.len() > 1 && kinds.contains(&FaultClass::Wipe.name());
+pub(super) fn note_unsupported_faults(registry_entry: &ProtocolEntry, nemesis: &[NemesisKind]) {
+    let kinds: Vec<FaultClass> = nemesis.iter().copied().filter_map(to_class).collect();
+    let has_mixed_wipes = kinds.len() > 1 && kinds.contains(&FaultClass::Wipe);
     let note = unsupported_faults_note(registry_entry.workload, registry_entry.survives, &kinds);
     if let Some(note) = note.or_else(|| has_mixed_wipes.then(|| NOTE_WIPES_WITH_OTHER_FAULTS.to_owned())) {
         // A failed write to stderr cannot be reported anywhere.
@@ -36,10 +29,14 @@ const NOTE_WIPES_WITH_OTHER_FAULTS: &str = "protocols only have to survive one k
     destroy all copies of a value, and the report then lists these values";
 
 /// Returns a note that names the kinds in `nemesis` that are not in `survives`, if there are any.
-fn unsupported_faults_note(workload: &str, survives: &[FaultClass], nemesis: &[&str]) -> Option<String> {
-    let is_tolerated = |kind: &str| survives.iter().any(|fault| fault.to_string() == kind);
-    let unsupported: Vec<&str> = nemesis.iter().copied().filter(|kind| !is_tolerated(kind)).collect();
-    let (extra, required) = (unsupported.join(", "), format_faults(survives));
+fn unsupported_faults_note(
+    workload: &str,
+    survives: &[FaultClass],
+    nemesis: &[FaultClass],
+) -> Option<String> {
+    let unsupported = Vec::from_iter(nemesis.iter().copied().filter(|class| !survives.contains(class)));
+    let extra = format_faults(&unsupported);
+    let required = format_faults(survives);
     let note = format!(
         "a protocol for the workload {workload} does not have to survive {extra}, only {required}; so a failure is not necessarily a bug"
     );
@@ -52,7 +49,7 @@ mod tests {
 
     #[test]
     fn only_unsupported_faults_get_a_note() {
-        let nemesis = ["crash", "wipe", "pause"];
+        let nemesis = [FaultClass::Crash, FaultClass::Wipe, FaultClass::Pause];
         assert_eq!(unsupported_faults_note("ring", &FaultClass::ALL, &nemesis), None);
         assert_eq!(unsupported_faults_note("ring", &[], &[]), None);
         let expected = "a protocol for the workload ring does not have to survive wipe, pause, only crash, slow; so a failure is \

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_core::internal::SavedProgram;
+use rumormill_core::internal::{SavedProgram, SystemChoices};
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
@@ -40,8 +40,8 @@ pub(super) use round_trips::equal_ranges;
 /// Options that override parts of the scenario.
 #[derive(Clone, Default, clap::Args)]
 pub(super) struct Overrides {
-    /// Use this seed instead of the scenario's.
-    #[arg(long, value_name = "N", value_parser = parse_u64, allow_hyphen_values = true, help_heading = super::CHANGES)]
+    /// Use this seed instead of the scenario's. `random` draws one, and prints it.
+    #[arg(long, value_name = "N", value_parser = parse_seed, allow_hyphen_values = true, help_heading = super::CHANGES)]
     pub(super) seed: Option<u64>,
     /// Change a key of the scenario, such as protocol.gossip.fanout=3. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", help_heading = super::CHANGES)]
@@ -69,6 +69,31 @@ pub(super) fn parse_jobs(text: &str) -> Result<usize, String> {
 
 pub(super) fn parse_u64(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("write a whole number from 0 to {}", u64::MAX))
+}
+
+/// The value of `--seed` that draws a seed.
+pub(super) const RANDOM_SEED: &str = "random";
+
+fn parse_seed(text: &str) -> Result<u64, String> {
+    /// Drawn seeds are below this number, so that every reader of JSON keeps their digits.
+    const LIMIT: u64 = 1_000_000_000_000;
+    if text != RANDOM_SEED {
+        return parse_u64(text);
+    }
+    getrandom::u64()
+        .map(|bits| bits % LIMIT)
+        .map_err(|error| format!("no seed can be drawn: {error}; write a number"))
+}
+
+/// Prints the seed that `--seed random` has drawn. It comes before any run, so it is known even if the command is killed.
+pub(super) fn note_random_seed(matches: &clap::ArgMatches) {
+    if let Some((_, matches)) = matches.subcommand()
+        && let Ok(Some(mut values)) = matches.try_get_raw("seed")
+        && values.any(|value| value == RANDOM_SEED)
+        && let Ok(Some(seed)) = matches.try_get_one::<u64>("seed")
+    {
+        super::print_note(&format!("note: the random seed is {seed}"));
+    }
 }
 
 /// Parses a finite number.
@@ -130,6 +155,8 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) overridden: Overridden,
     /// The value of the key `tested_program`.
     pub(super) saved_program: Option<SavedProgram>,
+    /// What a scenario that was saved from a run of a system file says about the file at that time.
+    pub(super) saved_system: Option<SystemChoices>,
     /// The arguments that load the same scenario again: the path, `--seed N`, and any `--set` and `--bytes`.
     pub(super) arguments: Vec<String>,
     /// Says which column of the graph was taken for the latencies, if that is a guess. A failure may follow from it.
@@ -268,6 +295,14 @@ fn load_with<'a>(
     overrides: &Overrides,
     source: Source,
 ) -> Result<LoadedScenario<'a>, Failure> {
+    let program = protocols.program();
+    // The scenario may leave its workload to the system file.
+    if let Some(deployment) = program.and_then(|program| program.system_file())
+        && !has_key(&document, "workload")
+        && overrides.set.iter().any(|assignment| assignment.starts_with("workload."))
+    {
+        system_file::add_defaults(&mut document, deployment);
+    }
     for assignment in &overrides.set {
         let is_malformed =
             assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty));
@@ -295,7 +330,10 @@ fn load_with<'a>(
     round_trips::inline_matrix(name, &source_of, &mut document)?;
     tested_program::migrate_about(&mut document);
     let saved_program = tested_program::saved_program(&document);
-    let program = protocols.program();
+    let saved_system = document
+        .get::<SystemChoices>("system")
+        .and_then(Result::ok)
+        .filter(|system| !system.roles.is_empty());
     if let Some(program) = program
         && let Some(deployment) = program.system_file()
     {
@@ -344,6 +382,7 @@ fn load_with<'a>(
         document,
         overridden,
         saved_program,
+        saved_system,
         arguments,
         latency_guess,
     })

@@ -4,13 +4,15 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::explore::{Shards, merge_shards};
+use super::print;
 use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
-use super::test::hunt;
 use super::tested_program::note_unused;
 use super::{CliResult, Failure};
+use crate::campaign::stored_hunt;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
+use crate::report::short::format_hunt;
 use crate::report::terminal::Terminal;
 use crate::sweep::folder::FolderError;
 use crate::sweep::merge::{MergeError, Merged, merge as merge_parts, read_parts};
@@ -39,7 +41,7 @@ pub(super) fn merge(
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
-    if hunt::is_stored_hunt(&args.parts[0]) {
+    if args.parts.iter().any(|folder| stored_hunt::is_stored_hunt(folder)) {
         let Exports { export_json, export_csv, svg, html, .. } = &args.exports;
         let outputs = [
             ("--export-json", export_json),
@@ -48,7 +50,12 @@ pub(super) fn merge(
             ("--html", &html.html),
         ];
         note_unused(&outputs.map(|(name, path)| (name, path.is_some())), "a hunt has no figures");
-        return hunt::merge(&args.parts, &args.out, args.exports.json, terminal, out);
+        let whole = stored_hunt::merge(&args.parts, &args.out)?;
+        print(
+            out,
+            &if args.exports.json { whole.to_json() } else { format_hunt(&whole, terminal, "", Vec::new()) },
+        )?;
+        return Ok(args.exports.to_exit_code(whole.verdict()));
     }
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;

@@ -15,6 +15,7 @@ use crate::failure::{Exit, Failure};
 use crate::interrupt;
 use crate::registry::Protocols;
 use crate::report::ColourMode;
+use crate::report::RawFields;
 use crate::report::ci_log::escape_commands;
 use crate::report::commands::program_path;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
@@ -24,6 +25,7 @@ mod check;
 mod ci;
 mod compare;
 mod completions;
+mod determinism_check;
 mod early_stop;
 mod experiment;
 mod explore;
@@ -33,6 +35,7 @@ mod fault_tolerance;
 #[cfg(target_os = "linux")]
 mod guard;
 mod help;
+mod hunt;
 mod judge;
 mod list;
 mod live;
@@ -51,6 +54,7 @@ mod regress;
 mod replay;
 mod run;
 mod serve;
+mod settings;
 mod shrink;
 mod spread;
 mod stored_sweep;
@@ -69,6 +73,8 @@ const CHANGES: &str = "Change the scenario";
 const PROGRAM: &str = "Your own programs";
 const WINDOW: &str = "A part of the run";
 const EFFORT: &str = "Time and threads";
+const SEEDS: &str = "Seeds";
+const FAILURES: &str = "If a run fails";
 const OUTPUT: &str = "Output";
 
 /// The exit code of a finished command, or the error that ended it.
@@ -138,7 +144,7 @@ enum Command {
     ///
     /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do, and shrinks each different
     /// failure.
-    Hunt(Box<test::hunt::Args>),
+    Hunt(Box<hunt::Args>),
     /// Test your program, or a protocol, with random requests and faults.
     Test(Box<test::Args>),
     /// Run saved failures, and fail until all of them pass.
@@ -224,6 +230,9 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     let command =
         if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };
     let matches = command.try_get_matches_from(words);
+    if let Ok(matches) = &matches {
+        load::note_random_seed(matches);
+    }
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
         Err(error) => return print_clap_error(&error),
@@ -239,8 +248,8 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Replay(args) => replay::replay(protocols, &args, terminal, out),
         Command::View(args) => view::view(protocols, &args, out),
         Command::Why(args) => why::why(protocols, &args, terminal, out),
-        Command::Hunt(args) => test::hunt::hunt(protocols, *args, terminal, out),
-        Command::Test(args) => test::test(protocols, *args, terminal, out),
+        Command::Hunt(args) => hunt::hunt(protocols, &args, terminal, out),
+        Command::Test(args) => test::test(protocols, &args, terminal, out),
         Command::Regress(args) => regress::regress(protocols, &args, terminal, out),
         Command::Sweep(args) => sweep::sweep(protocols, &args, terminal, out),
         Command::Explore(args) => explore::explore(protocols, &args, terminal, out),
@@ -285,8 +294,8 @@ fn end_command(result: CliResult, out: &mut dyn Write) -> u8 {
 }
 
 /// Commands that take a scenario and accept `--bin PROGRAM -- ARGS`.
-const COMMANDS_WITH_BIN: [&str; 8] =
-    ["run", "regress", "replay", "view", "why", "sweep", "shrink", "explore"];
+const COMMANDS_WITH_BIN: [&str; 9] =
+    ["run", "hunt", "regress", "replay", "view", "why", "sweep", "shrink", "explore"];
 
 /// Rewrites `run -- FILE` to `run FILE`. With `--bin` nothing changes, because the arguments after `--` belong to that program.
 fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
@@ -358,10 +367,13 @@ fn print_note(text: &str) {
     _ = writeln!(io::stderr(), "{}", escape_commands(&printable(text)));
 }
 
-/// Appends the keys of the object `more` to the pretty JSON of another object, whose text stays as it is.
-fn append_json_keys(json: &str, more: &serde_json::Value) -> String {
-    let start = json.trim_end().strip_suffix('}').expect("the JSON is an object").trim_end();
-    format!("{start},{}\n", &format!("{more:#}")[1..])
+/// Returns the pretty JSON of an object, with the keys of the object `more` after its own.
+fn extend_json(json: &str, more: &serde_json::Value) -> String {
+    let more = format!("{more:#}");
+    let parse = |text| serde_json::from_str::<RawFields<'_>>(text).expect("the JSON is an object");
+    let mut fields = parse(json);
+    fields.extend(parse(&more));
+    serde_json::to_string_pretty(&fields).expect("the fields are JSON") + "\n"
 }
 
 /// Formats a line of a report, with the label in a column of its own.

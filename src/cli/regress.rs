@@ -17,6 +17,7 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options};
 use super::system_file::{HERE, needs_system_file};
+use super::tested_program::update_to_system_file;
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
@@ -31,6 +32,7 @@ use crate::registry::Protocols;
 use crate::report::commands::program_path;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::Findings;
+use crate::report::short::describe_warning;
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::run::{QuietPanics, explicit};
@@ -280,6 +282,8 @@ impl Regression<'_> {
         error.clone().map_or(Ok(()), Err)?;
         let started_at = now();
         let mut loaded = self.load(name)?;
+        let mut warnings = update_to_system_file(&mut loaded);
+        warnings.extend(self.describe_other_nodes(&loaded));
         loaded.scenario.expect = expect_pass(&loaded.scenario.expect);
         let path = to_path(name);
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
@@ -293,7 +297,7 @@ impl Regression<'_> {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),
             rerun: Some(format_command(name, &program_arguments(&loaded))),
             has_run_program: loaded.scenario.program.is_some(),
-            warnings: Vec::from_iter(self.describe_other_nodes(&loaded)),
+            warnings,
             ..FileResult::without_run(Case::new(name.clone(), Outcome::Unknown), 0)
         };
         if report.outcome() == Verdict::Fail || !has_neighbours(&loaded.scenario) {
@@ -325,10 +329,19 @@ impl Regression<'_> {
             (search, timeline.flatten())
         };
         let found = self.interrupt.run_interruptible(search)?;
-        let (Search { best, as_saved, run_count, .. }, timeline) =
+        let (Search { best, as_saved, run_count, tally, .. }, timeline) =
             found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
         result.neighbour_count = run_count;
-        let (mut rows, mut reason) = (Vec::new(), None);
+        if best.finding == Finding::Pass {
+            result.warnings.extend(
+                tally
+                    .warnings
+                    .iter()
+                    .map(|warning| format!("with other timing, {}", describe_warning(warning, &tally))),
+            );
+        }
+        let mut rows = Vec::new();
+        let mut reason = None;
         match best.finding {
             Finding::Fail => {
                 rows.push(Row::text(

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use super::determinism_check::{
+    DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism, format_difference, format_difference_as_json,
+};
 use super::load::LoadedScenario;
 use super::output_paths::check_conflicts;
 use super::output_paths::choose_report_writer;
@@ -62,12 +65,6 @@ pub(super) struct Args {
     json: bool,
 }
 
-/// Exit code if a repeated run differs.
-const NOT_DETERMINISTIC: u8 = 3;
-
-/// The result of `--check-determinism` if no run differs.
-const DETERMINISTIC: &str = "three runs, one of them in a fresh process: every event the same";
-
 pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
     let started_at = now();
     let protocols = &args.run.logged_protocols(protocols)?;
@@ -90,14 +87,20 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *choose_report_writer(args.trace.as_deref(), out);
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
-    let difference = args.check_determinism.then(|| find_nondeterminism(&loaded, &interrupt)).transpose();
+    let difference = args
+        .check_determinism
+        .then(|| find_nondeterminism(&loaded, &loaded.arguments, &interrupt))
+        .transpose();
     if let Ok(Some(Some(difference))) = &difference {
-        let json = serde_json::json!({ "deterministic": false, "difference": difference });
-        let mut screen = Screen::new(terminal);
-        screen.verbatim(difference);
-        screen.blank();
-        screen.command("rerun", &loaded.command("run", &["--check-determinism"]));
-        print(out, &if args.json { format!("{json:#}\n") } else { screen.finish() })?;
+        let rerun = loaded.command("run", &["--check-determinism"]);
+        print(
+            out,
+            &if args.json {
+                format_difference_as_json(difference)
+            } else {
+                format_difference(difference, &rerun, terminal)
+            },
+        )?;
         return trace_result.map(|()| NOT_DETERMINISTIC);
     }
     let replay = loaded.replay_command();
@@ -191,63 +194,4 @@ pub(super) fn write_temporary_trace(
 }
 
 /// Appended to the error message if a signal interrupts a comparison of runs.
-const NOT_COMPARED: &str = ": the runs were not compared";
-
-/// Traces the run three times, twice in this process and once in a new one. Returns a description of the first difference, if any.
-fn find_nondeterminism(
-    loaded: &LoadedScenario<'_>,
-    interrupt: &Interrupt,
-) -> Result<Option<String>, Failure> {
-    let folder = temp_folder()?;
-    let [first, second, fresh] = ["first", "again", "fresh"].map(|name| folder.path().join(name));
-    write_temporary_trace(loaded, &first, interrupt)?;
-    write_temporary_trace(loaded, &second, interrupt)?;
-    trace_in_subprocess(loaded, &fresh, interrupt)?;
-    let reruns = [(&second, "a second run in the same process"), (&fresh, "a run in a fresh process")];
-    for (rerun, label) in reruns {
-        if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
-            let hint = match loaded.scenario.program {
-                Some(_) => determinism::guess_cause(loaded.subject(), &difference),
-                None => {
-                    "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address."
-                }
-            };
-            let number = difference.event_number;
-            let text = format!("NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n");
-            return Ok(Some(text));
-        }
-    }
-    Ok(None)
-}
-
-/// Traces the same run in a new process of this program.
-fn trace_in_subprocess(
-    loaded: &LoadedScenario<'_>,
-    trace: &Path,
-    interrupt: &Interrupt,
-) -> Result<(), Failure> {
-    let program = std::env::current_exe().map_err(|error| Failure::io("this program", &error))?;
-    let mut command = Command::new(&program);
-    command.arg("run").arg(to_os(&loaded.arguments[0])).args(&loaded.arguments[1..]);
-    let program_options = loaded.subject().options().map(program::to_words).unwrap_or_default();
-    command.arg("--trace").arg(trace).args(program_options.iter().map(|word| to_os(word)));
-    let to_failure = |error| Failure::file(&program, &error);
-    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
-    while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {
-        std::thread::sleep(Duration::from_millis(5));
-    }
-    if interrupt.is_set() {
-        // The error is ignored: the signal may already have ended the child, too.
-        _ = child.kill();
-    }
-    let output = child.wait_with_output().map_err(to_failure)?;
-    match output.status.code() {
-        _ if interrupt.is_set() => Err(interrupt.to_failure(NOT_COMPARED)),
-        // These exit codes are verdicts, so the run has completed.
-        Some(0..=2) => Ok(()),
-        code => Err(Failure::internal(format!(
-            "the run in a fresh process failed with exit code {code:?}: {}",
-            String::from_utf8_lossy(&output.stderr).trim()
-        ))),
-    }
-}
+pub(super) const NOT_COMPARED: &str = ": the runs were not compared";

@@ -10,7 +10,7 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::output_paths::{ReservedFile, stored_files};
 use super::page::Html;
 use super::{
-    CliResult, Failure, append_json_keys, print, print_note, regress, shell_word, shell_words, tested_program,
+    CliResult, Failure, extend_json, print, print_note, regress, shell_word, shell_words, tested_program,
 };
 use crate::atomic_file;
 use crate::base::figure::Figure;
@@ -102,9 +102,12 @@ impl Exports {
         self.all.check_conflicts(&reserved, &outputs)
     }
 
-    /// Returns the exit code for a sweep in which no run has failed, but which proves nothing.
-    pub(super) fn unknown_exit_code(&self) -> u8 {
-        if self.fail_exit == 0 { 0 } else { 2 }
+    pub(super) fn to_exit_code(&self, verdict: Verdict) -> u8 {
+        match verdict {
+            Verdict::Fail => self.fail_exit,
+            Verdict::Unknown if self.fail_exit > 0 => 2,
+            Verdict::Unknown | Verdict::Pass => 0,
+        }
     }
 
     /// Returns options that make [`Exports::empty_summary`] collect the figures for charts. The path in `html` is a dummy.
@@ -256,7 +259,7 @@ pub(super) fn print_summary(
     let findings = Findings { repeat, ..sweep.findings(saved, exports.within.filter(|_| has_latency)) };
     let svg = || drawing(&findings).file(960, &findings.scenario.name);
     let json = || match covered.filter(|covered| covered.stop.is_some()) {
-        Some(covered) => append_json_keys(&findings.json(), &covered.to_json()),
+        Some(covered) => extend_json(&findings.json(), &covered.to_json()),
         None => findings.json(),
     };
     let text = if exports.json {
@@ -285,11 +288,7 @@ pub(super) fn print_summary(
         exports.all.write(shortened, &|| [findings.csv(), svg(), page(&findings)]).and_then(print_paths),
     ];
     exported.into_iter().collect::<Result<(), Failure>>()?;
-    Ok(match summary.verdicts().verdict() {
-        Verdict::Fail => exports.fail_exit,
-        Verdict::Unknown => exports.unknown_exit_code(),
-        Verdict::Pass => 0,
-    })
+    Ok(exports.to_exit_code(summary.verdicts().verdict()))
 }
 
 /// Writes `text` to `path`, if one is given. `option` is the flag that gave the path, such as "--svg", for the error message.

@@ -17,11 +17,14 @@ use super::tested_program::{assigned_keys, check_program_given, stored_document}
 use super::{CliResult, Exit, Failure, print_note, shell_words};
 use crate::base::text::file_names::to_path;
 use crate::campaign::findings::save::sanitize_file_name;
+use crate::campaign::plan::Plan;
 use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, BatchEnd, StopReason, is_endless, seeds_from};
+use crate::campaign::tally::{RunOutcome, Tally};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
+use crate::report::short::describe_warning;
 use crate::report::terminal::{Terminal, join_facts};
 use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
@@ -211,7 +214,9 @@ pub(super) fn sweep_loaded(
     let code = summary::print_summary(protocols, &args.exports, &results, Some(&covered), terminal, out)?;
     Ok(match end {
         BatchEnd::Interrupted => Exit::Interrupted as u8,
-        BatchEnd::Stopped(_) if is_cut_short && summary.failures() == 0 => args.exports.unknown_exit_code(),
+        BatchEnd::Stopped(_) if is_cut_short && summary.failures() == 0 => {
+            args.exports.to_exit_code(Verdict::Unknown)
+        }
         BatchEnd::Stopped(_) | BatchEnd::Complete => code,
     })
 }
@@ -244,6 +249,14 @@ impl Cases<'_> {
         }
         self.suite.add(case);
     }
+}
+
+/// A run at one point of the grid.
+struct SweptRun {
+    point_index: usize,
+    line: RunLine,
+    outcome: RunOutcome,
+    elapsed: Duration,
 }
 
 /// Executes the runs that are not stored yet. Returns the summary of all runs, and why they have ended.
@@ -307,21 +320,25 @@ fn run_remaining(
     let protocols = logged_protocols(&args.logs, points, loaded)?;
     // A folder has all seeds of the first point, then those of the second one. If the seeds may be shortened, the points take turns
     // instead, so that all get the same seeds.
-    let (takes_turns, point_count) = (args.may_shorten_seeds(), points.len() as u64);
+    let takes_turns = args.may_shorten_seeds();
+    let point_count = points.len() as u64;
+    let plans = Vec::from_iter(loaded.iter().map(|loaded| Plan::new(loaded.scenario.clone())));
     let run = |number: u64| {
         let (point_index, seed_index) = match takes_turns {
             true => (number % point_count, number / point_count),
             false => (number / seeds_per_point, number % seeds_per_point),
         };
-        let (index, started_at) = (point_index as usize, now());
-        let line = run_seed(
-            protocols[index],
-            &loaded[index].scenario,
-            &points[index],
-            seeds.start + seed_index,
-            &columns,
-        );
-        Ok((index, line, now() - started_at))
+        let point_index = point_index as usize;
+        let started_at = now();
+        let scenario = plans[point_index].to_scenario(seeds.start + seed_index);
+        let summary = protocols[point_index].run(&scenario, None, None);
+        let line = RunLine::new(&scenario, &points[point_index], &summary, &columns);
+        Ok(SweptRun {
+            point_index,
+            line,
+            outcome: RunOutcome::new(&scenario, &summary),
+            elapsed: now() - started_at,
+        })
     };
     let batch = Batch {
         runs_per_seed: if takes_turns { point_count } else { 1 },
@@ -330,11 +347,13 @@ fn run_remaining(
         stored: (summary.runs(), summary.failures()),
         ..args.stop.to_batch(summary.runs()..total, args.jobs, interrupt.flag())
     };
-    let is_failure = |(_, line, _): &(usize, RunLine, Duration)| line.verdict() == Verdict::Fail;
+    let is_failure = |run: &SweptRun| run.line.verdict() == Verdict::Fail;
+    let mut tally = Tally::default();
     let end = if args.stop.fail_fast && summary.failures() > 0 && summary.runs() < total {
         BatchEnd::Stopped(StopReason::FailFast)
     } else {
-        let on_result = |(point_index, line, elapsed): (usize, RunLine, Duration)| {
+        let on_result = |SweptRun { point_index, line, outcome, elapsed }| {
+            tally.add(&outcome);
             folder.as_mut().map_or(Ok(()), |folder| folder.append(&line))?;
             summary.add(point_index, &line);
             cases.add(point_index, &line, elapsed);
@@ -342,6 +361,10 @@ fn run_remaining(
         };
         batch.run(run, is_failure, on_result)?.0
     };
+    // Stored runs have only the number of their warnings, and the report is the same for stored and new runs.
+    for warning in &tally.warnings {
+        print_note(&format!("warning: {}", describe_warning(warning, &tally)));
+    }
     match end {
         BatchEnd::Complete => folder.map_or(Ok(()), Folder::finish)?,
         BatchEnd::Stopped(_) if takes_turns => {}
@@ -428,7 +451,8 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
 
 /// Repeats a stored run. Returns an error message if the new result differs from the stored one.
 fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunLine) -> Option<String> {
-    let rerun = run_seed(loaded.protocol(), &loaded.scenario, point, stored.seed, &[]);
+    let scenario = Scenario { seed: stored.seed, ..loaded.scenario.clone() };
+    let rerun = RunLine::new(&scenario, point, &loaded.protocol().run(&scenario, None, None), &[]);
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
         |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
@@ -441,17 +465,4 @@ fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunL
          start again with another --out DIR",
         stored.seed, stored.digest, rerun.digest
     ))
-}
-
-/// Runs a seed at a point of the grid.
-fn run_seed(
-    protocol: &dyn Protocol,
-    scenario: &Scenario,
-    point: &Point,
-    seed: u64,
-    columns: &[Column],
-) -> RunLine {
-    let scenario = Scenario { seed, ..scenario.clone() };
-    let summary = protocol.run(&scenario, None, None);
-    RunLine::new(&scenario, point, &summary, columns)
 }

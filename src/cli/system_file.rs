@@ -1,6 +1,7 @@
 //! The system file of a command: when `rumormill.toml` is used without an option, how it is read, and how a scenario is fitted to it.
 //!
-//! A scenario only names what the file has. If it names anything else, it is rejected before any command runs.
+//! A scenario only names what the file has. If it names another role, node or variable, it is rejected before any command runs.
+//! The checks are always those of the file as it is now.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -39,7 +40,7 @@ pub(super) fn add_default(
     if !takes_programs || ["system", "bin", "server", "client", "protocol"].iter().any(has) {
         return words;
     }
-    let is_needed = if matches!(name, "test" | "hunt") {
+    let is_needed = if matches!(name, "test" | "hunt") && !has(&"scenario") {
         if has(&"node_count") && !has(&"workload") {
             print_note(&format!("{FILE_NAME} is used, so set `count` in its roles"));
         }
@@ -70,7 +71,8 @@ pub(super) fn needs_system_file(name: &str) -> bool {
     let text = path.and_then(|path| String::from_utf8(to_utf8(read_bytes(name, &path).ok()?)).ok());
     let Some(document) = text.and_then(|text| Document::parse(name, &text).ok()) else { return false };
     let has = |key: &str| has_key(&document, key);
-    has("system") || (has("name") && !has("protocol") && !has("tested_program"))
+    let is_scenario = ["name", "faults", "nemesis", "operations", "workload"].into_iter().any(has);
+    has("system") || (is_scenario && !has("protocol") && !has("tested_program"))
 }
 
 /// Reads and checks a system file, or the one in a folder.
@@ -157,7 +159,6 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         &Vec::from_iter(choices.roles.keys().cloned()),
     )?;
     require_known("node", "names", saved_names.iter(), &names)?;
-    require_known("check", "system.checks", saved.checks.iter(), &choices.checks)?;
     require_known(
         "variable",
         "system.settings",
@@ -223,12 +224,13 @@ fn require_known<'a>(
 }
 
 /// Sets the keys that a scenario leaves open, and the file does not.
-fn add_defaults(document: &mut Document, deployment: &Deployment) {
+pub(super) fn add_defaults(document: &mut Document, deployment: &Deployment) {
     let workloads = document.root().child("workload").map(|workload| workload.keys()).unwrap_or_default();
     let workload = format!("workload.{}", workloads.first().unwrap_or(&deployment.workload()));
     let models = Some(&deployment.clients.consistency_models)
         .filter(|models| !models.is_empty() && workloads.is_empty());
-    let defaults: [(&str, Value); 10] = [
+    let defaults: [(&str, Value); 11] = [
+        ("name", json!(deployment.name)),
         ("workload", json!({})),
         (&workload, json!({})),
         (&format!("{workload}.time_limit"), json!(deployment.time_limit())),

@@ -1,12 +1,17 @@
 //! `test`: runs a protocol or a program with Maelstrom's options. It runs one seed or many, in virtual or in real time.
 //!
-//! The options are converted to a scenario document, which is then loaded like a file. `--save` writes it.
+//! The options become settings, whose scenario is loaded like a file. `--save` writes it.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use super::ci::{Case, Outcome};
 use super::ci::{CiArgs, Suite};
+use super::determinism_check::{
+    DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism_of_options, format_difference,
+    format_difference_as_json,
+};
 use super::early_stop::StopArgs;
 use super::experiment::command_for_seed;
 use super::load::{self, LoadedScenario, Overrides};
@@ -14,12 +19,16 @@ use super::log_options::LogArgs;
 use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::program::ExternalProgramArgs;
+use super::settings::{ScenarioArgs, load_settings};
 use super::{CliResult, Failure, fault_tolerance, print_note};
+use super::{FAILURES, SEEDS, print};
 use crate::base::id::NodeId;
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save;
+use crate::campaign::plan::kinds;
 use crate::campaign::progress::now;
 use crate::campaign::runner::seeds_from;
+use crate::campaign::settings::{NodeKind, Settings};
 use crate::campaign::subject::Subject;
 use crate::deployment::Deployment;
 use crate::interrupt::Interrupt;
@@ -28,25 +37,16 @@ use crate::report::Report;
 use crate::report::node_logs::LoggedRuns;
 use crate::report::terminal::{Row, Terminal};
 use crate::run::QuietPanics;
+use crate::sim::fault::NemesisKind;
 
 mod failure;
-pub(super) mod hunt;
 mod many_seeds;
 mod nodes;
-mod options;
 #[cfg(unix)]
 mod real_time;
-mod scenario;
 mod single_seed;
 
 use failure::FollowUp;
-use options::ScenarioArgs;
-
-const SEEDS: &str = "Seeds";
-const FAILURES: &str = "If a run fails";
-
-/// The kind of the nemesis that crashes all nodes at once.
-const CRASH_ALL: &str = "crash-all";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -112,8 +112,9 @@ pub(super) struct Args {
     /// Write the scenario of the first seed to FILE, with all random choices written out.
     #[arg(long, value_name = "FILE", help_heading = super::OUTPUT)]
     save: Option<PathBuf>,
-    #[arg(skip)]
-    file: Option<&'static Deployment>,
+    /// First repeat the run of the first seed, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
+    #[arg(long, help_heading = SEEDS)]
+    check_determinism: bool,
 }
 
 /// The options with which `--help` begins, in this order.
@@ -150,29 +151,12 @@ fn describe_seed(arg: clap::Arg) -> clap::Arg {
 }
 
 impl Args {
-    /// Returns the options of a test that describe its scenario, without any others.
-    fn for_hunt(program: ExternalProgramArgs, scenario: ScenarioArgs, overrides: Overrides) -> Args {
-        Args {
-            program,
-            scenario,
-            overrides,
-            seeds: None,
-            test_count: None,
-            stop: StopArgs::default(),
-            jobs: None,
-            shrink: false,
-            budget: Budget::NONE,
-            nodes: Vec::new(),
-            logs: LogArgs::default(),
-            trace: None,
-            html: Html::default(),
-            figures: Vec::new(),
-            json: false,
-            ci: CiArgs::default(),
-            edn: false,
-            save: None,
-            file: None,
+    fn to_settings(&self, protocols: &Protocols) -> Result<Settings, Failure> {
+        let mut options = self.scenario.clone();
+        if !self.nodes.is_empty() {
+            options.network.node_count = Some(self.nodes.len() as u32);
         }
+        options.to_settings(protocols, &self.program, &self.overrides, None)
     }
 
     /// Formats the report of one run. Returns `None` for the short report of a failure, which needs more than the run itself.
@@ -208,25 +192,24 @@ struct VirtualTest<'a> {
     started_at: Instant,
 }
 
-pub(super) fn test(built_in: &Protocols, args: Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
-    args.ci.clone().report("test", &[], |suite| load_and_test(built_in, args, suite, terminal, out))
+pub(super) fn test(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    args.ci.report("test", &[], |suite| load_and_test(built_in, args, suite, terminal, out))
 }
 
 fn load_and_test(
     built_in: &Protocols,
-    mut args: Args,
+    args: &Args,
     suite: &mut Suite,
     terminal: Terminal,
     out: &mut dyn Write,
 ) -> CliResult {
     let protocols = args.program.apply_to(built_in)?;
-    args.file = protocols.program().and_then(|program| program.system_file());
-    let args = &args;
+
     let is_timed = args.stop.duration.is_some();
     let has_many_seeds = args.seeds.is_some() || args.test_count.is_some() || is_timed;
     let runs = if has_many_seeds { LoggedRuns::ManySeeds } else { LoggedRuns::OneSeed };
     let protocols = &args.logs.apply_to(protocols, runs)?;
-    let document = args.to_document(protocols)?;
+    let settings = args.to_settings(protocols)?;
     let seeds = args.seeds.clone().unwrap_or_else(|| {
         let seed = args.overrides.seed.unwrap_or(0);
         match args.test_count {
@@ -235,7 +218,7 @@ fn load_and_test(
         }
     });
     let overrides = Overrides { seed: Some(seeds.start), ..args.overrides.clone() };
-    let loaded = load::load_document(protocols, "the command line", document, &overrides)?;
+    let loaded = load_settings(protocols, &settings, &overrides)?;
     let html = args.html.html.as_deref();
     let outputs = [
         ("--trace", args.trace.as_deref()),
@@ -245,23 +228,15 @@ fn load_and_test(
     ];
     suite.name.clone_from(&loaded.scenario.name);
     check_conflicts(&[], &outputs)?;
-    if !args.program.is_given() {
-        let checked = loaded.scenario.reject_stalls(&loaded.document, "use --bin PROGRAM --virtual");
-        checked.map_err(Failure::bad_scenario)?;
-    }
-    // A system file says itself which faults its roles must survive.
-    if loaded.scenario.system.is_none() {
-        fault_tolerance::note_unsupported_faults(loaded.registry_entry, &args.nemesis_kinds());
-    }
-    if args.program.is_given() && !args.program.has_disks() && args.nemesis_kinds().contains(&CRASH_ALL) {
-        print_note(
-            "without --disk a crash erases all that a program has, so no copy survives crash-all; add --disk, or use kill-all",
-        );
-    }
+    note_unfair_faults(&settings, &loaded);
     let _quiet = QuietPanics::begin();
     #[cfg(unix)]
     if args.program.is_real_time() {
-        let virtual_only = [("--shrink", args.shrink), ("--save", args.save.is_some())];
+        let virtual_only = [
+            ("--shrink", args.shrink),
+            ("--save", args.save.is_some()),
+            ("--check-determinism", args.check_determinism),
+        ];
         if let Some((name, _)) = virtual_only.iter().find(|(_, is_given)| *is_given) {
             let text = format!("{name}: a run in real time cannot be repeated; add --virtual");
             return Err(Failure::usage(text));
@@ -277,6 +252,23 @@ fn load_and_test(
     }
     let save_result = args.save.as_deref().map(|path| save::write(loaded.subject(), &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
+    if args.check_determinism {
+        if let Some(difference) = find_nondeterminism_of_options(&loaded, &interrupt)? {
+            let rerun = replay_command(loaded.subject(), seeds.start);
+            let case = Case::new(Case::name_seed(seeds.start), Outcome::Fail);
+            suite.add(Case { message: "not deterministic".to_owned(), details: difference.clone(), ..case });
+            print(
+                out,
+                &if args.json {
+                    format_difference_as_json(&difference)
+                } else {
+                    format_difference(&difference, &rerun, terminal)
+                },
+            )?;
+            return Ok(NOT_DETERMINISTIC);
+        }
+        print_note(&format!("determinism of seed {}: {DETERMINISTIC}", seeds.start));
+    }
     let saved_first_seed = args.save.as_deref().filter(|_| matches!(save_result, Some(Ok(()))));
     let test = VirtualTest {
         built_in,
@@ -293,6 +285,21 @@ fn load_and_test(
     };
     // An error of `--save` is reported only after the results.
     save_result.transpose().map(|_| code)
+}
+
+/// Prints a note if a correct node need not survive the faults.
+fn note_unfair_faults(settings: &Settings, loaded: &LoadedScenario<'_>) {
+    // A system file says itself which faults its roles must survive.
+    if settings.nodes.system_file().is_none() && !kinds::is_open_with_disks(settings) {
+        fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(settings));
+    }
+    if matches!(settings.nodes, NodeKind::Program { has_disks: false })
+        && settings.faults.kinds.contains(&NemesisKind::CrashAll)
+    {
+        print_note(
+            "without --disk a crash erases all that a program has, so no copy survives crash-all; add --disk, or use kill-all",
+        );
+    }
 }
 
 /// Returns the shell command that repeats a single seed: this process's command line with the options for seeds replaced by `--seed`.

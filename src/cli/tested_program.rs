@@ -11,6 +11,7 @@ use super::{Failure, print_note, shell_word, shell_words};
 use crate::base::text::printable;
 use crate::campaign::findings::save::has_key;
 use crate::campaign::findings::save::{PROGRAM_KEY, with_program};
+use crate::campaign::saved_requests;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;
 use crate::run::Protocol;
@@ -68,10 +69,33 @@ pub(super) fn load_to_run<'a>(
     name: &str,
     overrides: &Overrides,
 ) -> Result<LoadedScenario<'a>, Failure> {
-    let loaded = load(protocols, name, overrides)?;
+    let mut loaded = load(protocols, name, overrides)?;
     check_program_given(&loaded, assigned_keys(&overrides.set))?;
     note_other_disk(&loaded);
+    // A new check may need a new request. Otherwise the run stays the saved one.
+    if let Some((saved, present)) = loaded.saved_system.as_ref().zip(loaded.scenario.system.as_ref())
+        && saved.checks != present.checks
+    {
+        for change in update_to_system_file(&mut loaded) {
+            print_note(&format!("note: {name}: {change}"));
+        }
+    }
     Ok(loaded)
+}
+
+/// Updates a saved failure to the system file as it is now. Returns a sentence for each difference that may change its verdict.
+pub(super) fn update_to_system_file(loaded: &mut LoadedScenario<'_>) -> Vec<String> {
+    let subject = loaded.subject();
+    let Some((saved, file)) = loaded.saved_system.as_ref().zip(subject.system_file()) else {
+        return Vec::new();
+    };
+    let mut changes = Vec::new();
+    for name in saved.checks.iter().filter(|name| !file.checks.contains_key(*name)) {
+        changes
+            .push(format!("it was saved with the check `{name}`, which the system file does not have now"));
+    }
+    changes.extend(saved_requests::update(subject, &mut loaded.scenario));
+    changes
 }
 
 /// Prints a note if the scenario was saved with other disks than this command gives the nodes. Crashes then have other effects.

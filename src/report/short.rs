@@ -26,8 +26,10 @@ mod seeds;
 
 pub(crate) use failure::Findings;
 pub(crate) use history::HistoryReport;
-pub(crate) use hunt::{describe_finding, describe_progress, find_omission, format_hunt};
-pub(crate) use seeds::{SeedDetails, SeedTally, SeedsReport};
+pub(crate) use hunt::{
+    describe_finding, describe_obstacle, describe_progress, describe_warning, format_hunt,
+};
+pub(crate) use seeds::SeedsReport;
 
 impl Report<'_> {
     /// Returns whether the run passes and meets all expectations, so that there is nothing to explain.

@@ -58,7 +58,7 @@ fn name_outages(faults: &[Fault], deviations: &[Deviation]) -> &'static str {
 }
 
 /// Returns what the faults of this kind are called together, such as "kills".
-pub(super) fn name_in_plural(kind: &FaultKind) -> &'static str {
+pub(crate) fn name_in_plural(kind: &FaultKind) -> &'static str {
     match kind {
         FaultKind::Partition(_) => "partitions",
         FaultKind::Cut { .. } => "one-way cuts",

@@ -4,16 +4,17 @@ use rumormill_core::internal::{WarningKind, WarningTopic};
 
 use crate::base::hash::IndexMap;
 use crate::run::Summary;
+use crate::workload::Verdict;
 
 /// Maximum number of kinds of warnings in the text report. The JSON report has all warnings.
 const MAX_KINDS: usize = 10;
 
 /// The warnings of a run that are of one kind.
 #[derive(Clone, Debug)]
-pub(super) struct WarningGroup {
-    pub(super) kind: WarningKind,
+pub(crate) struct WarningGroup {
+    pub(crate) kind: WarningKind,
     /// The first warning, and how many more there are.
-    pub(super) text: String,
+    pub(crate) text: String,
 }
 
 /// Returns the warnings of a run by kind, in the order of their first occurrence.
@@ -40,6 +41,14 @@ pub(super) fn by_importance(summary: &Summary) -> Vec<WarningGroup> {
 /// Returns the warnings about what the nodes did.
 pub(super) fn about_nodes(summary: &Summary) -> Vec<WarningGroup> {
     group(summary).into_iter().filter(|group| group.kind.topic == WarningTopic::Nodes).collect()
+}
+
+/// Returns the warnings that matter for the verdict of a run. What a failing run has left out does not.
+pub(crate) fn list_relevant(summary: &Summary) -> Vec<WarningGroup> {
+    match summary.verdict {
+        Verdict::Fail => about_nodes(summary),
+        Verdict::Pass | Verdict::Unknown => by_importance(summary),
+    }
 }
 
 /// Returns a line for each of the first kinds of warnings, and one that counts the other kinds.

@@ -60,15 +60,6 @@ impl SeedOutcome {
             figures: columns.iter().map(|column| column.value_in(summary)).collect(),
         }
     }
-
-    /// Returns how the seed counts. A run that misses an expectation fails, although its judge lets it pass.
-    pub(crate) fn verdict(&self) -> Verdict {
-        match (&self.reason, self.is_unknown) {
-            (None, _) => Verdict::Pass,
-            (Some(_), true) => Verdict::Unknown,
-            (Some(_), false) => Verdict::Fail,
-        }
-    }
 }
 
 /// Statistics over all seeds.

@@ -20,7 +20,7 @@ mod nemesis;
 mod partition;
 mod schedule;
 mod stall;
-mod swarm;
+pub(crate) mod swarm;
 pub(crate) mod system;
 mod validation;
 

@@ -123,6 +123,28 @@ pub(crate) fn format_with_program(json: &str, subject: Subject) -> String {
     with_program(document, subject.to_saved_program().as_ref()).root().pretty()
 }
 
+/// The folder of saved failures, created before it is needed. If it is new and stays empty, dropping this removes it.
+///
+/// A program may notice a new folder: Python lists that of its script. So all runs of a hunt, and their repetitions, must see it.
+pub(crate) struct EarlyFolder {
+    is_new: bool,
+}
+
+impl EarlyFolder {
+    /// Creates the folder. An error is reported only if a failure cannot be saved.
+    pub(crate) fn create() -> EarlyFolder {
+        EarlyFolder { is_new: std::fs::create_dir(FOLDER).is_ok() }
+    }
+}
+
+impl Drop for EarlyFolder {
+    fn drop(&mut self) {
+        if self.is_new {
+            _ = std::fs::remove_dir(FOLDER);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

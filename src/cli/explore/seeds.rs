@@ -16,7 +16,7 @@ use crate::campaign::tally::VerdictCount;
 use crate::cli::early_stop::{CoveredSeeds, StopArgs};
 use crate::cli::experiment::command_for_seed;
 use crate::cli::load::LoadedScenario;
-use crate::cli::{Failure, append_json_keys};
+use crate::cli::{Failure, extend_json};
 use crate::report::node_logs::LogSettings;
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::explore::{Bounds, Class, ExploreResults, Explorer, PARTS, VacuousReason};
@@ -239,6 +239,6 @@ impl SeedCounts {
             "left_out": left_out::to_json(&self.omissions),
         });
         let text = format!("{json:#}\n");
-        self.shortened.as_ref().map(|covered| append_json_keys(&text, &covered.to_json())).unwrap_or(text)
+        self.shortened.as_ref().map(|covered| extend_json(&text, &covered.to_json())).unwrap_or(text)
     }
 }

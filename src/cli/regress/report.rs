@@ -6,6 +6,7 @@ use super::FileResult;
 use crate::base::hash::IndexMap;
 use crate::base::text::file_names::to_os;
 use crate::base::text::{format_count, printable, truncate_chars};
+use crate::campaign::tally::VerdictCount;
 use crate::cli::ci::Outcome;
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};
 use crate::workload::Verdict;
@@ -14,10 +15,6 @@ use crate::workload::Verdict;
 const FORMAT: u32 = 1;
 /// Maximum number of files in the short report. Each takes two or three lines.
 const MAX_LISTED_FILES: usize = 6;
-/// Maximum number of warnings in the short report.
-const MAX_WARNINGS: usize = 2;
-/// Maximum length of a warning in the short report, in characters.
-const MAX_WARNING_CHARS: usize = 140;
 
 fn count(results: &[FileResult], outcome: Outcome) -> usize {
     results.iter().filter(|result| result.case.outcome == outcome).count()
@@ -30,12 +27,13 @@ pub(super) fn exit_code(results: &[FileResult]) -> u8 {
     worst.map_or(0, |result| result.exit_code)
 }
 
+/// Returns the verdict of all files. One that was not run has an unknown verdict.
 fn verdict(results: &[FileResult]) -> Verdict {
-    match (count(results, Outcome::Pass) == results.len(), exit_code(results)) {
-        (true, _) => Verdict::Pass,
-        (false, 1) => Verdict::Fail,
-        (false, _) => Verdict::Unknown,
-    }
+    let runs = results.len() as u64;
+    let failures =
+        results.iter().filter(|result| result.exit_code == crate::report::exit_code(Verdict::Fail)).count()
+            as u64;
+    VerdictCount { runs, failures, unknown: runs - failures - count(results, Outcome::Pass) as u64 }.verdict()
 }
 
 /// Returns a text such as "2 of 5 saved failures still fail · 1 cannot be run · node.py".
@@ -125,7 +123,7 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
     if verdict(results) == Verdict::Pass {
         screen.row("tried", &describe_runs(results.iter().map(|result| result.neighbour_count).sum()));
     }
-    screen.add_rows(warning_rows(results, terminal));
+    screen.add_rows(warning_rows(results));
     let rerun = bad.iter().filter(|result| result.saved.is_none()).find_map(|result| result.rerun.as_ref());
     if let Some(command) = rerun.filter(|_| !has_reports) {
         screen.command("rerun", command);
@@ -134,23 +132,17 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
 }
 
 /// Returns the warnings of the files that pass. Equal ones share a row.
-fn warning_rows(results: &[FileResult], terminal: Terminal) -> Vec<Row> {
+fn warning_rows(results: &[FileResult]) -> Vec<Row> {
     let mut files_by_warning = IndexMap::<&str, Vec<&str>>::default();
     for result in results.iter().filter(|result| result.case.outcome == Outcome::Pass) {
         for warning in &result.warnings {
             files_by_warning.entry(warning).or_default().push(&result.case.name);
         }
     }
-    let (max_count, max_chars) =
-        if terminal.is_verbose() { (usize::MAX, usize::MAX) } else { (MAX_WARNINGS, MAX_WARNING_CHARS) };
     let mut rows = Vec::new();
-    for (warning, files) in files_by_warning.iter().take(max_count) {
+    for (warning, files) in files_by_warning {
         let others = if files.len() > 1 { format!(" and {} more", files.len() - 1) } else { String::new() };
-        rows.push(Row::warning(&format!("{}{others}: {}", files[0], truncate_chars(warning, max_chars))));
-    }
-    if files_by_warning.len() > max_count {
-        let hidden = format_count((files_by_warning.len() - max_count) as u64, "more warning");
-        rows.push(Row::text("more", &format!("--verbose has {hidden}")));
+        rows.push(Row::warning(&format!("{}{others}: {warning}", files[0])));
     }
     rows
 }

@@ -12,7 +12,7 @@ use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult};
 use crate::campaign::progress::now;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::shrink;
-use crate::cli::{Failure, append_json_keys, format_row, print, print_note, regress};
+use crate::cli::{Failure, extend_json, format_row, print, print_note, regress};
 use crate::report::Report;
 use crate::report::commands::run_command;
 use crate::report::short::{Findings, SeedsReport};
@@ -53,7 +53,7 @@ impl FollowUp {
     /// Adds the saved files and the command that continues the search to the JSON of a report.
     pub(super) fn add_to_json(&self, json: &str) -> String {
         let saved: Vec<_> = self.saved.iter().map(|path| path.to_string_lossy()).collect();
-        append_json_keys(json, &serde_json::json!({ "saved": saved, "continue": self.continue_command }))
+        extend_json(json, &serde_json::json!({ "saved": saved, "continue": self.continue_command }))
     }
 
     /// Gives the case of the failing seed its whole report, or else the names of its files.

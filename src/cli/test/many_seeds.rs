@@ -11,17 +11,21 @@ use super::failure::FollowUp;
 use super::{Args, VirtualTest, replay_command};
 use crate::base::text::format_count;
 use crate::campaign::findings::failing_run::FailingRun;
+use crate::campaign::plan::Plan;
 use crate::campaign::progress::now;
 use crate::campaign::runner::Batch;
+use crate::campaign::seeds::{CountedSeed, CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::subject::{Subject, require_start};
+use crate::campaign::tally::{CountedWarning, SeedResults};
 use crate::campaign::tracing::{RecordOptions, TracedRun};
 use crate::cli::ci::{Case, Suite};
 use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::page::{Annotations, RunPage, rerun_for_page};
 use crate::cli::progress::progress_output;
-use crate::cli::{CliResult, Failure, append_json_keys, load, print};
+use crate::cli::{CliResult, Failure, extend_json, load, print};
+use crate::report::exit_code;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
-use crate::report::short::{Findings, SeedDetails, SeedTally, SeedsReport};
+use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::report::verbose::{command_row, paragraph, row};
 use crate::report::{Overridden, Report};
@@ -41,24 +45,29 @@ pub(super) fn test(
     out: &mut dyn Write,
 ) -> CliResult {
     let VirtualTest { args, loaded, terminal, interrupt, .. } = *test;
-    let (protocol, base) = (loaded.protocol(), &loaded.scenario);
+    let subject = loaded.subject();
+    let protocol = subject.protocol;
+    let base = &loaded.scenario;
     let columns = &load::table_columns(&args.figures, loaded, &[])?;
-    let figures = &required_figures(base, columns);
-    let with_seed = |seed| Scenario { seed, ..base.clone() };
-    let run_seed = |seed| {
-        let summary = protocol.run_for(&with_seed(seed), figures);
-        require_start(&summary)?;
-        Ok(Some((with_seed(seed), summary, ())))
-    };
+    let plan = Plan::new(base.clone());
     let batch = args.stop.to_batch(seeds.clone(), args.jobs, interrupt.flag());
-    let SeedResults { tally, example, covered } =
-        run_seeds(loaded.subject(), &batch, columns, suite, &run_seed)?;
-    let (requested_runs, stop_rows) = (covered.count(), &covered.to_rows());
-    let (stats, report) =
-        (&tally.stats, SeedsReport { scenario: base, tally: &tally, columns, requested_runs, stop_rows });
-    let scenario = with_seed(example.as_ref().map_or(seeds.start, |(scenario, ..)| scenario.seed));
+    let run_seed = |seed| SeedRun::simulate(subject, plan.to_scenario(seed), columns).map(Some);
+    let CountedSeeds { results, example, end } =
+        count_seeds(&batch, columns, &run_seed, &mut add_cases(subject, suite))?;
+
+    let covered = CoveredSeeds::new(subject, seeds.clone(), end, results.tally.runs);
+    let requested_runs = covered.count();
+    let stats = &results.stats;
+    let report = SeedsReport {
+        scenario: base,
+        results: &results,
+        columns,
+        requested_runs,
+        stop_rows: &covered.to_rows(),
+    };
+    let scenario = plan.to_scenario(example.as_ref().map_or(seeds.start, |run| run.scenario.seed));
     let complete = check_complete(stats, requested_runs);
-    let example = example.map(|(_, summary, ())| summary);
+    let example = example.map(|run| run.summary);
     let failing = stats
         .first
         .as_ref()
@@ -78,7 +87,7 @@ pub(super) fn test(
         let replay = replay_command(test.loaded.subject(), scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
-    follow_up.status.and(complete).map(|()| stats.exit_code())
+    follow_up.status.and(complete).map(|()| exit_code(results.tally.verdicts().verdict()))
 }
 
 /// Prints the short report of seeds of which some fail. It explains the first one, whose run is `summary`.
@@ -135,7 +144,7 @@ fn summarize(
     mut failing: Option<FailingRun>,
     out: &mut dyn Write,
 ) -> Result<FollowUp, Failure> {
-    let stats = &seeds.tally.stats;
+    let stats = &seeds.results.stats;
     let saved = failing.as_mut().map(|failing| failing.save(test.interrupt));
     let path = saved.as_ref().and_then(|saved| saved.as_deref().ok());
     match example {
@@ -165,79 +174,22 @@ fn summarize(
     }
 }
 
-/// Returns the names of all figures that the outcome of a seed depends on.
-fn required_figures<'a>(scenario: &'a Scenario, columns: &'a [Column]) -> Vec<&'a str> {
-    let mut names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
-    for bounds in [&scenario.expect.bounds, &scenario.expect.storm] {
-        names.extend(bounds.keys().map(String::as_str));
-    }
-    names.extend(FAULT_EVENTS.iter().map(|(_, name)| *name));
-    names
-}
-
-/// A run of one seed. `T` is what else the report needs to explain it.
-pub(super) type SeedRun<T> = (Scenario, Summary, T);
-
-/// Runs one seed. Returns `None` if a signal interrupted the run.
-type RunSeed<'a, T> = &'a (dyn Fn(u64) -> Result<Option<SeedRun<T>>, Failure> + Sync);
-
-/// What is kept of a run until it is counted.
-struct CountedRun<T> {
-    outcome: SeedOutcome,
-    details: SeedDetails,
-    /// `None` if no CI system reads it.
-    case: Option<Case>,
-    /// `None` if the run passes.
-    run: Option<Box<SeedRun<T>>>,
-}
-
-pub(super) struct SeedResults<T> {
-    pub(super) tally: SeedTally,
-    /// The first failure, or else the first run with an unknown verdict.
-    pub(super) example: Option<SeedRun<T>>,
-    pub(super) covered: CoveredSeeds,
-}
-
-/// Runs seeds in parallel, and counts their outcomes.
-pub(super) fn run_seeds<T: Send>(
-    subject: Subject,
-    batch: &Batch<'_>,
-    columns: &[Column],
-    suite: &mut Suite,
-    run_seed: RunSeed<'_, T>,
-) -> Result<SeedResults<T>, Failure> {
-    let wants_cases = suite.is_wanted();
-    let run = |seed| {
-        let started_at = now();
-        let Some(run) = run_seed(seed)? else { return Ok(None) };
-        let (scenario, summary, _) = &run;
-        let report = Report::new(scenario, summary, Overridden::Yes, "");
-        let outcome = SeedOutcome::new(seed, summary, report.unmet_expectations(), columns);
-        let case = wants_cases.then(|| {
-            Case::of_seed(&report, outcome.verdict(), now() - started_at, &|seed| {
-                replay_command(subject, seed)
-            })
+/// Returns a function that adds the case of each seed to a suite, with the command that repeats it.
+pub(super) fn add_cases<T>(subject: Subject, suite: &mut Suite) -> impl FnMut(&CountedSeed<T>) {
+    move |CountedSeed { outcome, elapsed, run, .. }| {
+        if !suite.is_wanted() {
+            return;
+        }
+        suite.add(match run {
+            Some(run) => {
+                let report = Report::new(&run.scenario, &run.summary, Overridden::Yes, "");
+                Case::of_seed(&report, outcome.verdict, *elapsed, &|seed| replay_command(subject, seed))
+            }
+            None => {
+                Case { elapsed: *elapsed, ..Case::new(Case::name_seed(outcome.seed), outcome.verdict.into()) }
+            }
         });
-        let details = SeedDetails::new(scenario, summary);
-        Ok(Some(CountedRun { run: outcome.reason.is_some().then(|| Box::new(run)), outcome, details, case }))
-    };
-    let is_failure =
-        |run: &Option<CountedRun<T>>| run.as_ref().is_some_and(|run| run.outcome.verdict() == Verdict::Fail);
-    let (mut tally, mut example) = (SeedTally::default(), None);
-    let (end, _) = batch.run(run, is_failure, |result| {
-        let Some(CountedRun { outcome, details, case, run }) = result else { return Ok(()) };
-        let is_first_failure = !outcome.is_unknown && tally.stats.first.is_none();
-        if let Some(run) = run.filter(|_| is_first_failure || example.is_none()) {
-            example = Some(*run);
-        }
-        tally.add(&outcome, &details);
-        if let Some(case) = case {
-            suite.add(case);
-        }
-        Ok(())
-    })?;
-    let covered = CoveredSeeds::new(subject, batch.runs.clone(), end, tally.stats.runs);
-    Ok(SeedResults { tally, example, covered })
+    }
 }
 
 /// Formats the summary of all seeds with all figures, or as the short report of a pass. Returns "" for JSON, and if no seed was run.
@@ -249,7 +201,7 @@ pub(super) fn format_summary(
     saved_path: Option<&Path>,
     elapsed: Duration,
 ) -> String {
-    if report.tally.stats.runs == 0 || args.json {
+    if report.results.stats.runs == 0 || args.json {
         String::new()
     } else if terminal.is_verbose() {
         format_in_full(subject, report, saved_path) + &format_rows(terminal, report.stop_rows)
@@ -266,8 +218,8 @@ pub(super) fn format_ending(
     covered: &CoveredSeeds,
     follow_up: &FollowUp,
 ) -> String {
-    if args.json && report.tally.stats.runs > 0 {
-        follow_up.add_to_json(&append_json_keys(&format_json(report, &covered.seeds), &covered.to_json()))
+    if args.json && report.results.stats.runs > 0 {
+        follow_up.add_to_json(&extend_json(&format_json(report, &covered.seeds), &covered.to_json()))
     } else if args.figures.is_empty() || args.json || terminal.is_verbose() {
         String::new()
     } else {
@@ -276,7 +228,7 @@ pub(super) fn format_ending(
 }
 
 /// Returns the distribution of each figure over the seeds after an empty line, or "" if there is none.
-fn format_table(SeedsReport { tally: SeedTally { stats, .. }, columns, .. }: SeedsReport<'_>) -> String {
+fn format_table(SeedsReport { results: SeedResults { stats, .. }, columns, .. }: SeedsReport<'_>) -> String {
     let table = distributions(columns, &stats.values, &format!("over {}", format_count(stats.runs, "seed")));
     if table.is_empty() { table } else { format!("\n{table}") }
 }
@@ -291,8 +243,8 @@ pub(super) fn check_complete(
 }
 
 /// Returns the result of all seeds in a sentence.
-fn format_conclusion(SeedsReport { tally, requested_runs, .. }: SeedsReport<'_>) -> String {
-    let stats = &tally.stats;
+fn format_conclusion(SeedsReport { results, requested_runs, .. }: SeedsReport<'_>) -> String {
+    let SeedResults { tally, stats, .. } = results;
     let SeedStats { runs, failures, .. } = stats;
     match &stats.first {
         Some((seed, _)) => format!("{failures} of {runs} runs failed, the first of them with seed {seed}."),
@@ -308,7 +260,8 @@ fn format_conclusion(SeedsReport { tally, requested_runs, .. }: SeedsReport<'_>)
 
 /// Returns the summary with all figures.
 fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<&Path>) -> String {
-    let (SeedsReport { scenario, requested_runs, .. }, stats) = (report, &report.tally.stats);
+    let SeedsReport { scenario, requested_runs, .. } = report;
+    let stats = &report.results.stats;
     let verdict = stats.verdicts().headline(requested_runs);
     let workload = &scenario.workload;
     let nodes = format_count(scenario.members().present_count().into(), "node");
@@ -320,13 +273,13 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
     );
     let heading = [format!("{verdict}  {}", format_conclusion(report)), totals_line];
     let mut text = heading.map(|line| paragraph(&line, 6)).concat() + "\n";
-    for (count, warning) in report.tally.warnings() {
+    for CountedWarning { runs: count, text: warning, .. } in &report.results.tally.warnings {
         text += &(paragraph(&format!("WARN in {count} of {} seeds, first: {warning}", stats.runs), 5) + "\n");
     }
     text += &row("failure rate", &stats.failure_rate().to_string());
     text.extend(scenario.shares_random_graph().then(|| row("", SHARED_GRAPH)));
     if !scenario.faults.is_empty() || scenario.nemesis.is_some() {
-        let faults = report.tally.describe_faults();
+        let faults = report.results.describe_faults();
         text += &row("faults", if faults.is_empty() { "none" } else { &faults });
     }
     // Repairs cannot be counted for an external program, because its messages are opaque.
@@ -335,7 +288,7 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
     let events = events.map(|((name, _), count)| format!("{name}: {count}"));
     let reached = stats.reached.iter().map(|(name, count)| format!("{name}: {count}"));
     text += &row("seeds in which", &events.chain(reached).collect::<Vec<_>>().join("; "));
-    text.extend(report.tally.unreached_conditions().map(|warning| row("WARN", &warning)));
+    text.extend(report.results.unreached_conditions().map(|warning| row("WARN", &warning)));
     let firsts = [("first failure", &stats.first), ("first unknown", &stats.first_unknown)];
     if let Some((label, Some((seed, reason)))) = firsts.iter().find(|(_, first)| first.is_some()) {
         text += &row(label, &format!("seed {seed}: {reason}"));
@@ -346,7 +299,8 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
 }
 
 fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
-    let (SeedsReport { scenario, columns, requested_runs, .. }, stats) = (report, &report.tally.stats);
+    let SeedsReport { scenario, columns, requested_runs, .. } = report;
+    let stats = &report.results.stats;
     let Rate { estimate, low, high } = stats.failure_rate();
     let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
     let mut json = json!({
@@ -355,8 +309,10 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
         "protocol": scenario.protocol_or_program(),
         "workload": scenario.workload.name,
         "seeds": format_seeds(seeds),
-        "failed_seeds": report.tally.failing_seeds,
-        "unknown_seeds": report.tally.unknown_seeds,
+        "failed_seeds": report.results.failing_seeds,
+        "unknown_seeds": report.results.unknown_seeds,
+        "verdict": report.results.tally.verdicts().verdict_of(requested_runs),
+        "warnings": report.results.tally.warnings,
         "runs": stats.runs,
         "complete": stats.runs == requested_runs,
         "failures": stats.failures,

@@ -4,10 +4,6 @@ use super::Args;
 use crate::base::id::NodeId;
 use crate::cli::Failure;
 
-const DEFAULT_NODES: u32 = 5;
-
-const DEFAULT_SERVERS: u32 = 3;
-
 pub(super) fn parse_name(text: &str) -> Result<NodeId, String> {
     text.parse().map_err(|_| match text.parse::<u32>() {
         Ok(count) => {
@@ -43,14 +39,12 @@ impl Args {
         })
     }
 
-    /// Returns the nodes. As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
+    /// Returns the real processes. As in Maelstrom, `--node-count` numbers them from `n0`, and the default is `n1` to `n5`.
+    #[cfg(unix)]
     pub(super) fn list_nodes(&self) -> Vec<NodeId> {
-        let of_file = self.file.map(|file| file.members().id_count());
-        match (self.scenario.network.node_count.or(of_file), self.nodes.as_slice()) {
+        match (self.scenario.network.node_count, self.nodes.as_slice()) {
             (Some(count), _) => (0..count).map(NodeId).collect(),
-            (None, []) if self.program.server.is_some() => (0..DEFAULT_SERVERS).map(NodeId).collect(),
-            (None, []) if self.program.has_client() => vec![NodeId(0)],
-            (None, []) => (1..=DEFAULT_NODES).map(NodeId).collect(),
+            (None, []) => (1..=crate::campaign::settings::DEFAULT_NODE_COUNT).map(NodeId).collect(),
             (None, nodes) => {
                 let mut nodes = nodes.to_vec();
                 nodes.sort_unstable();

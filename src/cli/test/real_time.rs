@@ -7,13 +7,15 @@ use std::time::Instant;
 use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings};
 
 use super::failure::FollowUp;
-use super::many_seeds::{self, SeedResults};
+use super::many_seeds;
 use super::{Args, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::campaign::progress::now;
+use crate::campaign::seeds::{CountedSeeds, SeedRun, count_seeds};
 use crate::campaign::tracing::{self, FileTracer};
 use crate::cli::ci::{Case, Suite};
+use crate::cli::early_stop::CoveredSeeds;
 use crate::cli::load::{self, LoadedScenario};
 use crate::cli::output_paths::choose_report_writer;
 use crate::cli::page::RunPage;
@@ -26,6 +28,7 @@ use crate::process::{
     FullRun, RealTimeResult, is_caused_by_slowness, max_parallel_runs, run_in_full, size_and_absent,
     with_stories,
 };
+use crate::report::exit_code;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
@@ -259,19 +262,31 @@ impl RealTimeTest<'_> {
         let columns = &load::columns(&figures, self.loaded)?;
         let run_seed = |seed| {
             let run = self.run(seed, Some(seed), &mut None)?;
-            Ok(run.map(|RecordedRun { summary, timeline, .. }| (self.scenario(seed), summary, timeline)))
+            Ok(run.map(|RecordedRun { summary, timeline, .. }| SeedRun {
+                scenario: self.scenario(seed),
+                summary,
+                events: timeline,
+            }))
         };
         let base = self.scenario(seeds.start);
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
         let started_at = now();
         let batch = self.args.stop.to_batch(seeds, Some(jobs), self.interrupt.flag());
-        let SeedResults { tally, example, covered } =
-            many_seeds::run_seeds(self.loaded.subject(), &batch, columns, suite, &run_seed)?;
-        let (requested_runs, stop_rows) = (covered.count(), &covered.to_rows());
-        let report = SeedsReport { scenario: &base, tally: &tally, columns, requested_runs, stop_rows };
+        let subject = self.loaded.subject();
+        let CountedSeeds { results, example, end } =
+            count_seeds(&batch, columns, &run_seed, &mut many_seeds::add_cases(subject, suite))?;
+        let covered = CoveredSeeds::new(subject, batch.runs, end, results.tally.runs);
+        let requested_runs = covered.count();
+        let report = SeedsReport {
+            scenario: &base,
+            results: &results,
+            columns,
+            requested_runs,
+            stop_rows: &covered.to_rows(),
+        };
         let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
-            Some((scenario, summary, timeline)) => self.explain_failure(
+            Some(SeedRun { scenario, summary, events: timeline }) => self.explain_failure(
                 &Report::new(&scenario, &summary, Overridden::Yes, ""),
                 &timeline,
                 Some(report),
@@ -289,7 +304,8 @@ impl RealTimeTest<'_> {
         let ending =
             many_seeds::format_ending(self.args, self.terminal, report, &covered, &FollowUp::new(None));
         print(out, &(text + &ending))?;
-        many_seeds::check_complete(&tally.stats, requested_runs).map(|()| tally.stats.exit_code())
+        many_seeds::check_complete(&results.stats, requested_runs)
+            .map(|()| exit_code(results.tally.verdicts().verdict()))
     }
 
     /// Returns the short report of a run that does not pass.

@@ -81,7 +81,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
     if args.json {
-        print(out, &follow_up.add_to_json(&report.json(None)))?;
+        print(out, &follow_up.add_to_json(&report.json(args.check_determinism.then_some(true))))?;
     }
     let page_result = recording.filter(|_| !follow_up.has_page).map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)

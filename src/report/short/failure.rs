@@ -309,10 +309,7 @@ impl Report<'_> {
 
     /// Returns the warnings that may help to understand the result. That a pass would have proved little does not explain a failure.
     pub(crate) fn relevant_warnings(&self) -> Vec<String> {
-        warnings::to_lines(match self.summary.verdict {
-            Verdict::Fail => warnings::about_nodes(self.summary),
-            Verdict::Pass | Verdict::Unknown => warnings::by_importance(self.summary),
-        })
+        warnings::to_lines(warnings::list_relevant(self.summary))
     }
 }
 

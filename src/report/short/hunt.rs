@@ -8,44 +8,25 @@ use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
 use crate::base::text::format_count;
 use crate::base::time::Span;
-use crate::campaign::hunt_result::{Finding, HuntResult, Settings};
+use crate::campaign::hunt_result::{Calibrated, Finding, HuntResult, Obstacle};
 use crate::campaign::reach::Reach;
+use crate::campaign::tally::{CountedWarning, Tally};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
 use crate::report::warnings;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
-/// Maximum length of a pass, in lines.
-const MAX_PASS_LINES: usize = 8;
-
-/// Number of kinds of faults that a shortened report names.
-const MIN_NAMED_FAULTS: usize = 3;
-
-/// How much of its rows a report has.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Length {
-    Full,
-    /// Without the rarer kinds of faults, and without the settings, which the same command derives again.
-    Shortened,
-}
-
-/// Returns the report. `cost` is the time that the hunt took, and `commands` are its last rows.
+/// Returns the report. `cost` is the time that the hunt took, and `commands` are rows for its end.
 pub(crate) fn format_hunt(result: &HuntResult, terminal: Terminal, cost: &str, commands: Vec<Row>) -> String {
-    let lay_out = |terminal, length| lay_out(result, terminal, cost, &commands, length);
-    let is_long = result.verdict() == Verdict::Pass
-        && lay_out(Terminal::PIPE, Length::Full).lines().count() > MAX_PASS_LINES;
-    lay_out(terminal, if is_long { Length::Shortened } else { Length::Full })
-}
-
-fn lay_out(result: &HuntResult, terminal: Terminal, cost: &str, commands: &[Row], length: Length) -> String {
-    let (runs, mut screen) = (format_count(result.runs, "run"), Screen::new(terminal));
+    let mut screen = Screen::new(terminal);
+    let runs = format_count(result.tally.runs, "run");
     let outcome = match result.failures.len() {
         0 => format!("no failure in {runs}"),
         1 => format!("1 failure in {runs}"),
         count => format!("{count} different failures in {runs}"),
     };
     let sentence =
-        result.find_obstacle().map(|cause| format!("This proves nothing: {cause}.")).unwrap_or_default();
+        describe_obstacle(result).map(|cause| format!("This proves nothing: {cause}.")).unwrap_or_default();
     screen.verdict_with_sentence(
         result.verdict(),
         "",
@@ -59,7 +40,12 @@ fn lay_out(result: &HuntResult, terminal: Terminal, cost: &str, commands: &[Row]
         screen.add_rows(finding.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
     }
     screen.blank();
-    screen.add_rows(list_rows(result, length).into_iter().chain(commands.iter().cloned()));
+    screen.add_rows(list_warnings(result));
+    screen.add_rows(list_rows(result));
+    screen.add_rows(commands);
+    screen.add_rows(result.failures.first().map(|finding| Row::command("next", &finding.rerun)));
+    let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
+    screen.add_rows(unfinished.map(|command| Row::command("continue", command)));
     screen.finish()
 }
 
@@ -74,11 +60,40 @@ pub(crate) fn describe_finding(finding: &Finding) -> String {
     join_facts([finding.kind.clone(), format!("in {}", format_count(finding.runs, "run")), faults])
 }
 
-/// Returns what the judge of a run that passes has left out.
-pub(crate) fn find_omission(summary: &Summary) -> Option<String> {
-    let omission =
-        warnings::group(summary).into_iter().find(|group| group.kind.topic == WarningTopic::LeftOut);
-    omission.filter(|_| summary.verdict == Verdict::Pass).map(|group| group.text)
+/// Says why a hunt without a failure does not pass, if it does not.
+pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
+    let Tally { runs, unknown, .. } = result.tally;
+    let text = match result.find_obstacle()? {
+        Obstacle::Interrupted => "the hunt was interrupted",
+        Obstacle::MissingShards => "shards are missing",
+        Obstacle::EndlessComputation => "a server computed without end, so it polls or hangs",
+        Obstacle::UnknownVerdicts if unknown == runs => "no run had a verdict",
+        Obstacle::UnknownVerdicts => {
+            &format!("{unknown} of {runs} runs had no verdict, and a pass allows one in a hundred")
+        }
+        Obstacle::OnlyStressRuns => "only stress runs had a verdict, and they have no faults",
+        Obstacle::NoFault => "no fault took effect",
+        Obstacle::FewSuccesses => "hardly a request succeeded",
+    };
+    Some(text.to_owned())
+}
+
+/// Returns a warning of a tally, with the number of runs that have it.
+pub(crate) fn describe_warning(warning: &CountedWarning, tally: &Tally) -> String {
+    format!("in {} of {}: {}", warning.runs, format_count(tally.runs, "run"), warning.text)
+}
+
+fn list_warnings(result: &HuntResult) -> Vec<Row> {
+    let tally = &result.tally;
+    let mut rows =
+        Vec::from_iter(tally.warnings.iter().map(|warning| Row::warning(&describe_warning(warning, tally))));
+    if result.missing_shards > 0 {
+        rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
+    }
+    if !result.complete && !result.failures.is_empty() {
+        rows.push(Row::warning("the hunt was interrupted, so there may be further failures"));
+    }
+    rows
 }
 
 /// Says in a few words what has been reached, for a line of progress.
@@ -90,17 +105,14 @@ fn count_recoveries(reach: &Reach) -> String {
     format!("{} {}", reach.recoveries, if reach.recoveries == 1 { "recovery" } else { "recoveries" })
 }
 
-fn list_rows(result: &HuntResult, length: Length) -> Vec<Row> {
+fn list_rows(result: &HuntResult) -> Vec<Row> {
     let reach = &result.reached;
     let mut faults = Vec::from_iter(&reach.faults);
     faults.sort_by_key(|(_, count)| Reverse(**count));
-    let mut faults: Vec<String> = faults
+    let faults: Vec<String> = faults
         .iter()
         .map(|(group, count)| format!("{count} {}", group.names()[usize::from(**count != 1)]))
         .collect();
-    if length == Length::Shortened && faults.len() > MIN_NAMED_FAULTS {
-        faults.splice(MIN_NAMED_FAULTS.., ["...".to_owned()]);
-    }
     let tried =
         format!("{} that took effect: {}", format_count(reach.fault_count(), "fault"), faults.join(", "));
     let seen = reach.seen.iter().filter(|(_, count)| **count > 0);
@@ -118,29 +130,23 @@ fn list_rows(result: &HuntResult, length: Length) -> Vec<Row> {
     let recoveries = (!faults.is_empty()).then(|| count_recoveries(reach));
     let reached = join_facts(served.into_iter().chain(recoveries).chain(changes).chain(seen));
     let unknown = result
+        .tally
         .first_unknown
         .as_ref()
-        .map(|cause| format!("{}, first: {cause}", format_count(result.unknown, "run")));
+        .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
     let rows = [
         ("tried", (!faults.is_empty()).then_some(tried)),
         ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
         ("no verdict", unknown),
-        ("each run", result.settings.as_ref().filter(|_| length == Length::Full).map(describe_settings)),
+        ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
     ];
-    let warning = result
-        .warning
-        .as_ref()
-        .map(|text| Row::warning(&format!("in {}, first: {text}", format_count(result.warned, "run"))));
-    let gap = format!("this lacks {}", format_count(result.missing_shards, "shard"));
-    warning
-        .into_iter()
-        .chain((result.missing_shards > 0).then(|| Row::warning(&gap)))
-        .chain(rows.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))))
-        .collect()
+    rows.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))).collect()
 }
 
-fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate, stress }: &Settings) -> String {
+fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
+    let Calibrated { pace, unit_ns, time_limit_ns, rate, stress } = settings;
+    let load = if reach.requests > 0 { format!(", {rate} requests/s") } else { String::new() };
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
     let cause = match (pace.failover_ns, pace.restart_ns) {
         (Some(time), _) => format!("the others served {} after a node's loss", format(time)),
@@ -148,7 +154,7 @@ fn describe_settings(Settings { pace, unit_ns, time_limit_ns, rate, stress }: &S
         (None, None) => String::new(),
     };
     join_facts([
-        format!("{}, {rate} requests/s, unit of faults {}", format(*time_limit_ns), format(*unit_ns)),
+        format!("{}{load}, fault interval {}", format(*time_limit_ns), format(*unit_ns)),
         cause,
         stress.map_or_else(String::new, |load| {
             format!("stress runs: {}, {} requests/s, no faults", format(load.time_limit_ns), load.rate)

@@ -11,11 +11,31 @@ use crate::base::time::{Span, Time};
 use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
 
-/// The fault kinds that a swarm picks from if the scenario lists none.
-const DEFAULT_KINDS: [NemesisKind; 5] = {
-    use NemesisKind::{Crash, Flaky, Partition, Pause, Slow};
-    [Partition, Crash, Pause, Flaky, Slow]
+/// The kinds of faults that are drawn if none is named, as far as they apply to the nodes. Seeds shuffle this list, so new kinds go last.
+pub const DEFAULT_KINDS: [NemesisKind; 16] = {
+    use NemesisKind::*;
+    [
+        Partition,
+        Crash,
+        Pause,
+        Flaky,
+        Slow,
+        Skew,
+        Kill,
+        CrashAll,
+        KillAll,
+        CrashInSync,
+        KillInSync,
+        SlowSync,
+        Stall,
+        KillInStall,
+        PauseClients,
+        Action,
+    ]
 };
+
+/// Number of these kinds that a scenario draws by itself, which does not know what its nodes are.
+const BASIC_KIND_COUNT: usize = 5;
 
 /// Approximate maximum number of faults of one kind in a run, unless the scenario sets `max_faults`. It is enforced through a lower bound on the mean gap between faults.
 const MAX_FAULTS_OF_A_KIND: u32 = 512;
@@ -33,7 +53,7 @@ impl Nemesis {
     fn kinds_to_mix(&self) -> Vec<NemesisKind> {
         let mut kinds = self.kinds.clone();
         kinds.retain(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
-        if kinds.is_empty() { DEFAULT_KINDS.to_vec() } else { kinds }
+        if kinds.is_empty() { DEFAULT_KINDS[..BASIC_KIND_COUNT].to_vec() } else { kinds }
     }
 
     pub(crate) fn is_reactive(&self) -> bool {

@@ -1,4 +1,4 @@
-//! The options of `test` that describe its scenario. Most of them are Maelstrom's.
+//! The options of `test` and `hunt` that describe their scenario. Most of them are Maelstrom's.
 
 use clap::ValueEnum;
 use serde::Serialize;
@@ -8,124 +8,124 @@ use crate::cli::load;
 
 // Doc comments on these structs would become the text of the command.
 #[derive(Clone, clap::Args)]
-pub(super) struct ScenarioArgs {
+pub(in crate::cli) struct ScenarioArgs {
     /// The workload, such as broadcast. `list` shows all of them. A system file has its own.
     #[arg(short, long, value_name = "NAME", required_unless_present = "system")]
-    pub(super) workload: Option<String>,
+    pub(in crate::cli) workload: Option<String>,
     /// The protocol to test, such as gossip or gossip:fanout=3 (default: the first one that supports the workload).
     #[arg(short, long, value_name = "NAME")]
-    pub(super) protocol: Option<String>,
+    pub(in crate::cli) protocol: Option<String>,
     #[command(flatten)]
-    pub(super) faults: FaultArgs,
+    pub(in crate::cli) faults: FaultArgs,
     #[command(flatten)]
-    pub(super) clients: ClientArgs,
+    pub(in crate::cli) clients: ClientArgs,
     #[command(flatten)]
-    pub(super) network: NetworkArgs,
+    pub(in crate::cli) network: NetworkArgs,
     #[command(flatten)]
-    pub(super) transactions: TransactionArgs,
+    pub(in crate::cli) transactions: TransactionArgs,
 }
 
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Nodes and network")]
-pub(super) struct NetworkArgs {
+pub(in crate::cli) struct NetworkArgs {
     /// Number of nodes (default: 5; with --server 3; with only --client 1).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
-    pub(super) node_count: Option<u32>,
+    pub(in crate::cli) node_count: Option<u32>,
     /// Mean latency between nodes: 100 or 100ms. The default is 0. With --server it is 1, and applies to clients, too.
     #[arg(long, value_name = "TIME", value_parser = load::parse_millis, allow_hyphen_values = true)]
-    pub(super) latency: Option<f64>,
+    pub(in crate::cli) latency: Option<f64>,
     /// Distribution of the latency: constant (the default), uniform (from 0 to twice the mean) or exponential.
     #[arg(long, value_enum, hide_possible_values = true)]
-    pub(super) latency_dist: Option<Distribution>,
-    /// Topology that defines each node's neighbours: line, grid, tree, tree2, tree3, tree4, ring or total, or an object as in
+    pub(in crate::cli) latency_dist: Option<Distribution>,
+    /// Topology that defines each node's neighbours: line, grid (the default), tree, tree2, tree3, tree4, ring or total, or an object as in
     /// scenario files, such as {"random-regular": 8}.
-    #[arg(long, value_name = "SHAPE", default_value = "grid")]
-    pub(super) topology: String,
-    /// Probability that a message between nodes is lost.
-    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::parse_number, allow_hyphen_values = true)]
-    pub(super) loss: f64,
-    /// Probability that a message between nodes arrives twice.
-    #[arg(long, value_name = "CHANCE", default_value_t = 0.0, value_parser = load::parse_number, allow_hyphen_values = true)]
-    pub(super) duplicate: f64,
+    #[arg(long, value_name = "SHAPE")]
+    pub(in crate::cli) topology: Option<String>,
+    /// Probability that a message between nodes is lost (default: 0).
+    #[arg(long, value_name = "CHANCE", value_parser = load::parse_number, allow_hyphen_values = true)]
+    pub(in crate::cli) loss: Option<f64>,
+    /// Probability that a message between nodes arrives twice (default: 0).
+    #[arg(long, value_name = "CHANCE", value_parser = load::parse_number, allow_hyphen_values = true)]
+    pub(in crate::cli) duplicate: Option<f64>,
     /// How messages and requests are scheduled. "maelstrom": as in Maelstrom, a node receives one message after the other, and a
     /// client sends a request only after its last one has ended. "ideal": every message arrives, and every request is sent, at the
     /// time drawn from the seed, even if the client is still waiting. Default: maelstrom with --bin, else ideal
     #[arg(long, value_enum, hide_possible_values = true)]
-    pub(super) profile: Option<ProfileName>,
+    pub(in crate::cli) profile: Option<ProfileName>,
 }
 
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Clients")]
-pub(super) struct ClientArgs {
+pub(in crate::cli) struct ClientArgs {
     /// Maximum number of requests per second from all clients together; 0 for none (default: 5). The report shows the rate that was reached.
     #[arg(long, value_name = "HZ", value_parser = load::parse_number, allow_hyphen_values = true)]
-    pub(super) rate: Option<f64>,
+    pub(in crate::cli) rate: Option<f64>,
     /// How long clients send requests: 20 or 20s. The default is 60s, or what the system file says.
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) time_limit: Option<f64>,
+    pub(in crate::cli) time_limit: Option<f64>,
     /// Size of each value of broadcast and g-set, such as 10kB. Programs get texts of this length.
     #[arg(long, value_name = "SIZE")]
-    pub(super) size: Option<ByteSize>,
+    pub(in crate::cli) size: Option<ByteSize>,
     /// Number of clients: a number, or "4n" for four times the number of nodes (default: 1n; for the workload command 1). In the profile maelstrom a client waits for each
     /// response before its next request, so slow nodes can keep the rate below --rate.
     #[arg(long, value_name = "N")]
-    pub(super) concurrency: Option<String>,
+    pub(in crate::cli) concurrency: Option<String>,
     /// Let each seed draw the settings of the load that no option sets: rate, clients, and the keys and lengths of transactions.
     /// --set 'load_ranges.rate=[10,400]' changes a range.
     #[arg(long)]
-    pub(super) vary_load: bool,
+    pub(in crate::cli) vary_load: bool,
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
     #[arg(long, value_name = "SHARE", value_parser = parse_share, allow_hyphen_values = true)]
-    pub(super) availability: Option<String>,
+    pub(in crate::cli) availability: Option<String>,
     /// Time without faults and requests before the final reads: 10 or 10s (default: 10s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) settle: Option<f64>,
+    pub(in crate::cli) settle: Option<f64>,
     /// How long a client waits for a response: 5 or 5s (default: 5s; for lin-kv without --client ten times --latency, and at least 1s;
     /// for the workload command a minute more than --time-limit).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) timeout: Option<f64>,
+    pub(in crate::cli) timeout: Option<f64>,
     /// Which client sends the next request: in-turn, rotating (as in recent versions of Maelstrom) or random (as in Maelstrom of
     /// 2021). Default: rotating in the profile maelstrom, else in-turn
     #[arg(long, value_enum, hide_possible_values = true)]
-    pub(super) workers: Option<Workers>,
+    pub(in crate::cli) workers: Option<Workers>,
 }
 
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Faults")]
-pub(super) struct FaultArgs {
+pub(in crate::cli) struct FaultArgs {
     /// Kinds of random faults, such as swarm or partition,crash. They are partition, kill, pause, crash, wipe, flaky, slow, skew, churn, disk;
     /// crash-all, kill-all (all nodes at once); slow-sync, crash-in-sync, kill-in-sync; stall (threads, to find races), crash-in-stall,
     /// kill-in-stall; pause-clients; action. With swarm, each seed draws its own kinds and rates. With reactive, faults
     /// respond to what the nodes do, as in `hunt`.
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
-    pub(super) nemesis: Vec<String>,
+    pub(in crate::cli) nemesis: Vec<String>,
     /// Mean time until a fault begins, and mean time until it ends: 10 or 10s (default: 10s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
-    pub(super) nemesis_interval: Option<f64>,
+    pub(in crate::cli) nemesis_interval: Option<f64>,
     /// Time with requests before the first fault (default: none; with --disk or --server a quarter of --time-limit, at most 5s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true, requires = "nemesis")]
-    pub(super) nemesis_delay: Option<f64>,
+    pub(in crate::cli) nemesis_delay: Option<f64>,
 }
 
 #[derive(Clone, clap::Args)]
 #[command(next_help_heading = "Transactions")]
-pub(super) struct TransactionArgs {
+pub(in crate::cli) struct TransactionArgs {
     /// Consistency models that transactions must satisfy, separated by commas, such as strict-serializable.
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
-    pub(super) consistency_models: Vec<String>,
+    pub(in crate::cli) consistency_models: Vec<String>,
     /// Number of keys in use at the same time.
     #[arg(long, value_name = "N")]
-    pub(super) key_count: Option<u32>,
+    pub(in crate::cli) key_count: Option<u32>,
     /// Maximum number of reads and writes in one transaction.
     #[arg(long, value_name = "N")]
-    pub(super) max_txn_length: Option<u32>,
+    pub(in crate::cli) max_txn_length: Option<u32>,
     /// Number of writes to a key before a new key replaces it.
     #[arg(long, value_name = "N")]
-    pub(super) max_writes_per_key: Option<u32>,
+    pub(in crate::cli) max_writes_per_key: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum Distribution {
+pub(in crate::cli) enum Distribution {
     /// The same latency for every message.
     Constant,
     /// Latencies with a uniform distribution, from 0 to twice the mean.
@@ -134,18 +134,16 @@ pub(super) enum Distribution {
     Exponential,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum ProfileName {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(in crate::cli) enum ProfileName {
     /// Each message arrives at the time drawn for it.
     Ideal,
     /// A node receives one message after the other, as in Maelstrom.
     Maelstrom,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Workers {
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(in crate::cli) enum Workers {
     /// The clients send requests in turn.
     InTurn,
     /// The clients send requests in turn, the first client twice per round, as in recent versions of Maelstrom.

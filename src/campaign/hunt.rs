@@ -1,0 +1,161 @@
+//! A hunt: calibrates the open settings, runs seeds for a while, and shrinks each different failure.
+//!
+//! A failure is on disk as soon as its run has ended, so a hunt that is killed loses none.
+
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Mutex;
+
+use super::calibration::calibrate;
+use super::findings::budget::Budget;
+use super::findings::shrink::SearchLimits;
+use super::findings::{Examiner, FailedRun};
+use super::hunt_result::HuntResult;
+use super::plan::Plan;
+use super::progress::now;
+use super::runner::{Batch, BatchEnd, StopReason};
+use super::settings::Settings;
+use super::stored_hunt;
+use super::subject::Subject;
+use crate::base::thread_pool::lock;
+use crate::cancellation::has_cancelled;
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
+use crate::registry::Protocols;
+use crate::report::short::describe_progress;
+use crate::scenario::Scenario;
+use crate::sweep::manifest::format_seeds;
+
+mod journal;
+mod measured_run;
+
+use journal::Journal;
+pub(super) use measured_run::MeasuredRun;
+
+/// Everything that a hunt needs.
+pub(crate) struct Hunt<'a> {
+    pub(crate) subject: Subject,
+    /// The protocols with which the shrinker checks that a scenario can be passed.
+    pub(crate) built_in: &'a Protocols,
+    pub(crate) settings: Settings,
+    /// Returns the checked scenario of some settings, with the keys that the user replaces.
+    pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
+    /// The seeds. Their time includes the calibration.
+    pub(crate) batch: Batch<'a>,
+    /// For shrinking each different failure.
+    pub(crate) budget: Budget,
+    /// The folder in which the result is stored.
+    pub(crate) folder: Option<&'a Path>,
+    /// Returns the command that hunts these seeds again.
+    pub(crate) format_repeat: &'a (dyn Fn(&Range<u64>) -> String + Sync),
+    pub(crate) interrupt: &'a Interrupt,
+}
+
+/// The result of a hunt, and what went wrong besides.
+pub(crate) struct EndedHunt {
+    pub(crate) result: HuntResult,
+    /// The seeds that were run.
+    pub(crate) seeds: Range<u64>,
+    /// Says for each failure that could not be shrunk why not.
+    pub(crate) notes: Vec<String>,
+    /// An error if a file could not be written.
+    pub(crate) status: Result<(), Failure>,
+}
+
+impl Hunt<'_> {
+    /// Runs the hunt. `empty` is its result before any run, which says what is hunted.
+    pub(crate) fn run(&self, empty: HuntResult) -> Result<EndedHunt, Failure> {
+        let started_at = now();
+        let earlier = match self.folder {
+            Some(folder) => stored_hunt::reopen(folder, &empty)?,
+            None => Vec::new(),
+        };
+        let earlier_seeds = Vec::from_iter(earlier.iter().map(|finding| finding.seed));
+        let journal = Mutex::new(Journal::new(self, empty, earlier));
+
+        let count_trial = |run| {
+            let mut journal = lock(&journal);
+            journal.save(&run);
+            journal.count(run);
+        };
+        let mut seeds = self.batch.runs.start..self.batch.runs.start;
+        if let Some((plan, calibrated)) = calibrate(self, &count_trial)? {
+            lock(&journal).result.settings = Some(calibrated);
+            lock(&journal).result.scenario = Some(plan.to_hash());
+            self.repeat_earlier_failures(&plan, &earlier_seeds, &journal);
+
+            let mut batch = self.batch.clone();
+            batch.stop.duration =
+                batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
+            seeds = self.run_seeds(&plan, &batch, &journal)?;
+        }
+        Ok(self.finish(&mut lock(&journal), seeds))
+    }
+
+    /// Runs the seeds that have failed in an unfinished hunt with the same folder. The program may have been fixed since.
+    fn repeat_earlier_failures(&self, plan: &Plan, seeds: &[u64], journal: &Mutex<Journal<'_>>) {
+        for &seed in seeds {
+            let run = MeasuredRun::of_seed(self.subject, plan, seed);
+            if self.interrupt.is_set() {
+                return;
+            }
+            lock(journal).replace_earlier(&run);
+        }
+    }
+
+    /// Runs seeds until the batch ends, and returns them.
+    fn run_seeds(
+        &self,
+        plan: &Plan,
+        batch: &Batch<'_>,
+        journal: &Mutex<Journal<'_>>,
+    ) -> Result<Range<u64>, Failure> {
+        let run_seed = |seed| {
+            let run = MeasuredRun::of_seed(self.subject, plan, seed);
+            // Runs are counted in the order of their seeds, so a slow one would delay the file.
+            if run.failure.is_some() && !has_cancelled() {
+                lock(journal).save(&run);
+            }
+            Ok(run)
+        };
+        let count_run = |run| {
+            let mut journal = lock(journal);
+            journal.count(run);
+            Ok(describe_progress(&journal.result.reached))
+        };
+        let (end, count) = batch.run_with_remarks(run_seed, |run| run.failure.is_some(), count_run)?;
+
+        let seeds = batch.runs.start..batch.runs.start + count;
+        let mut journal = lock(journal);
+        journal.result.seeds.push(format_seeds(&seeds));
+        // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must not.
+        if end != BatchEnd::Stopped(StopReason::FailFast) {
+            journal.count_remaining();
+        }
+        Ok(seeds)
+    }
+
+    /// Shrinks the failures, and stores the result.
+    fn finish(&self, journal: &mut Journal<'_>, seeds: Range<u64>) -> EndedHunt {
+        let examiner = Examiner {
+            subject: self.subject,
+            built_in: self.built_in,
+            limits: SearchLimits { budget: self.budget, jobs: self.batch.jobs, start: None },
+            progress: self.batch.progress,
+            interrupt: self.interrupt,
+            format_repeat: &|run: &FailedRun| {
+                (self.format_repeat)(&(run.scenario.seed..run.scenario.seed + 1))
+            },
+        };
+        let examined = examiner.examine(std::mem::take(&mut journal.failed_runs));
+
+        let mut result = journal.to_result(examined.findings);
+        result.complete = !self.interrupt.is_set();
+        let stored = self.folder.map(|folder| stored_hunt::store(result.clone(), folder)).transpose();
+        let status = examined.status.and(stored.map(drop));
+        if status.is_ok() {
+            journal.remove_replaced_files(&examined.files, &result);
+        }
+        EndedHunt { result, seeds, notes: examined.notes, status }
+    }
+}

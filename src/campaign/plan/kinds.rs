@@ -1,0 +1,146 @@
+//! The kinds of faults that a test or a hunt draws: those that the user names, or else the defaults that apply to the nodes.
+
+use rumormill_core::internal::DEFAULT_KINDS;
+
+use crate::campaign::settings::{NodeKind, Settings};
+use crate::deployment::Deployment;
+use crate::sim::fault::NemesisKind;
+use crate::sim::network::Profile;
+use crate::workload::FaultClass;
+
+/// The kinds that are no faults, but say how the other kinds are combined.
+const STRATEGIES: [NemesisKind; 2] = [NemesisKind::Reactive, NemesisKind::Swarm];
+
+pub(crate) fn is_strategy(kind: &NemesisKind) -> bool {
+    STRATEGIES.contains(kind)
+}
+
+/// Returns the class under which a workload says whether its protocols must survive a kind. `None` if all must.
+pub(crate) fn to_class(kind: NemesisKind) -> Option<FaultClass> {
+    use NemesisKind::*;
+    match kind {
+        Partition => Some(FaultClass::Partition),
+        Crash | Churn | Disk | CrashAll | CrashInSync | CrashInStall => Some(FaultClass::Crash),
+        Kill | KillAll | KillInSync | KillInStall => Some(FaultClass::Kill),
+        Pause | PauseClients => Some(FaultClass::Pause),
+        Wipe => Some(FaultClass::Wipe),
+        Flaky => Some(FaultClass::Flaky),
+        Slow => Some(FaultClass::Slow),
+        Skew => Some(FaultClass::Skew),
+        Suspend => Some(FaultClass::Suspend),
+        Stall | SlowSync | Action | Swarm | Reactive => None,
+    }
+}
+
+/// Returns whether programs have disks, and the settings name only strategies.
+pub(crate) fn is_open_with_disks(settings: &Settings) -> bool {
+    let kinds = &settings.faults.kinds;
+    settings.nodes.has_disks() && !kinds.is_empty() && kinds.iter().all(is_strategy)
+}
+
+/// Returns the kinds that a hunt names: both strategies unless the user has chosen one, and the defaults unless the user has chosen faults.
+///
+/// `survives` is what the workload demands. With disks the faults stay open, as in a test.
+pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<NemesisKind> {
+    let mut kinds = settings.faults.kinds.clone();
+    if kinds.iter().all(is_strategy) && !settings.nodes.has_disks() {
+        let is_fair = |kind: &NemesisKind| to_class(*kind).is_none_or(|class| survives.contains(&class));
+        kinds.extend(list_defaults(settings).into_iter().filter(is_fair));
+    }
+    if !kinds.iter().any(is_strategy) {
+        kinds.extend(STRATEGIES);
+    }
+    kinds
+}
+
+/// Returns the kinds of the scenario's nemesis.
+pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
+    let mut kinds = settings.faults.kinds.clone();
+    if is_open_with_disks(settings) {
+        kinds.extend(list_defaults(settings));
+    } else if settings.profile() == Profile::Maelstrom && settings.scenario_file.is_none() {
+        // What Maelstrom's option calls a pause is called `suspend` in scenarios.
+        for kind in kinds.iter_mut().filter(|kind| **kind == NemesisKind::Pause) {
+            *kind = NemesisKind::Suspend;
+        }
+    }
+    kinds
+}
+
+/// Returns the kinds of the system file, or else those of [`DEFAULT_KINDS`] that apply.
+fn list_defaults(settings: &Settings) -> Vec<NemesisKind> {
+    let mut kinds = settings.nodes.system_file().map(|file| file.faults.kinds.clone()).unwrap_or_default();
+    kinds.retain(|kind| !is_strategy(kind));
+    if kinds.is_empty() {
+        kinds.extend(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
+    }
+    kinds
+}
+
+/// Returns whether a default kind can take effect on the nodes, and a correct one can survive it.
+fn applies(kind: NemesisKind, settings: &Settings) -> bool {
+    use NemesisKind::*;
+    let nodes = settings.nodes;
+    let is_rust = matches!(nodes, NodeKind::Rust);
+    let has_peers = settings.node_count() > 1;
+    match kind {
+        Partition => nodes.system_file().map_or(has_peers, Deployment::has_links_to_cut),
+        Flaky | Slow => has_peers,
+        // Without a disk, a program loses all that it has in a restart.
+        Crash => is_rust || nodes.has_disks(),
+        Skew | Kill => is_rust,
+        CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall | KillInStall | CrashInStall
+        | Disk => nodes.has_disks(),
+        PauseClients => nodes.has_client_programs(),
+        Action => nodes.servers().is_some_and(|deployment| !deployment.actions.is_empty()),
+        Pause | Suspend | Wipe | Churn | Swarm | Reactive => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use NemesisKind::*;
+
+    use super::*;
+
+    fn list_hunted(nodes: NodeKind, given: &[NemesisKind], survives: &[FaultClass]) -> Vec<NemesisKind> {
+        let mut settings = Settings { nodes, ..Settings::default() };
+        settings.merge_system_file();
+        settings.faults.kinds = given.to_vec();
+        settings.faults.kinds = for_hunt(&settings, survives);
+        to_drawn(&settings)
+    }
+
+    fn list_for_system(text: &str) -> Vec<NemesisKind> {
+        let file = Deployment::parse("rumormill.toml".as_ref(), text.into()).unwrap();
+        list_hunted(NodeKind::Servers(Box::leak(Box::new(file))), &[], &[])
+    }
+
+    #[test]
+    fn nodes_get_only_the_faults_that_they_must_and_can_survive() {
+        let survives = [FaultClass::Crash, FaultClass::Pause, FaultClass::Wipe];
+        assert_eq!(list_hunted(NodeKind::Rust, &[], &survives), [Crash, Pause, Reactive, Swarm]);
+        assert_eq!(
+            list_hunted(NodeKind::Program { has_disks: false }, &[], &survives),
+            [Suspend, Reactive, Swarm]
+        );
+    }
+
+    #[test]
+    fn the_users_kinds_and_strategy_replace_the_defaults() {
+        assert_eq!(list_hunted(NodeKind::Rust, &[Wipe], &[]), [Wipe, Reactive, Swarm]);
+        assert_eq!(list_hunted(NodeKind::Rust, &[Swarm], &[FaultClass::Slow]), [Swarm, Slow]);
+        assert_eq!(list_for_system("roles.db.run = 'db'\nfaults.kinds = ['skew']"), [Reactive, Swarm, Skew]);
+    }
+
+    #[test]
+    fn a_single_server_has_cuts_only_if_it_has_clients() {
+        let alone = list_for_system("roles.db.run = 'db'");
+        let served = list_for_system("roles.db.run = 'db'\nclients = { run = 'client', requests = 'load' }");
+        assert!(alone.contains(&CrashInSync), "{alone:?}");
+        assert_eq!(
+            Vec::from_iter(served.into_iter().filter(|kind| !alone.contains(kind))),
+            [Partition, PauseClients]
+        );
+    }
+}

@@ -1,0 +1,248 @@
+//! The settings of a test or a hunt, from which its scenarios are made.
+//!
+//! A setting is `None` while it is open. It takes the first value of these: the option, the file, the calibration of a hunt, the default.
+//! Only this module knows that order.
+
+use serde_json::Value;
+
+use crate::base::byte_size::ByteSize;
+use crate::base::time::Span;
+use crate::deployment::Deployment;
+use crate::registry::command;
+use crate::scenario::document::Document;
+use crate::scenario::{Scenario, maelstrom_timeout};
+use crate::sim::fault::NemesisKind;
+use crate::sim::network::Profile;
+use crate::workload::load::ClientAssignment;
+
+mod document;
+
+pub(crate) use document::COMMAND_LINE;
+
+/// Requests per second.
+const DEFAULT_RATE: f64 = 5.0;
+const DEFAULT_TIME_LIMIT: Span = Span::from_secs(60);
+const DEFAULT_SETTLE: Span = Span::from_secs(10);
+pub(crate) const DEFAULT_NODE_COUNT: u32 = 5;
+const DEFAULT_SERVER_COUNT: u32 = 3;
+
+/// What the nodes are. The defaults, and the faults that apply, depend on it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) enum NodeKind {
+    #[default]
+    Rust,
+    /// A program that speaks Maelstrom's protocol.
+    Program {
+        has_disks: bool,
+    },
+    Servers(&'static Deployment),
+}
+
+/// The distribution of latencies around their mean.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum LatencyShape {
+    Constant,
+    Uniform,
+    Exponential,
+}
+
+/// What all runs of a test or a hunt share.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settings {
+    pub(crate) nodes: NodeKind,
+    /// The scenario file that the other settings change. It takes the place of their defaults.
+    pub(crate) scenario_file: Option<Document>,
+    pub(crate) workload: String,
+    pub(crate) protocol: Option<ProtocolChoice>,
+    pub(crate) node_count: Option<u32>,
+    pub(crate) network: NetworkSettings,
+    pub(crate) load: LoadSettings,
+    pub(crate) transactions: TransactionSettings,
+    pub(crate) faults: FaultSettings,
+    /// The keys of the scenario that the user replaces afterwards, with `--set`.
+    pub(crate) replaced_keys: Vec<String>,
+}
+
+/// A protocol in Rust with its settings. A program replaces the default protocol of its workload.
+#[derive(Clone, Debug)]
+pub(crate) struct ProtocolChoice {
+    pub(crate) name: String,
+    pub(crate) settings: Value,
+    /// The option that errors name.
+    pub(crate) option: &'static str,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NetworkSettings {
+    pub(crate) topology: Option<Value>,
+    pub(crate) mean_latency: Option<Span>,
+    pub(crate) latency_shape: Option<LatencyShape>,
+    pub(crate) loss: Option<f64>,
+    pub(crate) duplicate: Option<f64>,
+    pub(crate) profile: Option<Profile>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LoadSettings {
+    /// Requests per second.
+    pub(crate) rate: Option<f64>,
+    pub(crate) time_limit: Option<Span>,
+    pub(crate) value_size: Option<ByteSize>,
+    pub(crate) client_count: Option<u32>,
+    /// Whether each seed draws the settings of the load that are open.
+    pub(crate) varies: bool,
+    /// The least and the greatest number of requests that are sent almost at once.
+    pub(crate) batch: Option<[u32; 2]>,
+    /// A bound on the share of requests that succeed, such as ">=0.99".
+    pub(crate) availability: Option<String>,
+    pub(crate) settle: Option<Span>,
+    pub(crate) timeout: Option<Span>,
+    pub(crate) workers: Option<ClientAssignment>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TransactionSettings {
+    pub(crate) consistency_models: Vec<String>,
+    pub(crate) key_count: Option<u32>,
+    pub(crate) max_length: Option<u32>,
+    pub(crate) max_writes_per_key: Option<u32>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FaultSettings {
+    /// Empty if there are no random faults.
+    pub(crate) kinds: Vec<NemesisKind>,
+    pub(crate) interval: Option<Span>,
+    pub(crate) delay: Option<Span>,
+}
+
+impl NodeKind {
+    pub(crate) fn has_disks(self) -> bool {
+        matches!(self, NodeKind::Program { has_disks: true } | NodeKind::Servers(_))
+    }
+
+    pub(crate) fn servers(self) -> Option<&'static Deployment> {
+        match self {
+            NodeKind::Servers(deployment) => Some(deployment),
+            NodeKind::Rust | NodeKind::Program { .. } => None,
+        }
+    }
+
+    pub(crate) fn system_file(self) -> Option<&'static Deployment> {
+        self.servers().filter(|deployment| deployment.file.is_some())
+    }
+
+    pub(super) fn has_client_programs(self) -> bool {
+        self.servers().is_some_and(|deployment| deployment.clients.run.is_some())
+    }
+}
+
+impl Settings {
+    /// Fills the open settings from a scenario file, whose faults and requests a hunt then adds to. `document` is that of `scenario`.
+    pub(crate) fn merge_scenario(&mut self, scenario: &Scenario, mut document: Document) {
+        let path = format!("workload.{}", scenario.workload.name);
+        let load = &mut self.load;
+        load.rate = load.rate.or_else(|| document.get(&format!("{path}.rate"))?.ok());
+        load.time_limit = load.time_limit.or_else(|| document.get(&format!("{path}.time_limit"))?.ok());
+        load.settle = load.settle.or(Some(scenario.settle));
+        load.timeout = load.timeout.or(Some(scenario.timeout));
+        load.client_count = load.client_count.or(scenario.concurrency);
+        self.node_count = self.node_count.or(Some(scenario.nodes));
+
+        let faults = &mut self.faults;
+        faults.interval = faults.interval.or_else(|| document.get("nemesis.interval")?.ok());
+        faults.delay = faults.delay.or_else(|| document.get("nemesis.delay")?.ok());
+        if let Some(nemesis) = &scenario.nemesis
+            && faults.kinds.is_empty()
+        {
+            faults.kinds.clone_from(&nemesis.kinds);
+        }
+
+        // These describe the file's own run, and say nothing about runs with other faults.
+        document.remove_key("expect");
+        document.remove_key("deviations");
+        self.scenario_file = Some(document);
+    }
+
+    /// Fills the open settings from the system file, if there is one. Its time limit stays open, because a hunt may need longer runs.
+    pub(crate) fn merge_system_file(&mut self) {
+        let Some(file) = self.nodes.system_file() else { return };
+        self.node_count = self.node_count.or(Some(file.members().id_count()));
+        self.load.rate = self.load.rate.or(file.clients.rate);
+        self.load.client_count = self.load.client_count.or(file.clients.count);
+        self.load.timeout = self.load.timeout.or(file.clients.timeout);
+        self.load.settle = self.load.settle.or(file.settle);
+        self.faults.interval = self.faults.interval.or(file.faults.interval);
+
+        let models = &mut self.transactions.consistency_models;
+        if models.is_empty() && file.workload() == self.workload && self.scenario_file.is_none() {
+            models.clone_from(&file.clients.consistency_models);
+        }
+    }
+
+    /// Returns the settings with a default for each open one that a scenario needs.
+    fn with_defaults(&self) -> Settings {
+        let mut full = self.clone();
+        full.node_count = Some(self.node_count());
+
+        // Servers may answer each other forever, so between them time must pass.
+        let default_latency = self.nodes.servers().map_or(Span::ZERO, Deployment::latency);
+        let latency = *full.network.mean_latency.get_or_insert(default_latency);
+        full.network.topology.get_or_insert("grid".into());
+        full.network.profile = Some(self.profile());
+
+        full.load.rate.get_or_insert(DEFAULT_RATE);
+        full.load.time_limit = Some(self.time_limit());
+        full.load.client_count = Some(self.client_count());
+        full.load.settle.get_or_insert(DEFAULT_SETTLE);
+        full.load.timeout.get_or_insert(self.default_timeout(latency));
+        full.load.workers.get_or_insert(self.default_workers());
+        full
+    }
+
+    pub(crate) fn node_count(&self) -> u32 {
+        self.node_count.unwrap_or(match self.nodes {
+            NodeKind::Servers(deployment) if deployment.has_clients_on_nodes() => 1,
+            NodeKind::Servers(_) => DEFAULT_SERVER_COUNT,
+            NodeKind::Rust | NodeKind::Program { .. } => DEFAULT_NODE_COUNT,
+        })
+    }
+
+    pub(super) fn profile(&self) -> Profile {
+        self.network.profile.unwrap_or(match self.nodes {
+            NodeKind::Program { .. } => Profile::Maelstrom,
+            NodeKind::Rust | NodeKind::Servers(_) => Profile::Ideal,
+        })
+    }
+
+    fn time_limit(&self) -> Span {
+        let of_file = self.nodes.system_file().map(Deployment::time_limit);
+        self.load.time_limit.or(of_file).unwrap_or(DEFAULT_TIME_LIMIT)
+    }
+
+    fn client_count(&self) -> u32 {
+        self.load.client_count.unwrap_or(match self.nodes.system_file() {
+            Some(file) => file.client_count(),
+            None if self.workload == command::NAME => 1,
+            None => self.node_count(),
+        })
+    }
+
+    fn default_timeout(&self, latency: Span) -> Span {
+        match self.nodes {
+            _ if self.workload == command::NAME => self.time_limit() + Span::from_secs(60),
+            NodeKind::Servers(_) => Span::from_secs(5),
+            NodeKind::Rust | NodeKind::Program { .. } => maelstrom_timeout(&self.workload, latency),
+        }
+    }
+
+    fn default_workers(&self) -> ClientAssignment {
+        // A program of `--client` waits for its response, and the others go on meanwhile.
+        let has_client_option = self.nodes.servers().is_some() && self.nodes.system_file().is_none();
+        if has_client_option || self.profile() == Profile::Maelstrom {
+            ClientAssignment::Rotating
+        } else {
+            ClientAssignment::InTurn
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! What a tally needs to know about one run.
+
+use rumormill_core::internal::{FaultCoverage, FaultEffect, fault_coverage, fault_effects};
+
+use crate::base::hash::IndexMap;
+use crate::report::warnings::{self, WarningGroup};
+use crate::report::{Overridden, Report, storm};
+use crate::run::Summary;
+use crate::scenario::Scenario;
+use crate::workload::Verdict;
+
+/// The verdict, the warnings and the faults of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct RunOutcome {
+    pub(crate) seed: u64,
+    /// A run that misses an expectation fails, although its judge lets it pass.
+    pub(crate) verdict: Verdict,
+    /// Why the run does not pass. Its texts are empty if it does.
+    pub(crate) cause: Cause,
+    pub(crate) warnings: Vec<WarningGroup>,
+    /// The names of the kinds of faults, each with whether a fault of that kind took effect.
+    pub(super) fault_kinds: IndexMap<&'static str, bool>,
+    pub(super) coverage: FaultCoverage,
+}
+
+/// The reason for a failure, or for an unknown verdict.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cause {
+    /// Equal for runs with the same problem: see [`Summary::fingerprint`].
+    pub(crate) identity: String,
+    /// A few words, such as "value lost".
+    pub(crate) title: String,
+    pub(crate) message: String,
+}
+
+impl RunOutcome {
+    pub(crate) fn new(scenario: &Scenario, summary: &Summary) -> RunOutcome {
+        let report = Report::new(scenario, summary, Overridden::Yes, "");
+        let verdict = match summary.verdict {
+            Verdict::Pass if !report.unmet_expectations().is_empty() => Verdict::Fail,
+            verdict => verdict,
+        };
+        let to_cause = |message| Cause {
+            identity: summary.fingerprint(scenario).unwrap_or_default(),
+            title: report.name_problem(),
+            message,
+        };
+        let cause = match verdict {
+            Verdict::Pass => Cause::default(),
+            Verdict::Fail => to_cause(report.describe_cause()),
+            Verdict::Unknown => to_cause(report.explain_unknown()),
+        };
+
+        let mut fault_kinds = IndexMap::default();
+        for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
+            *fault_kinds.entry(storm::name_in_plural(&fault.fault)).or_default() |=
+                effect == FaultEffect::TookEffect;
+        }
+        RunOutcome {
+            seed: scenario.seed,
+            verdict,
+            cause,
+            warnings: warnings::list_relevant(summary),
+            fault_kinds,
+            coverage: fault_coverage(summary, scenario),
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! `hunt`: chooses the faults, times and load of a test itself, runs seeds for a while, and shrinks each different failure.
+
+use std::io::Write;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::builder::Resettable;
+
+use super::ci::{Case, CiArgs, Outcome, Suite};
+use super::early_stop::StopArgs;
+use super::experiment::{command_for_part, command_from_seed};
+use super::load::{self, Overrides, RANDOM_SEED};
+use super::program::ExternalProgramArgs;
+use super::settings::{ScenarioArgs, load_settings};
+use super::tested_program::load_to_run;
+use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
+use crate::base::text::file_names::{from_os, to_path};
+use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
+use crate::campaign::findings::save::EarlyFolder;
+use crate::campaign::hunt::{EndedHunt, Hunt};
+use crate::campaign::hunt_result::HuntResult;
+use crate::campaign::plan::kinds;
+use crate::campaign::progress::now;
+use crate::campaign::runner::{Batch, is_endless, seeds_from};
+use crate::campaign::settings::Settings;
+use crate::interrupt::Interrupt;
+use crate::registry::Protocols;
+use crate::report::short::{
+    describe_cost, describe_finding, describe_obstacle, describe_subject, format_hunt,
+};
+use crate::report::terminal::{Row, Terminal};
+use crate::run::QuietPanics;
+use crate::sweep::shard::Shard;
+
+/// Real time of a hunt that has no seeds.
+const DEFAULT_DURATION: Duration = Duration::from_secs(300);
+
+/// Distance between the first seeds of two shards that have no last one.
+const SEEDS_PER_SHARD: u64 = 1_000_000_000;
+
+const EXAMPLES: &str = "\
+Examples:
+  rumormill hunt                             # 5 minutes, with ./rumormill.toml
+  rumormill hunt --seed random --for 1h --fail-fast --junit hunt.xml
+  rumormill hunt my.json --for 1m
+  rumormill hunt -w broadcast --bin ./node.py --virtual --for 1m
+  rumormill hunt --for 1h --shard 1/4 --out part-1";
+
+#[derive(clap::Args)]
+#[command(after_help = EXAMPLES, mut_args(describe_option))]
+pub(super) struct Args {
+    /// A scenario file to start from. The hunt keeps its nodes, network and load, and chooses what it leaves open.
+    #[arg(id = "scenario", value_name = "SCENARIO", conflicts_with = "workload")]
+    file: Option<String>,
+    #[command(flatten)]
+    program: ExternalProgramArgs,
+    #[command(flatten)]
+    scenario: ScenarioArgs,
+    /// Run these seeds: A..B excludes B, A..=B includes it.
+    #[arg(long, value_name = "A..B", value_parser = load::parse_seeds, help_heading = SEEDS)]
+    seeds: Option<Range<u64>>,
+    /// Run only part I of N, with seeds of its own. `merge` joins the folders of --out.
+    #[arg(long, value_name = "I/N", help_heading = SEEDS)]
+    shard: Option<Shard>,
+    #[command(flatten)]
+    stop: StopArgs,
+    #[command(flatten)]
+    overrides: Overrides,
+    /// Number of threads (default: number of cores).
+    #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = SEEDS)]
+    jobs: Option<usize>,
+    /// Time, or number of runs such as 200runs, for shrinking each different failure, in addition to --for. With 0s none is shrunk.
+    #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = FAILURES)]
+    budget: Budget,
+    /// Also write the result and the failures to this folder.
+    #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
+    out: Option<PathBuf>,
+    /// Print the result as JSON.
+    #[arg(long, help_heading = OUTPUT)]
+    json: bool,
+    #[command(flatten)]
+    ci: CiArgs,
+}
+
+/// Describes the options that have another default than in `test`.
+fn describe_option(arg: clap::Arg) -> clap::Arg {
+    match arg.get_id().as_str() {
+        "for" => arg.default_value_if("seed", RANDOM_SEED, "5m").help("Begin runs for this long (default: 5m, unless seeds are given)"),
+        "seed" => arg.help("Run a single seed; with --for or --shard, begin there (default: 0). With `random`, each hunt begins at a new seed").help_heading(SEEDS).conflicts_with("seeds"),
+        "nemesis" => arg.help("Use only these kinds of faults, such as partition,kill (default: all that the nodes must survive)"),
+        "nemesis_interval" => arg.help("The unit of time of the faults (default: what the file says, or about three times a failover, as measured)"),
+        "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half a unit)"),
+        "time_limit" => arg.help("How long clients send requests in each run (default: five to ten units)"),
+        "rate" => arg.help("Requests per second (default: what the system file says, or 150 to 600 in a run)"),
+        "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
+        "workload" => arg.required_unless_present("scenario"),
+        "system" => arg.conflicts_with_all(["protocol", "node_count"]),
+        "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
+        _ => arg,
+    }
+}
+
+pub(super) fn hunt(built_in: &Protocols, args: &Args, terminal: Terminal, out: &mut dyn Write) -> CliResult {
+    let reserved = Vec::from_iter(args.file.iter().map(|file| ("the scenario", to_path(file))));
+    args.ci.report("hunt", &reserved, |suite| run_hunt(built_in, args, suite, terminal, out))
+}
+
+fn run_hunt(
+    built_in: &Protocols,
+    args: &Args,
+    suite: &mut Suite,
+    terminal: Terminal,
+    out: &mut dyn Write,
+) -> CliResult {
+    let started_at = now();
+    let seeds = args.list_seeds()?;
+    let _folder = args.program.is_given().then(EarlyFolder::create);
+    let protocols = &*args.program.apply_to(built_in)?;
+
+    let mut settings = args.to_settings(protocols)?;
+    let load = |settings: &Settings| {
+        let mut overrides = Overrides { seed: Some(0), ..args.overrides.clone() };
+        if settings.faults.kinds.is_empty() {
+            overrides.set.retain(|change| !change.starts_with("nemesis"));
+        }
+        load_settings(protocols, settings, &overrides)
+    };
+    let loaded = load(&settings)?;
+    settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
+    suite.name.clone_from(&loaded.scenario.name);
+
+    let subject = loaded.subject();
+    let mut empty = HuntResult::new(describe_subject(&loaded.scenario));
+    empty.system = subject.to_hash();
+    empty.shards.extend(args.shard.map(|shard| [shard.number(), shard.count()]));
+
+    let _quiet = QuietPanics::begin();
+    let interrupt = &Interrupt::install()?;
+    let duration = args.stop.duration.unwrap_or(DEFAULT_DURATION);
+    let mut stop = args.stop;
+    if is_endless(&seeds) || stop.duration.is_some() {
+        stop.duration = Some(duration.saturating_sub(now() - started_at));
+    }
+    let hunt = Hunt {
+        subject,
+        built_in,
+        settings,
+        load: &|settings| Ok(load(settings)?.scenario),
+        batch: Batch { unit: "runs", ..stop.to_batch(seeds, args.jobs, interrupt.flag()) },
+        budget: args.budget,
+        folder: args.out.as_deref(),
+        format_repeat: &|seeds| command_for_part(subject, seeds),
+        interrupt,
+    };
+    let EndedHunt { result, seeds, notes, status } = hunt.run(empty)?;
+
+    for note in &notes {
+        print_note(note);
+    }
+    let mut commands = Vec::new();
+    if !seeds.is_empty() {
+        commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
+        if result.failures.is_empty() {
+            commands.push(Row::command("go on", &command_from_seed(seeds.end, duration)));
+        }
+    }
+    add_cases(&result, suite);
+    let cost = describe_cost(terminal, now() - started_at);
+    print(out, &if args.json { result.to_json() } else { format_hunt(&result, terminal, &cost, commands) })?;
+
+    status?;
+    if !result.complete {
+        return Err(interrupt.to_failure("; all failures were kept"));
+    }
+    Ok(crate::report::exit_code(result.verdict()))
+}
+
+impl Args {
+    fn to_settings(&self, protocols: &Protocols) -> Result<Settings, Failure> {
+        let overrides = Overrides { seed: None, ..self.overrides.clone() };
+        let file = self.file.as_ref().map(|name| load_to_run(protocols, name, &overrides)).transpose()?;
+        if let Some(file) = &file
+            && !(file.scenario.expect.bounds.is_empty() && file.scenario.deviations.is_empty())
+        {
+            print_note(
+                "note: a hunt draws other faults than the scenario, so it ignores `expect` and `deviations`",
+            );
+        }
+        self.scenario.to_settings(protocols, &self.program, &overrides, file.as_ref())
+    }
+
+    fn list_seeds(&self) -> Result<Range<u64>, Failure> {
+        let first = self.overrides.seed.unwrap_or(0);
+        match (self.seeds.clone(), self.shard) {
+            (Some(seeds), Some(shard)) if shard.seeds_in(&seeds).is_empty() => {
+                Err(Failure::usage("--shard: this shard has no seed; use more seeds, or fewer shards"))
+            }
+            (Some(seeds), Some(shard)) => Ok(shard.seeds_in(&seeds)),
+            (Some(seeds), None) => Ok(seeds),
+            (None, Some(shard)) => {
+                Ok(seeds_from(first.saturating_add((shard.number() - 1).saturating_mul(SEEDS_PER_SHARD))))
+            }
+            (None, None) if self.overrides.seed.is_some() && self.stop.duration.is_none() => {
+                Ok(first.min(u64::MAX - 1)..first.saturating_add(1))
+            }
+            (None, None) => Ok(seeds_from(first)),
+        }
+    }
+}
+
+/// Adds a case for each different failure, or else one for the hunt.
+fn add_cases(result: &HuntResult, suite: &mut Suite) {
+    for finding in &result.failures {
+        let file = finding.file.as_ref().map(|file| from_os(file.as_os_str()));
+        let name = file.clone().unwrap_or_else(|| Case::name_seed(finding.seed));
+        let details =
+            format!("{}\n{}\n  rerun  {}\n", describe_finding(finding), finding.message, finding.rerun);
+        let kind = finding.kind.clone();
+        let message = finding.message.clone();
+        suite.add(Case { file, kind, message, details, ..Case::new(name, Outcome::Fail) });
+    }
+    if result.failures.is_empty() {
+        let message = describe_obstacle(result).unwrap_or_default();
+        let details = format_hunt(result, Terminal::PIPE, "", Vec::new());
+        suite.add(Case {
+            kind: message.clone(),
+            message,
+            details,
+            ..Case::new("hunt".to_owned(), result.verdict().into())
+        });
+    }
+}
