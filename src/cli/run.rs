@@ -2,8 +2,6 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use super::determinism_check::{
     DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism, format_difference, format_difference_as_json,
@@ -14,17 +12,14 @@ use super::output_paths::choose_report_writer;
 use super::page::{Html, RunPage};
 use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::{RunArgs, program_arguments};
-use super::{CliResult, Failure, format_row, print, program, regress};
-use crate::base::text::file_names::to_os;
-use crate::campaign::difference::{find_first_difference, temp_folder};
-use crate::campaign::findings::determinism;
+use super::{CliResult, Failure, format_row, print, regress};
 use crate::campaign::progress::now;
 use crate::campaign::tracing::{self, RecordOptions, TracedRun};
 use crate::campaign::variables::describe_difference;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::short::Findings;
-use crate::report::terminal::{Row, Screen, Terminal};
+use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::run::{QuietPanics, Summary};
 use crate::watch::transcript::Window;

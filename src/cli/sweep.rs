@@ -30,7 +30,6 @@ use crate::run::{Protocol, QuietPanics};
 use crate::scenario::Scenario;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
-use crate::sweep::columns::Column;
 use crate::sweep::folder::{Folder, FolderState};
 use crate::sweep::manifest::{self, Manifest};
 use crate::sweep::run_line::RunLine;

@@ -30,7 +30,6 @@ use crate::campaign::progress::now;
 use crate::campaign::runner::seeds_from;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::campaign::subject::Subject;
-use crate::deployment::Deployment;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::Report;

@@ -492,6 +492,10 @@ impl Nodes for Servers {
     }
 
     fn note_fault(&mut self, fault: &Fault) {
+        if matches!(fault.fault, FaultKind::CutClients(_)) {
+            self.client_cuts.push(self.faults.len());
+            self.untouched_faults.insert(self.faults.len());
+        }
         self.faults.push(fault.clone());
     }
 
@@ -501,8 +505,11 @@ impl Nodes for Servers {
         self.deployment.file.as_ref().map(|_| self.run.members.clone().without(&NodeSet::from_nodes(others)))
     }
 
-    fn list_untouched_faults(&self) -> Vec<usize> {
-        self.untouched_faults.iter().copied().collect()
+    fn list_untouched_faults(&self, listed: &[Fault]) -> Vec<usize> {
+        // The outages of aimed faults and deviations are not listed, so a reactive fault may come earlier there.
+        let find =
+            |index: &usize| listed.iter().take(index + 1).rposition(|fault| *fault == self.faults[*index]);
+        self.untouched_faults.iter().filter_map(find).collect()
     }
 
     fn advance_checks(&mut self, history: &[Entry<Body, Body>], now: Time) -> CheckProgress {

@@ -19,6 +19,7 @@ mod names;
 mod nemesis;
 mod partition;
 mod schedule;
+pub(crate) mod scope;
 mod stall;
 pub(crate) mod swarm;
 pub(crate) mod system;

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::FileResult;
 use crate::base::hash::IndexMap;
 use crate::base::text::file_names::to_os;
-use crate::base::text::{format_count, printable, truncate_chars};
+use crate::base::text::{format_count, printable};
 use crate::campaign::tally::VerdictCount;
 use crate::cli::ci::Outcome;
 use crate::report::terminal::{Row, Screen, Style, Terminal, join_facts};

@@ -1,7 +1,6 @@
 //! The options of `test` and `hunt` that describe their scenario. Most of them are Maelstrom's.
 
 use clap::ValueEnum;
-use serde::Serialize;
 
 use crate::base::byte_size::ByteSize;
 use crate::cli::load;

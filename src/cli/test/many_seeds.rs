@@ -13,9 +13,8 @@ use crate::base::text::format_count;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::plan::Plan;
 use crate::campaign::progress::now;
-use crate::campaign::runner::Batch;
 use crate::campaign::seeds::{CountedSeed, CountedSeeds, SeedRun, count_seeds};
-use crate::campaign::subject::{Subject, require_start};
+use crate::campaign::subject::Subject;
 use crate::campaign::tally::{CountedWarning, SeedResults};
 use crate::campaign::tracing::{RecordOptions, TracedRun};
 use crate::cli::ci::{Case, Suite};
@@ -32,11 +31,10 @@ use crate::report::{Overridden, Report};
 use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
-use crate::sweep::columns::{Column, Quantiles, distributions, in_json};
+use crate::sweep::columns::{Quantiles, distributions, in_json};
 use crate::sweep::manifest::format_seeds;
-use crate::sweep::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
+use crate::sweep::{FAULT_EVENTS, Rate, SeedStats};
 use crate::watch::transcript::Window;
-use crate::workload::Verdict;
 
 pub(super) fn test(
     test: &VirtualTest<'_>,

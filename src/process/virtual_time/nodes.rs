@@ -82,8 +82,8 @@ pub(crate) trait Nodes: Send {
         None
     }
 
-    /// Returns the indices of the faults that the simulator leaves to the nodes, and that have had no effect.
-    fn list_untouched_faults(&self) -> Vec<usize> {
+    /// Returns the indices of the `listed` faults that the simulator leaves to the nodes, and that have had no effect.
+    fn list_untouched_faults(&self, _listed: &[Fault]) -> Vec<usize> {
         Vec::new()
     }
 

@@ -34,7 +34,8 @@ pub(super) fn resolve(
     let mut scenario = with_drawn_system(scenario);
     let (members, load) = (scenario.members(), Load::of(&scenario));
     if let Some(nemesis) = scenario.nemesis.take() {
-        let faults = deployment.draw_faults(&nemesis, scenario.seed, load.time_limit, &members).into_iter();
+        let faults =
+            deployment.to_scope(&members).draw_faults(&nemesis, scenario.seed, load.time_limit).into_iter();
         scenario.faults.extend(faults.map(|fault| Fault { at: fault.at + scenario.warmup, ..fault }));
     }
     if scenario.operations.is_some() {

@@ -283,6 +283,7 @@ impl SingleRun<'_> {
     fn judge_history(&self, sim: &Simulation<'_>, run: &Simulated) -> (Summary, Warnings) {
         let ListedFaults { faults, cut_by, untouched: mut untouched_faults } =
             list_faults(sim, run.planned_count);
+        untouched_faults.extend(run.state.lock().list_untouched_faults(&faults));
         let observed = Observed {
             history: sim.history().to_vec(),
             counters: sim.counters(),
@@ -304,7 +305,6 @@ impl SingleRun<'_> {
             ..self.protocol.judge.judge_with_grace(self.scenario, observed, &self.grace(sim, run.storm_end))
         };
 
-        untouched_faults.extend(run.state.lock().list_untouched_faults());
         untouched_faults.sort_unstable();
         let with_evidence = |reason: &Problem| (reason.clone(), stop_evidence(sim, reason, run.settled));
         let evidence = EngineEvidence {

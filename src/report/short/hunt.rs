@@ -2,8 +2,6 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::WarningTopic;
-
 use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
 use crate::base::text::format_count;
@@ -12,8 +10,6 @@ use crate::campaign::hunt_result::{Calibrated, Finding, HuntResult, Obstacle};
 use crate::campaign::reach::Reach;
 use crate::campaign::tally::{CountedWarning, Tally};
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
-use crate::report::warnings;
-use crate::run::Summary;
 use crate::workload::Verdict;
 
 /// Returns the report. `cost` is the time that the hunt took, and `commands` are rows for its end.

@@ -1,26 +1,20 @@
 //! The short report of many seeds.
 
 use std::cmp::Reverse;
-use std::hash::Hash;
 use std::time::Duration;
-
-use rumormill_core::internal::{FaultCoverage, FaultEffect, WarningKind, fault_coverage, fault_effects};
 
 use super::pass::Pass;
 use super::{describe_cost, describe_subject, format_figure};
-use crate::base::hash::IndexMap;
 use crate::base::text::format_count;
 use crate::campaign::tally::SeedResults;
+use crate::report::network;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::system;
 use crate::report::terminal::{Row, Terminal, format_percent, join_facts};
-use crate::report::warnings::WarningGroup;
-use crate::report::{network, storm, warnings};
-use crate::run::Summary;
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Column, Quantiles};
-use crate::sweep::{FAULT_EVENTS, SeedOutcome, SeedStats};
+use crate::sweep::{FAULT_EVENTS, SeedStats};
 use crate::workload::Verdict;
 
 /// Maximum number of failing seeds that are named.

@@ -6,12 +6,13 @@
 //! A cluster that does not get there has no further faults, so the check of recovery finds it as it was.
 
 use super::cues::{Cue, CueFinder, CueKind};
-use super::rules::{Effect, FaultScope, Rule, draw_around, draw_share};
+use super::rules::{Effect, Rule, draw_around, draw_share};
 use crate::base::hash::IndexSet;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::Node;
+use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::{Fault, FaultKind, Nemesis};
 use crate::sim::faults::FaultSchedule;
 use crate::sim::{Setup, TraceEvent};
@@ -173,7 +174,9 @@ impl Reactor {
             let is_busy = pending.is_some() || (!rule.moves && latest.is_some_and(|(_, end)| now < end));
             if !is_busy && burst.faults_left > 0 && self.stream.below(rule.one_in) == 0 {
                 let at = now + draw_around(rule.delay, &mut self.stream);
-                *pending = rule.to_fault(cue, self.finder.busiest(), &self.scope).map(|fault| (at, fault));
+                *pending = rule
+                    .to_fault(cue, self.finder.busiest(), &self.scope, &mut self.stream)
+                    .map(|fault| (at, fault));
                 burst.faults_left -= u64::from(pending.is_some());
             }
         }
@@ -201,6 +204,8 @@ impl Reactor {
             };
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
+            // Packets of clients are delayed until the end that their cut has at first, so no later fault may end it.
+            rule.moves &= !matches!(fault, FaultKind::CutClients(_));
             let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
                 schedule.end_reaction(earlier, now);
@@ -269,7 +274,7 @@ impl Reactor {
                 cues.extend((self.members.len() > 1).then_some(NewBusiest));
                 cues.extend(latest.rule.is_outage().then_some([Restart; 2]).into_iter().flatten());
             }
-            let rule = Rule::draw_step(stream.pick_one(&cues), &self.effects, self.unit, stream);
+            let rule = Rule::draw_step(stream.pick_one(&cues), &self.effects, &self.scope, self.unit, stream);
             rules.push(RuleState { rule, pending: None, latest: None });
         }
         let gap = Span::from_nanos(self.unit.as_nanos() / 16);

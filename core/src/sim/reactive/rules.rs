@@ -1,37 +1,15 @@
 //! A rule says: at this cue, with this chance, after this delay, do this to that node for so long. All times are shares of one unit.
 
-use std::collections::BTreeSet;
-
 use super::cues::{Cue, CueKind};
-use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
 use crate::base::time::Span;
+use crate::sim::fault::scope::{FaultScope, draw_direction};
+use crate::sim::fault::system::ClientCut;
 use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
 
-/// Where faults may happen.
-#[derive(Clone, Debug)]
-pub struct FaultScope {
-    /// The nodes that may go down or be paused.
-    pub nodes: NodeSet,
-    /// The links that may be cut: those between the two sets of an entry.
-    pub links: Vec<[NodeSet; 2]>,
-}
-
-impl FaultScope {
-    /// Returns the scope with all members and their links.
-    pub fn all(members: &Members) -> FaultScope {
-        let nodes = NodeSet::from_nodes(members.iter());
-        let links = (members.present_count() > 1).then(|| [nodes.clone(), nodes.clone()]);
-        FaultScope { nodes, links: Vec::from_iter(links) }
-    }
-
-    /// Returns the nodes from which this one may be cut off.
-    pub fn peers_of(&self, node: NodeId) -> NodeSet {
-        let sides = self.links.iter().flat_map(|[a, b]| [(a, b), (b, a)]);
-        let peers = sides.filter(|(own, _)| own.contains(node)).flat_map(|(_, other)| other.iter());
-        NodeSet::from_nodes(peers.filter(|peer| *peer != node).collect::<BTreeSet<_>>())
-    }
-}
+/// If a node has links to both other nodes and clients, one in this many cuts is that of its clients.
+const CLIENT_CUT_SHARE: u64 = 5;
 
 /// What a rule does to its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -147,13 +125,23 @@ impl Rule {
     }
 
     /// Draws a rule that fires once. It cannot move, so its delay and its duration matter more than those of [`draw`](Rule::draw).
-    pub(super) fn draw_step(cue: CueKind, effects: &[Effect], unit: Span, stream: &mut Stream) -> Rule {
+    pub(super) fn draw_step(
+        cue: CueKind,
+        effects: &[Effect],
+        scope: &FaultScope,
+        unit: Span,
+        stream: &mut Stream,
+    ) -> Rule {
         let is_about_disk = matches!(cue, CueKind::RareFileChange | CueKind::Action | CueKind::Sync);
         let (outages, others): (Vec<Effect>, Vec<Effect>) =
             effects.iter().partition(|effect| effect.is_outage());
         let needs_outage = is_about_disk && !outages.is_empty() && stream.below(4) > 0;
         // Pauses and cuts cost no restart, so a cluster gets twice as many.
-        let cheap = if others.contains(&Effect::Cut) { others } else { Vec::new() };
+        let cheap = if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
+            others
+        } else {
+            Vec::new()
+        };
         let effects = if needs_outage { outages } else { [effects, &cheap].concat() };
         let rule = Rule::draw(cue, &effects, unit, stream);
         let is_quick = rule.effect.is_outage() && stream.below(2) == 0;
@@ -175,7 +163,13 @@ impl Rule {
     }
 
     /// Returns the fault with which the rule responds to a cue, or `None` if its node is outside the scope.
-    pub(super) fn to_fault(self, cue: Cue, busiest: NodeId, scope: &FaultScope) -> Option<FaultKind> {
+    pub(super) fn to_fault(
+        self,
+        cue: Cue,
+        busiest: NodeId,
+        scope: &FaultScope,
+        stream: &mut Stream,
+    ) -> Option<FaultKind> {
         let node = match self.target {
             Target::Node | Target::All => cue.node,
             Target::Peer => cue.peer,
@@ -191,6 +185,12 @@ impl Rule {
             Effect::Kill => hosts.map(FaultKind::Kill),
             Effect::Pause => hosts.map(FaultKind::Pause),
             Effect::Suspend => hosts.map(FaultKind::Suspend),
+            Effect::Cut
+                if scope.has_client_link(node)
+                    && (scope.peers_of(node).is_empty() || stream.below(CLIENT_CUT_SHARE) == 0) =>
+            {
+                Some(FaultKind::CutClients(ClientCut::new(own, draw_direction(stream))))
+            }
             Effect::Cut => {
                 Some(scope.peers_of(node)).filter(|peers| !peers.is_empty()).map(|peers| match self.cut {
                     CutKind::BothWays => {

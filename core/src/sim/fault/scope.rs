@@ -1,0 +1,170 @@
+//! Where random faults may happen: the nodes, the links, the clients and the actions of a cluster.
+//!
+//! Every strategy takes its targets from one scope, whether it draws its faults before the run or reacts during it. A scope knows no roles.
+
+use std::collections::BTreeSet;
+
+use super::system::{Action, ClientCut, Direction};
+use super::{DrawnPartition, Fault, FaultKind, Group, Nemesis, Partition};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::rng::{Key, Stream};
+use crate::base::time::{Span, Time};
+use crate::sim::network::{LinkOverride, Profile};
+
+/// The `for` of an action. Its command runs for as long as it needs.
+pub const ACTION_TIME: Span = Span::from_millis(1);
+
+/// The targets of random faults.
+#[derive(Clone, Debug)]
+pub struct FaultScope {
+    /// The nodes that may go down or be paused.
+    pub nodes: NodeSet,
+    /// The links that may have faults. Each entry is drawn equally often.
+    pub links: Vec<LinkSet>,
+    /// The nodes whose clients may be paused.
+    pub served: Vec<NodeId>,
+    /// The name of each action, with the nodes on which it may run.
+    pub actions: Vec<(String, Vec<NodeId>)>,
+}
+
+/// The links between some nodes, or between nodes and clients.
+#[derive(Clone, Debug)]
+pub enum LinkSet {
+    /// Among at least two nodes.
+    Within(Vec<NodeId>),
+    /// Between two sets of nodes.
+    Between(Vec<NodeId>, Vec<NodeId>),
+    /// Between these nodes and all clients.
+    ToClients(Vec<NodeId>),
+}
+
+impl LinkSet {
+    /// Returns `None` for the links of clients.
+    fn to_sides(&self) -> Option<[NodeSet; 2]> {
+        match self {
+            LinkSet::Within(nodes) => Some([to_set(nodes), to_set(nodes)]),
+            LinkSet::Between(a, b) => Some([to_set(a), to_set(b)]),
+            LinkSet::ToClients(_) => None,
+        }
+    }
+}
+
+impl FaultScope {
+    /// Returns the scope with all members and the links between them.
+    pub fn all(members: &Members) -> FaultScope {
+        let nodes = Vec::from_iter(members.iter());
+        let links = Vec::from_iter((nodes.len() > 1).then(|| LinkSet::Within(nodes.clone())));
+        FaultScope { nodes: to_set(&nodes), links, served: nodes, actions: Vec::new() }
+    }
+
+    /// Returns the nodes from which this one may be cut off.
+    pub fn peers_of(&self, node: NodeId) -> NodeSet {
+        let mut peers = BTreeSet::new();
+        for [a, b] in self.links.iter().filter_map(LinkSet::to_sides) {
+            if a.contains(node) {
+                peers.extend(b.iter());
+            }
+            if b.contains(node) {
+                peers.extend(a.iter());
+            }
+        }
+        peers.remove(&node);
+        NodeSet::from_nodes(peers)
+    }
+
+    pub(crate) fn has_links_between_nodes(&self) -> bool {
+        self.links.iter().any(|links| !matches!(links, LinkSet::ToClients(_)))
+    }
+
+    /// Returns whether a node may be cut off from the clients.
+    pub(crate) fn has_client_link(&self, node: NodeId) -> bool {
+        self.links.iter().any(|links| matches!(links, LinkSet::ToClients(nodes) if nodes.contains(&node)))
+    }
+
+    /// Draws the faults of a run that lasts `time_limit`. The nemesis chooses their kinds and times, as for a cluster of only these nodes.
+    pub fn draw_faults(&self, nemesis: &Nemesis, seed: u64, time_limit: Span) -> Vec<Fault> {
+        let members = Members::all(self.nodes.iter().count().max(1) as u32);
+        let drawn = nemesis.draw(seed, time_limit, &members, Profile::Ideal);
+        drawn.into_iter().filter_map(|fault| self.draw_target(fault, seed)).collect()
+    }
+
+    /// Gives a fault its target. Returns `None` if the scope has none for its kind.
+    fn draw_target(&self, mut fault: Fault, seed: u64) -> Option<Fault> {
+        let stream = &mut Key::new(seed, "aim").with(fault.at.as_nanos()).stream();
+        fault.fault = match fault.fault {
+            FaultKind::Partition(_) => draw_cut(pick(&self.links, stream)?, stream),
+            FaultKind::Link(change) => {
+                let sides = Vec::from_iter(self.links.iter().filter_map(LinkSet::to_sides));
+                FaultKind::Link(LinkOverride { between: Some(pick(&sides, stream)?.clone()), ..change })
+            }
+            FaultKind::Action(_) => {
+                let (name, nodes) = pick(&self.actions, stream)?;
+                fault.lasts = Some(ACTION_TIME);
+                FaultKind::Action(Action::new(name, to_set(&[*pick(nodes, stream)?])))
+            }
+            FaultKind::PauseClients(_) => FaultKind::PauseClients(draw_some(&self.served, stream)),
+            _ => {
+                let targets = Vec::from_iter(self.nodes.iter());
+                return (!targets.is_empty()).then(|| fault.map_nodes(|node| targets[node.index()]));
+            }
+        };
+        Some(fault)
+    }
+}
+
+fn pick<'a, T>(items: &'a [T], stream: &mut Stream) -> Option<&'a T> {
+    items.get(stream.below(items.len().max(1) as u64) as usize)
+}
+
+fn to_set(nodes: &[NodeId]) -> NodeSet {
+    NodeSet::from_nodes(nodes.iter().copied())
+}
+
+/// Returns one of the nodes, or all of them.
+fn draw_some(nodes: &[NodeId], stream: &mut Stream) -> NodeSet {
+    match pick(nodes, stream) {
+        Some(node) if stream.below(2) == 0 => to_set(&[*node]),
+        Some(_) | None => to_set(nodes),
+    }
+}
+
+fn draw_cut(links: &LinkSet, stream: &mut Stream) -> FaultKind {
+    match links {
+        LinkSet::Within(nodes) => draw_partition(nodes, stream),
+        LinkSet::Between(a, b) => {
+            let a = draw_some(a, stream);
+            let b = draw_some(b, stream);
+            match stream.below(3) {
+                0 => FaultKind::Cut { from: a, to: b },
+                1 => FaultKind::Cut { from: b, to: a },
+                _ => FaultKind::Partition(Partition::Groups(vec![Group::Nodes(a), Group::Nodes(b)])),
+            }
+        }
+        LinkSet::ToClients(nodes) => {
+            let direction = draw_direction(stream);
+            FaultKind::CutClients(ClientCut::new(draw_some(nodes, stream), direction))
+        }
+    }
+}
+
+/// Draws one of the usual shapes of a partition, in which all other nodes keep their links.
+fn draw_partition(nodes: &[NodeId], stream: &mut Stream) -> FaultKind {
+    use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
+    let shapes: &[DrawnPartition] =
+        if nodes.len() == 2 { &[Halves] } else { &[Halves, Ring, IsolateOne, MinorityThird, Bridge] };
+    let shape = FaultKind::Partition(Partition::Drawn(shapes[stream.below(shapes.len() as u64) as usize]));
+    let fault = Fault { at: Time::ZERO, lasts: None, fault: shape };
+    let fault = fault.resolve(stream.next_word(), &Members::all(nodes.len() as u32), 0);
+    let mut kind = fault.map_nodes(|node| nodes[node.index()]).fault;
+    if let FaultKind::Partition(Partition::Groups(groups)) = &mut kind
+        && let [Group::Nodes(side), rest @ Group::Rest] = &mut groups[..]
+    {
+        *rest = Group::Nodes(NodeSet::from_nodes(nodes.iter().copied().filter(|node| !side.contains(*node))));
+    }
+    kind
+}
+
+/// Draws the direction in which some nodes are cut off from the clients.
+pub(crate) fn draw_direction(stream: &mut Stream) -> Direction {
+    [Direction::Both, Direction::Requests, Direction::Responses][stream.below(3) as usize]
+}
