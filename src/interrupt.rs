@@ -13,6 +13,8 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
+use rumormill_core::internal::with_shown_labels;
+
 use crate::campaign::progress::now;
 use crate::cancellation;
 use crate::failure::{Exit, Failure};
@@ -149,11 +151,12 @@ impl Interrupt {
         // This clone keeps the channel open even if `work` drops its writer early. So `Disconnected` means that `work` has returned.
         let keep_alive = sender.clone();
         let lines = LineSender { chunk: Vec::new(), sender, interrupt: self.clone() };
-        let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
-            let result = work(lines);
-            drop(keep_alive);
-            result
-        });
+        let thread =
+            std::thread::Builder::new().stack_size(STACK_BYTES).spawn(with_shown_labels(move || {
+                let result = work(lines);
+                drop(keep_alive);
+                result
+            }));
         let advice = "raise the limit on processes, as with `ulimit -u`";
         let to_failure = |error| Failure::internal(format!("a thread cannot be started: {error}; {advice}"));
         let thread = thread.map_err(to_failure)?;

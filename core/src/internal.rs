@@ -1,7 +1,7 @@
 //! What the package `rumormill` needs from this crate, but does not re-export. Nothing here is promised to users.
 
 pub use rumormill_node::internal::{
-    find_node_by_label, label_of, log_queue, report_file_operation, report_stall, set_node_labels,
+    NodeLabels, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
 };
 
 use crate::base::id::NodeId;

@@ -1,6 +1,6 @@
 //! What the simulator needs from this crate, but does not re-export. Nothing here is promised to users.
 
-pub use crate::base::id::labels::{find_node_by_label, label_of, set_node_labels};
+pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 use crate::node::file_operation::FileOperation;
 use crate::node::kernel::ThreadStall;
 use crate::node::log::LogQueue;

@@ -7,8 +7,7 @@ use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use super::progress::ProgressOutput;
-use super::progress::{ProgressBar, now};
+use super::progress::{ProgressBar, ProgressOutput, now};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;

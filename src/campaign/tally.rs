@@ -37,8 +37,8 @@ pub(crate) struct Tally {
     #[serde(skip)]
     pub(crate) failures: IndexMap<String, CountedFailure>,
     /// For each kind of fault, the number of runs in which it took effect.
-    #[serde(skip)]
-    pub(crate) fault_kinds: IndexMap<&'static str, u64>,
+    #[serde(default)]
+    pub(crate) fault_kinds: IndexMap<String, u64>,
     /// Number of runs that ask for faults, but in which none took effect.
     #[serde(skip)]
     pub(crate) idle_runs: u64,
@@ -103,7 +103,7 @@ impl Tally {
         }
 
         for (name, took_effect) in &outcome.fault_kinds {
-            *self.fault_kinds.entry(name).or_default() += u64::from(*took_effect);
+            *self.fault_kinds.entry((*name).to_owned()).or_default() += u64::from(*took_effect);
         }
         self.idle_runs += u64::from(outcome.coverage == FaultCoverage::NoneTookEffect);
     }
@@ -136,6 +136,9 @@ impl Tally {
         self.failed_runs += other.failed_runs;
         self.unknown += other.unknown;
         self.first_unknown = self.first_unknown.take().or(other.first_unknown);
+        for (name, runs) in other.fault_kinds {
+            *self.fault_kinds.entry(name).or_default() += runs;
+        }
         self.warned += other.warned;
         for warning in other.warnings {
             self.add_warning(warning);

@@ -94,7 +94,6 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
         "time_limit" => arg.help("How long clients send requests in each run (default: five to ten units)"),
         "rate" => arg.help("Requests per second (default: what the system file says, or 150 to 600 in a run)"),
         "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
-        "workload" => arg.required_unless_present("scenario"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
         _ => arg,

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
-use rumormill_core::internal::{SavedProgram, SystemChoices};
+use rumormill_core::internal::{NodeLabels, SavedProgram, SystemChoices};
 
 use super::output_paths::ReservedFile;
 use super::{Exit, Failure, builtin, shell_words, system_file, tested_program};
@@ -14,8 +14,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
 use crate::campaign::findings::save::has_key;
-use crate::campaign::subject::StartDate;
-use crate::campaign::subject::Subject;
+use crate::campaign::subject::{StartDate, Subject};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
 use crate::report::commands::{format_run_command, program_path};
@@ -152,6 +151,9 @@ pub(super) struct LoadedScenario<'a> {
     /// The scenario with all defaults filled in.
     pub(super) scenario: Scenario,
     pub(super) document: Document,
+    /// While the scenario is loaded, reports call its nodes by the names of its system file.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only `--exec` looks names up"))]
+    pub(super) labels: NodeLabels,
     pub(super) overridden: Overridden,
     /// The value of the key `tested_program`.
     pub(super) saved_program: Option<SavedProgram>,
@@ -296,8 +298,10 @@ fn load_with<'a>(
     source: Source,
 ) -> Result<LoadedScenario<'a>, Failure> {
     let program = protocols.program();
+    let file = program.and_then(|program| program.system_file());
+    let labels = NodeLabels::show(file.map(|file| file.node_names()).unwrap_or_default());
     // The scenario may leave its workload to the system file.
-    if let Some(deployment) = program.and_then(|program| program.system_file())
+    if let Some(deployment) = file
         && !has_key(&document, "workload")
         && overrides.set.iter().any(|assignment| assignment.starts_with("workload."))
     {
@@ -335,7 +339,7 @@ fn load_with<'a>(
         .and_then(Result::ok)
         .filter(|system| !system.roles.is_empty());
     if let Some(program) = program
-        && let Some(deployment) = program.system_file()
+        && let Some(deployment) = file
     {
         if system_file::omits_final_requests(&document, deployment) {
             let text = "`operations` also replaces the final requests; list those in `system.final_requests`";
@@ -383,6 +387,7 @@ fn load_with<'a>(
         overridden,
         saved_program,
         saved_system,
+        labels,
         arguments,
         latency_guess,
     })

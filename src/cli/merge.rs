@@ -4,11 +4,10 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use super::explore::{Shards, merge_shards};
-use super::print;
 use super::stored_sweep::{load_stored_scenario, stored_points};
 use super::summary::{self, Exports, FinishedSweep};
 use super::tested_program::note_unused;
-use super::{CliResult, Failure};
+use super::{CliResult, Failure, print};
 use crate::campaign::stored_hunt;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;

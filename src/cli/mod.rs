@@ -14,11 +14,10 @@ use crate::base::text::{escape_invisible, printable, shell_word};
 use crate::failure::{Exit, Failure};
 use crate::interrupt;
 use crate::registry::Protocols;
-use crate::report::ColourMode;
-use crate::report::RawFields;
 use crate::report::ci_log::escape_commands;
 use crate::report::commands::program_path;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
+use crate::report::{ColourMode, RawFields};
 
 mod builtin;
 mod check;

@@ -10,9 +10,8 @@ use std::path::{Path, PathBuf};
 use clap::builder::Resettable;
 use rumormill_core::internal::{SavedDisk, SavedProgram};
 
-use super::Exit;
 use super::system_file::HERE;
-use super::{Failure, PROGRAM, shell_words};
+use super::{Exit, Failure, PROGRAM, shell_words};
 use crate::base::text::file_names::from_os;
 use crate::cancellation::{self, Shortage};
 use crate::deployment::Deployment;

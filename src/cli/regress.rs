@@ -17,12 +17,11 @@ use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options};
 use super::system_file::{HERE, needs_system_file};
-use super::tested_program::update_to_system_file;
-use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments};
+use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::thread_pool::{core_count, lock};
-use crate::campaign::findings::save::{sanitize_file_name, save_failing_scenario};
+use crate::campaign::findings::save::{sanitize_file_name, save_failing_scenario, with_identity};
 use crate::campaign::neighbours::{Finding, Search, Trial};
 use crate::campaign::progress::now;
 use crate::campaign::runner::{Batch, BatchEnd};
@@ -31,11 +30,10 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
 use crate::report::node_logs::{LogSettings, LoggedRuns};
-use crate::report::short::Findings;
-use crate::report::short::describe_warning;
+use crate::report::short::{Findings, describe_warning};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::run::{QuietPanics, explicit};
+use crate::run::{QuietPanics, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
@@ -117,6 +115,8 @@ struct FileResult {
     subject: Option<String>,
     rerun: Option<String>,
     has_run_program: bool,
+    /// Whether it fails, but not with the failure that was saved.
+    is_other_failure: bool,
     /// Number of runs with other timing.
     neighbour_count: u64,
     /// The file with the neighbour that fails.
@@ -139,6 +139,18 @@ impl FileResult {
         (self.case.outcome, self.exit_code) = (Outcome::Unknown, 2);
     }
 
+    /// Notes it if a run has another failure than the saved one. The file fails all the same, because that one may hide the bug.
+    fn compare_with_saved(&mut self, loaded: &LoadedScenario<'_>, summary: &Summary) {
+        let Some(saved) = loaded.saved_system.as_ref().and_then(|system| system.failure.as_ref()) else {
+            return;
+        };
+        if summary.verdict == Verdict::Fail && summary.fingerprint(&loaded.scenario).as_ref() != Some(saved) {
+            self.is_other_failure = true;
+            self.warnings
+                .insert(0, format!("this is another failure than the saved one, which was \"{saved}\""));
+        }
+    }
+
     fn without_run(case: Case, exit_code: u8) -> FileResult {
         let case = Case { file: Some(case.name.clone()), ..case };
         FileResult {
@@ -148,6 +160,7 @@ impl FileResult {
             subject: None,
             rerun: None,
             has_run_program: false,
+            is_other_failure: false,
             neighbour_count: 0,
             saved: None,
             warnings: Vec::new(),
@@ -302,6 +315,7 @@ impl Regression<'_> {
         };
         if report.outcome() == Verdict::Fail || !has_neighbours(&loaded.scenario) {
             let more = Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event");
+            result.compare_with_saved(&loaded, &summary);
             self.judge(&mut result, &report, timeline.as_ref(), vec![more]);
         } else {
             self.try_neighbours(&loaded, &stem, &mut result)?;
@@ -344,12 +358,14 @@ impl Regression<'_> {
         let mut reason = None;
         match best.finding {
             Finding::Fail => {
+                result.compare_with_saved(loaded, &best.summary);
                 rows.push(Row::text(
                     "found",
                     &format!("with other timing than the file has, in run {}", run_count + 1),
                 ));
                 let scenario =
                     Scenario { name: format!("near-{stem}"), about: String::new(), ..best.scenario.clone() };
+                let scenario = with_identity(scenario, &best.summary);
                 let _saving = lock(&self.saving);
                 match save_failing_scenario(loaded.subject(), &scenario) {
                     Ok(path) => {

@@ -7,8 +7,7 @@ use super::determinism_check::{
     DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism, format_difference, format_difference_as_json,
 };
 use super::load::LoadedScenario;
-use super::output_paths::check_conflicts;
-use super::output_paths::choose_report_writer;
+use super::output_paths::{check_conflicts, choose_report_writer};
 use super::page::{Html, RunPage};
 use super::shrink::SMALL_RUN_HINT;
 use super::tested_program::{RunArgs, program_arguments};

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::load::{LoadedScenario, Overrides, load_document};
+use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol};
 use super::program::ExternalProgramArgs;
-use super::{Failure, topology};
+use super::{Failure, print_note, topology};
 use crate::base::time::Span;
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
@@ -54,9 +54,7 @@ impl ScenarioArgs {
         };
         let workload = match file {
             Some(file) => &file.scenario.workload.name,
-            None => {
-                self.workload.as_deref().or(nodes.system_file().map(Deployment::workload)).unwrap_or_default()
-            }
+            None => self.choose_workload(protocols, nodes)?,
         };
         let mut protocol = None;
         if file.is_none() || self.protocol.is_some() {
@@ -95,6 +93,19 @@ impl ScenarioArgs {
         Ok(settings)
     }
 
+    /// Returns the workload of `--workload`, or else that of the system file, of `--protocol`, or of the program's own node.
+    fn choose_workload(&self, protocols: &Protocols, nodes: NodeKind) -> Result<&str, Failure> {
+        if let Some(workload) = self.workload.as_deref().or(nodes.system_file().map(Deployment::workload)) {
+            return Ok(workload);
+        }
+        if let Some(name) = self.protocol.as_ref().and_then(|text| text.split(':').next()) {
+            let to_failure = || Failure::usage(unknown_protocol(protocols, name).with_position("--protocol"));
+            return Ok(protocols.find(name).ok_or_else(to_failure)?.workload);
+        }
+        let text = "no workload is given; add --workload NAME (`list` shows them), or describe your servers in rumormill.toml (`new --system`)";
+        Ok(protocols.own_default().ok_or_else(|| Failure::usage(text))?.workload)
+    }
+
     /// Returns the protocol of `--protocol`, or else the default one of the workload.
     fn choose_protocol(
         &self,
@@ -102,7 +113,7 @@ impl ScenarioArgs {
         workload: &str,
         nodes: NodeKind,
     ) -> Result<ProtocolChoice, Failure> {
-        let Some(default) = protocols.iter().find(|entry| entry.workload == workload) else {
+        let Some(default) = protocols.default_for(workload) else {
             let workloads: Vec<&str> =
                 protocols.one_for_each_workload().map(|entry| entry.workload).collect();
             let error = ScenarioError::unknown_name("workload", workload, &workloads);
@@ -125,6 +136,12 @@ impl ScenarioArgs {
             return Err(Failure::usage(text));
         }
 
+        if self.protocol.is_none()
+            && matches!(nodes, NodeKind::Rust)
+            && let Some(text) = protocols.describe_unused_own(default)
+        {
+            print_note(&format!("warning: {text}; choose it with --protocol"));
+        }
         let ShortForm { name, settings } = ShortForm::parse(self.protocol.as_deref().unwrap_or(default.name))
             .map_err(|error| Failure::usage(format!("--protocol {error}")))?;
         let option = if self.protocol.is_some() { "--protocol" } else { "--workload" };

@@ -6,8 +6,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use super::ci::{Case, Outcome};
-use super::ci::{CiArgs, Suite};
+use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::determinism_check::{
     DETERMINISTIC, NOT_DETERMINISTIC, find_nondeterminism_of_options, format_difference,
     format_difference_as_json,
@@ -20,8 +19,7 @@ use super::output_paths::check_conflicts;
 use super::page::Html;
 use super::program::ExternalProgramArgs;
 use super::settings::{ScenarioArgs, load_settings};
-use super::{CliResult, Failure, fault_tolerance, print_note};
-use super::{FAILURES, SEEDS, print};
+use super::{CliResult, FAILURES, Failure, SEEDS, fault_tolerance, print, print_note};
 use crate::base::id::NodeId;
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save;

@@ -172,7 +172,7 @@ pub(super) fn page_data(
         unit,
         end,
         nodes: view.members.id_count(),
-        names: (0..view.members.id_count()).map(NodeId).map_while(label_of).map(str::to_owned).collect(),
+        names: (0..view.members.id_count()).map(NodeId).map_while(label_of).collect(),
         shape,
         kinds: run.kinds.iter().collect(),
         event_texts: run.event_texts.iter().collect(),

@@ -129,7 +129,7 @@ fn shorten_problem(text: &str) -> String {
 pub(crate) fn as_sentence_start(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(char::is_alphabetic)
-        && rumormill_core::internal::find_node_by_label(first).is_none();
+        && rumormill_core::internal::NodeLabels::shown().find(first).is_none();
     if is_word { capitalized(text) } else { text.to_owned() }
 }
 

@@ -127,8 +127,10 @@ fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
     let workspace = Workspace::new();
     let output = run(&workspace, "hunt -w lin-kv --node-count 3 --for 0.1s --jobs 2");
     assert_says(&output, 0, &["no failure in", "that took effect", "the others served"]);
-    assert!(output.stdout.lines().count() <= 8, "{output:?}");
-    assert_eq!(workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout, output.stdout);
+    assert_eq!(
+        workspace.shell(&format!("{} --jobs 1", output.row("repeat"))).stdout,
+        output.stdout.replace("--for 100ms", "--for 300s")
+    );
 }
 
 #[test]

@@ -14,6 +14,8 @@
 )]
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod campaigns;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client_programs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod differential;

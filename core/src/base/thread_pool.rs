@@ -10,6 +10,8 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::Builder;
 
+use rumormill_node::internal::with_shown_labels;
+
 /// Maximum number of tasks that workers may run ahead of the oldest undelivered one. This bounds the reorder buffer.
 const MAX_TASKS_AHEAD: u64 = 4_096;
 
@@ -61,7 +63,7 @@ fn run_on_threads<I: Iterator + Send, W: Send, T: Send, B>(
                     && sender.send((index, result)).is_ok()
                 {}
             };
-            let Ok(thread) = Builder::new().spawn_scoped(scope, work) else { break };
+            let Ok(thread) = Builder::new().spawn_scoped(scope, with_shown_labels(work)) else { break };
             threads.push(thread);
         }
         drop(sender);

@@ -42,6 +42,8 @@ pub enum WarningTopic {
 pub struct WarningKind {
     /// What the warnings are about.
     pub topic: WarningTopic,
+    /// Whether they only say that a random kind of fault did nothing in this run. It may do so in other seeds.
+    pub is_about_drawn_kind: bool,
     cause: u64,
 }
 
@@ -53,7 +55,11 @@ impl WarningKind {
 
     /// Returns the kind of all warnings with this topic and this cause.
     pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
-        WarningKind { topic, cause: hash_of(&(std::any::type_name::<T>(), cause)) }
+        WarningKind {
+            topic,
+            is_about_drawn_kind: false,
+            cause: hash_of(&(std::any::type_name::<T>(), cause)),
+        }
     }
 }
 
@@ -121,7 +127,7 @@ impl Warning<'_> {
             Warning::EndlessMessages(_) => WarningKind::about(Nodes, &variant),
             Warning::IneffectiveFault { name, cause, .. } => WarningKind::about(Faults, &(name, cause)),
             Warning::NoFaultsOfKind { kind, .. } | Warning::IneffectiveKind { kind, .. } => {
-                WarningKind::about(Faults, &(variant, kind))
+                WarningKind { is_about_drawn_kind: true, ..WarningKind::about(Faults, &(variant, kind)) }
             }
             Warning::NoNemesisFaults(_)
             | Warning::EndedBeforeFaults { .. }

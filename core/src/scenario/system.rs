@@ -40,6 +40,9 @@ pub struct SystemChoices {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<BTreeMap<String, Value>>")]
     pub final_requests: Vec<Raw>,
+    /// The identity of the failure that was saved. With it, `regress` can tell that failure from others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
 }
 
 impl SystemChoices {

@@ -82,7 +82,7 @@ pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
 
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.with_name(|name| f.pad(labels::label_of(*self).unwrap_or(name)))
+        self.with_name(|name| f.pad(labels::label_of(*self).as_deref().unwrap_or(name)))
     }
 }
 
@@ -239,7 +239,7 @@ impl FromStr for NodeSet {
 impl fmt::Display for NodeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A range of labels could span several roles.
-        let labels: Option<Vec<&str>> = self.iter().map(labels::label_of).collect();
+        let labels: Option<Vec<String>> = self.iter().map(labels::label_of).collect();
         f.write_str(&labels.map_or_else(|| self.range_names().join(", "), |labels| labels.join(", ")))
     }
 }

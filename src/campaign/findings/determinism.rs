@@ -3,8 +3,7 @@
 use serde_json::Value;
 
 use crate::campaign::difference::{Difference, find_first_difference, temp_folder};
-use crate::campaign::progress::ProgressOutput;
-use crate::campaign::progress::StatusLine;
+use crate::campaign::progress::{ProgressOutput, StatusLine};
 use crate::campaign::subject::Subject;
 use crate::campaign::tracing::{self, RecordOptions};
 use crate::failure::Failure;

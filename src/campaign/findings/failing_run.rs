@@ -7,10 +7,9 @@ use std::path::PathBuf;
 use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
 
 use super::determinism::{Repeatability, find_difference};
-use super::save::save_failing_scenario;
+use super::save::{save_failing_scenario, with_identity};
 use crate::base::thread_pool::run_in_order;
-use crate::campaign::progress::ProgressOutput;
-use crate::campaign::progress::StatusLine;
+use crate::campaign::progress::{ProgressOutput, StatusLine};
 use crate::campaign::subject::{Subject, require_start};
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
@@ -114,7 +113,10 @@ impl FailingRun {
             self.make_missing_runs(1, interrupt)?;
         }
         match &self.observed {
-            Some(run) => save_failing_scenario(self.subject, &run.explicit.scenario),
+            Some(run) => save_failing_scenario(
+                self.subject,
+                &with_identity(run.explicit.scenario.clone(), &run.summary),
+            ),
             None => save_failing_scenario(self.subject, &self.scenario),
         }
     }

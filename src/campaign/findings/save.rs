@@ -9,7 +9,7 @@ use rumormill_core::internal::{SavedProgram, with_node_names};
 use crate::atomic_file;
 use crate::campaign::subject::Subject;
 use crate::failure::Failure;
-use crate::run::{Protocol, explicit};
+use crate::run::{Protocol, Summary, explicit};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 
@@ -143,6 +143,15 @@ impl Drop for EarlyFolder {
             _ = std::fs::remove_dir(FOLDER);
         }
     }
+}
+
+/// Returns a scenario of a system file with the identity of its failure.
+pub(crate) fn with_identity(mut scenario: Scenario, summary: &Summary) -> Scenario {
+    let identity = summary.fingerprint(&scenario);
+    if let Some(system) = &mut scenario.system {
+        system.failure = identity;
+    }
+    scenario
 }
 
 #[cfg(test)]

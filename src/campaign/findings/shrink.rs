@@ -9,7 +9,7 @@ use rumormill_core::internal::{
 
 use super::budget::Budget;
 use super::failing_run::{FailingRun, ObservedRun};
-use super::save::format_with_program;
+use super::save::{format_with_program, with_identity};
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
@@ -154,7 +154,7 @@ pub(crate) fn search(
         End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
         End::Stopped => SearchEnd::BudgetUsedUp,
     };
-    let mut smallest = note_origin(&scenario, failing, &fingerprint);
+    let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
     if is_repeatable {
         smallest.expect.pin(after.digest.to_string());

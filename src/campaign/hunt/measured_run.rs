@@ -4,6 +4,7 @@ use rumormill_core::internal::ExplicitRecorder;
 
 use crate::base::id::NodeId;
 use crate::campaign::findings::FailedRun;
+use crate::campaign::findings::save::with_identity;
 use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::{Plan, Strategy};
 use crate::campaign::reach::{Reach, ReachCounter};
@@ -73,7 +74,7 @@ fn measure(
         Verdict::Pass => {}
         Verdict::Unknown => outcome.cause.message += &format!(" ({name})"),
         Verdict::Fail => {
-            let scenario = recorder.finish(scenario, Some(&summary)).scenario;
+            let scenario = with_identity(recorder.finish(scenario, Some(&summary)).scenario, &summary);
             let faults = reach.faults.keys().copied().collect();
             failure = Some(Box::new(FailedRun { cause: outcome.cause.clone(), faults, count: 1, scenario }));
         }

@@ -7,6 +7,7 @@ use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::run::Summary;
 use crate::scenario::Scenario;
+use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
 
 /// The verdict, the warnings and the faults of a run.
@@ -51,6 +52,13 @@ impl RunOutcome {
             Verdict::Unknown => to_cause(report.explain_unknown()),
         };
 
+        // If each seed draws its own kinds, some often do nothing. The tally says which have done nothing in all runs.
+        let mut kinds = scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds);
+        let mut warnings = warnings::list_relevant(summary);
+        if kinds.any(|kind| matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive)) {
+            warnings.retain(|warning| !warning.kind.is_about_drawn_kind);
+        }
+
         let mut fault_kinds = IndexMap::default();
         for (fault, effect) in summary.faults.iter().zip(fault_effects(summary, scenario)) {
             *fault_kinds.entry(storm::name_in_plural(&fault.fault)).or_default() |=
@@ -60,7 +68,7 @@ impl RunOutcome {
             seed: scenario.seed,
             verdict,
             cause,
-            warnings: warnings::list_relevant(summary),
+            warnings,
             fault_kinds,
             coverage: fault_coverage(summary, scenario),
         }

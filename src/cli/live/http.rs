@@ -8,6 +8,8 @@ use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use rumormill_core::internal::with_shown_labels;
+
 use crate::campaign::progress::now;
 
 /// Maximum size of the request line and the headers, in bytes. It is generous, because browsers send the cookies of all local servers.
@@ -73,10 +75,13 @@ impl Server {
                 if Arc::strong_count(&connections) <= MAX_CONNECTIONS {
                     let permit = Arc::clone(&connections);
                     // Any error closes the connection, which the page reports.
-                    _ = std::thread::Builder::new().spawn_scoped(scope, move || {
-                        _ = self.handle_connection(&stream, handler);
-                        drop(permit);
-                    });
+                    _ = std::thread::Builder::new().spawn_scoped(
+                        scope,
+                        with_shown_labels(move || {
+                            _ = self.handle_connection(&stream, handler);
+                            drop(permit);
+                        }),
+                    );
                 }
             }
         });

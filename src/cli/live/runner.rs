@@ -10,6 +10,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 
 use rumormill_core::internal::InspectedState;
+use rumormill_core::internal::with_shown_labels;
 
 use super::settings::{Changes, Settings};
 use crate::base::id::NodeId;
@@ -71,7 +72,7 @@ impl Runner {
         };
         std::thread::Builder::new()
             .stack_size(STACK_BYTES)
-            .spawn(run_jobs)
+            .spawn(with_shown_labels(run_jobs))
             .map_err(|error| Failure::io("a thread cannot be started", &error))?;
         let started_at = now();
         let page = runner.submit(scenario, live::page).map_err(Failure::internal)?;

@@ -7,8 +7,7 @@ use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
 use crate::base::time::Span;
-use crate::campaign::findings::save::format_with_program;
-use crate::campaign::findings::save::{self, sanitize_file_name};
+use crate::campaign::findings::save::{self, format_with_program, sanitize_file_name};
 use crate::campaign::subject::Subject;
 use crate::cli::shell_word;
 use crate::picture::live::Slider;

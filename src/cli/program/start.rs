@@ -1,6 +1,6 @@
 //! Turns the options into what runs on the nodes, and starts it in virtual time.
 
-use rumormill_core::internal::{SavedProgram, set_node_labels};
+use rumormill_core::internal::SavedProgram;
 
 use super::environment::choose_variables;
 use super::start_errors::{check_program, find_program_problem, start_failure};
@@ -73,9 +73,6 @@ impl ExternalProgramArgs {
     pub(super) fn start(&self, protocols: &Protocols) -> Result<&'static RunningProgram, Failure> {
         // This and the pool are leaked, since `Protocols` needs `'static` references.
         let deployment = self.to_deployment(protocols)?.map(|deployment| &*Box::leak(Box::new(deployment)));
-        if let Some(file) = deployment.filter(|deployment| deployment.file.is_some()) {
-            set_node_labels(file.node_names());
-        }
         let needs_today = self.has_sockets() && !self.are_runs_stored;
         let default_date = needs_today.then(|| StartDate::Default(coming_midnight()));
         let start_date = self.start_date.map(StartDate::Given).or(default_date);

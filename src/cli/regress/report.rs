@@ -55,6 +55,10 @@ fn format_heading(results: &[FileResult]) -> String {
             count => facts.push(format!("{count}{total} {plural}")),
         }
     }
+    let other_count = results.iter().filter(|result| result.is_other_failure).count();
+    if other_count > 0 {
+        facts[0] += &format!(", {other_count} in another way");
+    }
     let mut subjects: Vec<&str> = results.iter().filter_map(|result| result.subject.as_deref()).collect();
     subjects.sort_unstable();
     subjects.dedup();

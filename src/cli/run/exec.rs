@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use rumormill_core::internal::{ProblemKind, find_node_by_label};
+use rumormill_core::internal::ProblemKind;
 
 use super::run_traced;
 use crate::base::id::{NodeId, abbreviate_nodes};
@@ -75,7 +75,7 @@ fn parse_moment(text: &str, loaded: &LoadedScenario<'_>) -> Result<(NodeId, Time
     let (name, time) =
         text.split_once('@').ok_or_else(|| to_failure("write NODE@TIME, such as n1@4.2s".to_owned()))?;
     let members = loaded.scenario.members();
-    let node = find_node_by_label(name).filter(|node| members.contains(*node)).ok_or_else(|| {
+    let node = loaded.labels.find(name).filter(|node| members.contains(*node)).ok_or_else(|| {
         to_failure(format!(
             "the run has no node {name}; it has {}",
             abbreviate_nodes(&Vec::from_iter(members.iter()))

@@ -8,10 +8,10 @@ use crate::cli::load;
 // Doc comments on these structs would become the text of the command.
 #[derive(Clone, clap::Args)]
 pub(in crate::cli) struct ScenarioArgs {
-    /// The workload, such as broadcast. `list` shows all of them. A system file has its own.
-    #[arg(short, long, value_name = "NAME", required_unless_present = "system")]
+    /// The workload, such as broadcast. `list` shows all of them. A system file, and a protocol, have their own.
+    #[arg(short, long, value_name = "NAME")]
     pub(in crate::cli) workload: Option<String>,
-    /// The protocol to test, such as gossip or gossip:fanout=3 (default: the first one that supports the workload).
+    /// The protocol to test, such as gossip or gossip:fanout=3 (default: your own node, or else the first one of the workload).
     #[arg(short, long, value_name = "NAME")]
     pub(in crate::cli) protocol: Option<String>,
     #[command(flatten)]

@@ -7,8 +7,7 @@ use std::time::Instant;
 use rumormill_core::internal::{ProblemKind, Recovery, Timeline, add_warnings};
 
 use super::failure::FollowUp;
-use super::many_seeds;
-use super::{Args, replay_command};
+use super::{Args, many_seeds, replay_command};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::campaign::progress::now;
@@ -28,10 +27,9 @@ use crate::process::{
     FullRun, RealTimeResult, is_caused_by_slowness, max_parallel_runs, run_in_full, size_and_absent,
     with_stories,
 };
-use crate::report::exit_code;
 use crate::report::short::{Findings, SeedsReport};
 use crate::report::terminal::{Row, Terminal};
-use crate::report::{Overridden, Report};
+use crate::report::{Overridden, Report, exit_code};
 use crate::run::Summary;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::fault::{FaultKind, NemesisKind};

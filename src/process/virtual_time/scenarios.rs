@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rumormill_core::internal::LogSink;
+use rumormill_core::internal::{LogSink, NodeLabels};
 
 use super::resolve::{check_references, resolve};
 use super::single_run::{Extras, RunResult, SingleRun};
@@ -221,6 +221,7 @@ impl ExternalProtocol {
         extras: Extras<'_>,
     ) -> RunResult {
         let pool = self.pool;
+        let _labels = NodeLabels::show(pool.system.file().map(|file| file.node_names()).unwrap_or_default());
         let client_count = if pool.system.has_client_programs() { scenario.client_count() } else { 0 };
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;

@@ -130,8 +130,11 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .first_unknown
         .as_ref()
         .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
+    let idle =
+        join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
     let rows = [
         ("tried", (!faults.is_empty()).then_some(tried)),
+        ("no effect", (!idle.is_empty() && result.failures.is_empty()).then_some(idle)),
         ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
         ("no verdict", unknown),

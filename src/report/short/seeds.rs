@@ -46,7 +46,7 @@ impl SeedResults {
     /// Says in how many seeds each kind of fault took effect, the most frequent first. Returns "" if there were no faults.
     pub(crate) fn describe_faults(&self) -> String {
         let mut counts: Vec<(&str, u64)> =
-            self.tally.fault_kinds.iter().map(|(name, count)| (*name, *count)).collect();
+            self.tally.fault_kinds.iter().map(|(name, count)| (name.as_str(), *count)).collect();
         for ((_, figure), count) in FAULT_EVENTS.iter().zip(self.stats.acted) {
             let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
             counts.extend(effect.map(|(_, name)| (*name, count)));

@@ -13,7 +13,7 @@ fn listing(language: &str) -> String {
 
 /// Runs a shell command with `rumormill` on the PATH.
 fn shell(workspace: &Workspace, line: &str) -> CommandOutput {
-    workspace.shell(&format!("PATH=\"${{RUMORMILL%/*}}:$PATH\" GITHUB_RUN_NUMBER=1; {line}"))
+    workspace.shell(&format!("PATH=\"${{RUMORMILL%/*}}:$PATH\"; {line}"))
 }
 
 #[test]
@@ -37,7 +37,10 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
         "tests/test_cluster.py",
         listing("python").replace(r#""regress","#, r#""regress", "--neighbours=1","#),
     );
-    let workflow = listing("yaml").replace(">\n          ", "").replace("\n          --", " --");
+    let workflow = listing("yaml")
+        .replace("--seed random", "--seed 1000000")
+        .replace(">\n          ", "")
+        .replace("\n          --", " --");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
     let [regress, search] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
     let (regress, search) = (

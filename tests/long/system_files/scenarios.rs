@@ -29,7 +29,6 @@ fn a_scenario_that_names_what_the_file_lacks_starts_nothing() {
     for (keys, words) in [
         (json!({ "system": { "roles": { "cache": ["n0"] } } }), "has no role `cache`"),
         (json!({ "names": ["cache"] }), "has no node `cache`"),
-        (json!({ "system": { "checks": ["touch started"] } }), "has no check"),
         (json!({ "system": { "settings": { "LD_PRELOAD": "./evil.so" } } }), "has no variable `LD_PRELOAD`"),
         (json!({ "system": { "settings": { "SIZE": "$(touch started)" } } }), "does not list"),
         (json!({ "system": { "run": "touch started" } }), "unknown key `run`"),

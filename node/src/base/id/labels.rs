@@ -1,27 +1,80 @@
 //! The names that a system file gives to its nodes, such as "db" and "app1".
 //!
-//! A command tests one system, so they are set once for the process. Only `Display` shows them. Files, traces and digests have ids, as
-//! `Debug` and `Serialize` write them.
+//! They belong to one scenario or run, which owns a [`NodeLabels`]. `Display` takes no argument, so a thread finds them by a weak reference,
+//! and only while their owner lives. Files, traces and digests have ids, as `Debug` and `Serialize` write them.
 
-use std::sync::OnceLock;
+use std::cell::RefCell;
+use std::sync::{Arc, Weak};
 
 use super::NodeId;
 
-static LABELS: OnceLock<Vec<String>> = OnceLock::new();
-
-/// Lets all later text for people call n0, n1 and so on by these names. Only the first call has an effect.
-pub fn set_node_labels(labels: Vec<String>) {
-    _ = LABELS.set(labels);
+thread_local! {
+    /// The labels that this thread has been asked to show, the latest last.
+    static SHOWN: RefCell<Vec<Weak<Vec<String>>>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Returns the node that a host name stands for: one with this label, the first one of a role with this name, or an id such as "n3".
-pub fn find_node_by_label(name: &str) -> Option<NodeId> {
-    let labels = LABELS.get().map_or(&[][..], Vec::as_slice);
-    let find = |name: &str| (0..).zip(labels).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id));
-    find(name).or_else(|| find(&format!("{name}0"))).or_else(|| name.parse().ok())
+/// The names of n0, n1 and so on in text for people.
+#[derive(Debug, Default)]
+#[must_use = "the labels are shown only as long as this value lives"]
+pub struct NodeLabels(Arc<Vec<String>>);
+
+impl NodeLabels {
+    /// Shows these names on the calling thread, until the result is dropped. Without names, nodes have their ids.
+    pub fn show(names: Vec<String>) -> NodeLabels {
+        let names = Arc::new(names);
+        SHOWN.with_borrow_mut(|shown| {
+            shown.retain(|labels| labels.strong_count() > 0);
+            shown.push(Arc::downgrade(&names));
+        });
+        NodeLabels(names)
+    }
+
+    /// Returns the node with this label, the first one of a role with this name, or that of an id such as "n3".
+    pub fn find(&self, name: &str) -> Option<NodeId> {
+        let find =
+            |name: &str| (0..).zip(&*self.0).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id));
+        find(name).or_else(|| find(&format!("{name}0"))).or_else(|| name.parse().ok())
+    }
+
+    /// Returns the labels that the calling thread shows.
+    pub fn shown() -> NodeLabels {
+        NodeLabels(find_shown().unwrap_or_default())
+    }
 }
 
-/// Returns the label of a node, if it has one.
-pub fn label_of(node: NodeId) -> Option<&'static str> {
-    LABELS.get()?.get(node.index()).map(String::as_str)
+fn find_shown() -> Option<Arc<Vec<String>>> {
+    // The destructor of another thread-local value may print a node.
+    SHOWN.try_with(|shown| shown.borrow().iter().rev().find_map(Weak::upgrade)).ok()?
+}
+
+/// Returns the work of a new thread, which shows the labels of the calling thread.
+pub fn with_shown_labels<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+    let names = find_shown().map(|names| names.to_vec());
+    move || {
+        let _labels = names.map(NodeLabels::show);
+        work()
+    }
+}
+
+/// Returns the label that the calling thread shows for a node, if any.
+pub fn label_of(node: NodeId) -> Option<String> {
+    find_shown()?.get(node.index()).cloned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn labels_are_shown_only_while_their_owner_lives() {
+        let name = || NodeId(0).to_string();
+        let outer = NodeLabels::show(vec!["db".to_owned()]);
+        let inner = NodeLabels::show(vec!["web".to_owned()]);
+        let later = with_shown_labels(name);
+        assert_eq!(name(), "web");
+        drop(inner);
+        assert_eq!(name(), "db");
+        drop(outer);
+        assert_eq!([later(), name()], ["web", "n0"]);
+    }
 }
