@@ -210,8 +210,10 @@ impl Calibration<'_> {
         let stress = capacity.and_then(|capacity| Stress::new(capacity, time_limit.as_secs_f64(), rate));
 
         let mut plan = Plan::new(usual);
-        if self.settings.faults.delay.is_none() {
-            plan.opening = opening;
+        if self.settings.faults.delay.is_none() && Time::ZERO + time_limit > OUTAGE_START {
+            // Faults end with the load, and a written one that would outlast it gets a warning.
+            let room = (Time::ZERO + time_limit).since(OUTAGE_START);
+            plan.opening = opening.map(|fault| Fault { lasts: fault.lasts.min(Some(room)), ..fault });
         }
         if let Some(load) = stress {
             plan.stress = Some(self.to_stress_scenario(settings, load)?);

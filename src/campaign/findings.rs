@@ -59,8 +59,7 @@ impl FailedRun {
 
     /// Returns whether the run has the problem of a finding, and all its kinds of faults.
     pub(super) fn is_explained_by(&self, finding: &Finding) -> bool {
-        self.cause.identity == finding.identity
-            && finding.faults.iter().all(|group| group.is_covered_by(&self.faults))
+        finding.explains_run(&self.cause.identity, &self.faults)
     }
 
     pub(super) fn to_saved_finding(&self, subject: Subject, file: &Path) -> Finding {

@@ -56,7 +56,7 @@ pub(crate) struct EndedHunt {
     pub(crate) result: HuntResult,
     /// The seeds that were run.
     pub(crate) seeds: Range<u64>,
-    /// Says for each failure that could not be shrunk why not.
+    /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
     /// An error if a file could not be written.
     pub(crate) status: Result<(), Failure>,
@@ -70,7 +70,7 @@ impl Hunt<'_> {
             Some(folder) => stored_hunt::reopen(folder, &empty)?,
             None => Vec::new(),
         };
-        let earlier_seeds = Vec::from_iter(earlier.iter().map(|finding| finding.seed));
+        let is_restarted = !earlier.is_empty();
         let journal = Mutex::new(Journal::new(self, empty, earlier));
 
         let count_trial = |run| {
@@ -82,25 +82,18 @@ impl Hunt<'_> {
         if let Some((plan, calibrated)) = calibrate(self, &count_trial)? {
             lock(&journal).result.settings = Some(calibrated);
             lock(&journal).result.scenario = Some(plan.to_hash());
-            self.repeat_earlier_failures(&plan, &earlier_seeds, &journal);
 
             let mut batch = self.batch.clone();
             batch.stop.duration =
                 batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
             seeds = self.run_seeds(&plan, &batch, &journal)?;
         }
-        Ok(self.finish(&mut lock(&journal), seeds))
-    }
 
-    /// Runs the seeds that have failed in an unfinished hunt with the same folder. The program may have been fixed since.
-    fn repeat_earlier_failures(&self, plan: &Plan, seeds: &[u64], journal: &Mutex<Journal<'_>>) {
-        for &seed in seeds {
-            let run = MeasuredRun::of_seed(self.subject, plan, seed);
-            if self.interrupt.is_set() {
-                return;
-            }
-            lock(journal).replace_earlier(&run);
+        let mut ended = self.finish(&mut lock(&journal), seeds);
+        if is_restarted {
+            ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
         }
+        Ok(ended)
     }
 
     /// Runs seeds until the batch ends, and returns them.

@@ -108,6 +108,17 @@ pub(crate) enum Obstacle {
     FewSuccesses,
 }
 
+impl Finding {
+    /// Returns whether another finding has this problem, and all these kinds of faults.
+    pub(crate) fn explains(&self, other: &Finding) -> bool {
+        self.explains_run(&other.identity, &other.faults)
+    }
+
+    pub(crate) fn explains_run(&self, identity: &str, faults: &BTreeSet<FaultGroup>) -> bool {
+        self.identity == identity && self.faults.iter().all(|group| group.is_covered_by(faults))
+    }
+}
+
 impl HuntResult {
     pub(crate) fn new(subject: String) -> HuntResult {
         HuntResult { format: FORMAT, subject, ..HuntResult::default() }

@@ -13,8 +13,11 @@ use crate::scenario::Scenario;
 use crate::scenario::document::{Document, Raw};
 use crate::sim::{Observer, TraceEvent};
 
-/// Number of requests that the load prints as a sample of what it sends today.
-const SAMPLE_SIZE: u32 = 200;
+/// Number of requests that the load prints as a sample, if a file does not say how many it was saved with.
+const SAMPLE_SIZE: u64 = 200;
+
+/// Maximum number of requests in a sample. No load may print more.
+const MAX_SAMPLE_SIZE: u64 = 50_000;
 
 /// The type of a request, and the names of its fields.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -36,8 +39,9 @@ impl Shape {
 /// Gives a saved scenario the final requests and the names of requests that the load has today. Returns a sentence for each change.
 pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     let Some(sample) = sample_load(subject, saved) else { return Vec::new() };
+    let obsolete = find_obsolete(subject, saved, &sample);
     let mut changes = Vec::new();
-    for (old, new) in find_renamed(subject, saved, &sample) {
+    for (old, new) in find_renamed(&obsolete, saved, &sample) {
         let finals = saved.system.iter_mut().flat_map(|system| &mut system.final_requests);
         let requests = saved.operations.iter_mut().flatten().map(|operation| &mut operation.request);
         for request in requests.chain(finals).filter(|request| Shape::of(request) == old) {
@@ -49,17 +53,20 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
         ));
     }
 
-    if let Some((system, present)) = saved.system.as_mut().zip(sample.system) {
-        let merged = merge_final_requests(&system.final_requests, &present.final_requests);
-        if merged != system.final_requests {
-            system.final_requests = merged;
-            changes.push("the load has other final requests than the file, so it sends those".to_owned());
-        }
+    let Some((system, present)) = saved.system.as_mut().zip(sample.system) else { return changes };
+    let mut finals = system.final_requests.clone();
+    finals.retain(|request| !obsolete.contains(&Shape::of(request)));
+    // With other arguments than the saved run's, even an unchanged load may print other words.
+    let to_form = if system.load_arguments.is_some() { without_numbers } else { without_values };
+    add_new_requests(&mut finals, &present.final_requests, to_form);
+    if finals != system.final_requests {
+        system.final_requests = finals;
+        changes.push("the load has other final requests than the file, so it sends those".to_owned());
     }
     changes
 }
 
-/// Returns the scenario with the requests that the load prints today. `None` if there is no such load, or if it prints none.
+/// Returns the scenario with the requests that the load prints today, or `None` if there is no such load.
 fn sample_load(subject: Subject, saved: &Scenario) -> Option<Scenario> {
     if subject.system_file()?.clients.requests.is_none()
         || saved.workload.name != REQUESTS
@@ -67,9 +74,10 @@ fn sample_load(subject: Subject, saved: &Scenario) -> Option<Scenario> {
     {
         return None;
     }
-    let mut open = Scenario { operations: None, nemesis: None, ..saved.clone() };
+    let [seed, count] = saved.system.as_ref()?.load_arguments.unwrap_or([saved.seed, SAMPLE_SIZE]);
+    let mut open = Scenario { seed, operations: None, nemesis: None, ..saved.clone() };
     let one_second = with_key(&open.workload.config, "time_limit", &"1s".into());
-    open.workload.config = with_key(&one_second, "rate", &SAMPLE_SIZE.into());
+    open.workload.config = with_key(&one_second, "rate", &count.min(MAX_SAMPLE_SIZE).into());
     subject.protocol.resolve(&open)
 }
 
@@ -84,67 +92,69 @@ fn list_shapes(scenario: &Scenario) -> IndexSet<Shape> {
     scenario.operations.iter().flatten().map(|operation| Shape::of(&operation.request)).collect()
 }
 
-/// Returns the old and the new shape of each renamed request.
-///
-/// A request counts as renamed if the load lacks its type, has exactly one other type with the same fields, and it never succeeds without faults.
-fn find_renamed(subject: Subject, saved: &Scenario, sample: &Scenario) -> IndexMap<Shape, Shape> {
-    let old_shapes = list_shapes(saved);
-    let new_shapes = list_shapes(sample);
-    let mut renamed = IndexMap::default();
-    for old in old_shapes.iter().filter(|old| new_shapes.iter().all(|new| new.name != old.name)) {
-        let candidates =
-            Vec::from_iter(new_shapes.difference(&old_shapes).filter(|new| new.fields == old.fields));
-        if let [new] = candidates[..] {
-            renamed.insert(old.clone(), new.clone());
+/// Returns the shapes of the saved requests that the load does not print today, and that never succeed in a run without faults.
+fn find_obsolete(subject: Subject, saved: &Scenario, sample: &Scenario) -> IndexSet<Shape> {
+    let list_all = |scenario: &Scenario| {
+        let mut shapes = list_shapes(scenario);
+        shapes.extend(scenario.system.iter().flat_map(|system| &system.final_requests).map(Shape::of));
+        shapes
+    };
+    let mut unproven =
+        UnprovenShapes { shapes: &list_all(saved) - &list_all(sample), sent: IndexMap::default() };
+    if !unproven.shapes.is_empty() {
+        let calm = Scenario { faults: Vec::new(), nemesis: None, deviations: Vec::new(), ..saved.clone() };
+        subject.protocol.run(&calm, None, Some(&mut unproven));
+    }
+    unproven.shapes
+}
+
+/// An observer that removes the shape of each request that succeeds.
+struct UnprovenShapes {
+    shapes: IndexSet<Shape>,
+    sent: IndexMap<usize, Shape>,
+}
+
+impl Observer for UnprovenShapes {
+    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
+        match *event {
+            TraceEvent::Invoke(index, _, _, request, _) => {
+                _ = self.sent.insert(index, Shape::of(&Raw(request.body())))
+            }
+            TraceEvent::Response(index, _, _, Ok(_)) => {
+                self.shapes.retain(|shape| self.sent.get(&index) != Some(shape))
+            }
+            _ => {}
         }
     }
-    if renamed.is_empty() {
-        return renamed;
-    }
+}
 
-    let mut successes = Successes::default();
-    let calm = Scenario { faults: Vec::new(), nemesis: None, deviations: Vec::new(), ..saved.clone() };
-    subject.protocol.run(&calm, None, Some(&mut successes));
-    for (index, operation) in saved.operations.iter().flatten().enumerate() {
-        if successes.0.contains(&index) {
-            renamed.shift_remove(&Shape::of(&operation.request));
+/// Returns each obsolete shape of the load with its new one, if the load has exactly one new type with the same fields.
+fn find_renamed(obsolete: &IndexSet<Shape>, saved: &Scenario, sample: &Scenario) -> Vec<(Shape, Shape)> {
+    let old_shapes = list_shapes(saved);
+    let new_shapes = &list_shapes(sample) - &old_shapes;
+    let mut renamed = Vec::new();
+    for old in old_shapes.intersection(obsolete) {
+        if let [new] = Vec::from_iter(new_shapes.iter().filter(|new| new.fields == old.fields))[..] {
+            renamed.push((old.clone(), new.clone()));
         }
     }
     renamed
 }
 
-/// The indices of the requests that have succeeded.
-#[derive(Default)]
-struct Successes(IndexSet<usize>);
-
-impl Observer for Successes {
-    fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
-        if let TraceEvent::Response(index, _, _, Ok(_)) = *event {
-            self.0.insert(index);
-        }
+/// Inserts the present requests whose form no saved one has. The saved ones stay, because they may name the keys of the saved load.
+fn add_new_requests(saved: &mut Vec<Raw>, present: &[Raw], to_form: fn(&Raw) -> String) {
+    let saved_forms: IndexSet<String> = saved.iter().map(to_form).collect();
+    let present_forms: IndexSet<String> = present.iter().map(to_form).collect();
+    for (rank, form) in present_forms.iter().enumerate().filter(|(_, form)| !saved_forms.contains(*form)) {
+        // A new write must come before the read that the load has after it.
+        let is_later = |request: &Raw| present_forms.get_index_of(&to_form(request)) > Some(rank);
+        let position = saved.iter().position(is_later).unwrap_or(saved.len());
+        saved.splice(position..position, present.iter().filter(|request| to_form(request) == *form).cloned());
     }
 }
 
-/// Returns the present final requests, with the saved ones in place of those that differ from them only in numbers and ids.
-///
-/// Those may depend on the size of the saved load, such as one read for each key that it has written.
-fn merge_final_requests(saved: &[Raw], present: &[Raw]) -> Vec<Raw> {
-    let saved_forms: IndexSet<String> = saved.iter().map(without_numbers).collect();
-    let present_forms: IndexSet<String> = present.iter().map(without_numbers).collect();
-    let present_shapes: IndexSet<Shape> = present.iter().map(Shape::of).collect();
-    let mut merged =
-        Vec::from_iter(saved.iter().filter(|request| present_shapes.contains(&Shape::of(request))).cloned());
-
-    for (rank, form) in present_forms.iter().enumerate().filter(|(_, form)| !saved_forms.contains(*form)) {
-        // A new write must come before the read that the load has after it.
-        let is_later = |request: &Raw| present_forms.get_index_of(&without_numbers(request)) > Some(rank);
-        let position = merged.iter().position(is_later).unwrap_or(merged.len());
-        merged.splice(
-            position..position,
-            present.iter().filter(|request| without_numbers(request) == *form).cloned(),
-        );
-    }
-    merged
+fn without_values(request: &Raw) -> String {
+    format!("{:?}", Shape::of(request))
 }
 
 /// Returns the type and the fields of a request, and those of its words that are not numbers or ids.
@@ -166,9 +176,13 @@ mod tests {
 
     #[test]
     fn saved_final_requests_keep_their_ids_and_new_ones_take_their_place_in_the_load() {
-        let merge = |saved, present| merge_final_requests(&parse(saved), &parse(present));
+        let merge = |saved, present| {
+            let mut requests = parse(saved);
+            add_new_requests(&mut requests, &parse(present), without_numbers);
+            requests
+        };
         assert_eq!(merge("put:k7 get:k1 get:k2", "put:k200 get:k1"), parse("put:k7 get:k1 get:k2"));
         assert_eq!(merge("get:k1", "put:k9 get:k2 get:stock"), parse("put:k9 get:k1 get:stock"));
-        assert_eq!(merge("put:k7 get:all", "put:k9 list:all"), parse("put:k7 list:all"));
+        assert_eq!(merge("put:k7 get:all", "put:k9 list:all"), parse("put:k7 get:all list:all"));
     }
 }

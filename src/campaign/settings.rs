@@ -143,7 +143,20 @@ impl Settings {
         let path = format!("workload.{}", scenario.workload.name);
         let load = &mut self.load;
         load.rate = load.rate.or_else(|| document.get(&format!("{path}.rate"))?.ok());
-        load.time_limit = load.time_limit.or_else(|| document.get(&format!("{path}.time_limit"))?.ok());
+        let time_limit = if scenario.faults.is_empty() && scenario.operations.is_none() {
+            // The document also has the time limit that it has got from the system file, which stays open.
+            let of_system = self.nodes.system_file().map(Deployment::time_limit);
+            document
+                .get(&format!("{path}.time_limit"))
+                .and_then(Result::ok)
+                .filter(|limit| Some(*limit) != of_system)
+        } else {
+            // What the scenario lists must fit into a run, also if it relies on the workload's default.
+            let workload = Document::parse("the workload", &scenario.workload.config.0)
+                .expect("the scenario was checked");
+            workload.get("time_limit").and_then(Result::ok)
+        };
+        load.time_limit = load.time_limit.or(time_limit);
         load.settle = load.settle.or(Some(scenario.settle));
         load.timeout = load.timeout.or(Some(scenario.timeout));
         load.client_count = load.client_count.or(scenario.concurrency);

@@ -72,7 +72,10 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
         if copies.contains(&copy) {
             copy.set_file_name(format!("{}-{}", copies.len() + 1, name.to_string_lossy()));
         }
-        write(&copy, &read_file(file)?)?;
+        // The user may take a file away while the hunt goes on.
+        if file.exists() || !copy.exists() {
+            write(&copy, &read_file(file)?)?;
+        }
         point_to(finding, copy.clone());
         copies.push(copy);
     }

@@ -120,9 +120,9 @@ fn run_hunt(
     let mut settings = args.to_settings(protocols)?;
     let load = |settings: &Settings| {
         let mut overrides = Overrides { seed: Some(0), ..args.overrides.clone() };
-        if settings.faults.kinds.is_empty() {
-            overrides.set.retain(|change| !change.starts_with("nemesis"));
-        }
+        overrides.set.retain(|change| {
+            if is_change_of_nemesis(change) { !settings.faults.kinds.is_empty() } else { args.file.is_none() }
+        });
         load_settings(protocols, settings, &overrides)
     };
     let loaded = load(&settings)?;
@@ -175,9 +175,15 @@ fn run_hunt(
     Ok(crate::report::exit_code(result.verdict()))
 }
 
+/// Returns whether a `--set` needs the nemesis that the hunt adds. All others change a scenario file when it is read.
+fn is_change_of_nemesis(change: &str) -> bool {
+    change.starts_with("nemesis")
+}
+
 impl Args {
     fn to_settings(&self, protocols: &Protocols) -> Result<Settings, Failure> {
-        let overrides = Overrides { seed: None, ..self.overrides.clone() };
+        let mut overrides = Overrides { seed: None, ..self.overrides.clone() };
+        overrides.set.retain(|change| !is_change_of_nemesis(change));
         let file = self.file.as_ref().map(|name| load_to_run(protocols, name, &overrides)).transpose()?;
         if let Some(file) = &file
             && !(file.scenario.expect.bounds.is_empty() && file.scenario.deviations.is_empty())
@@ -186,7 +192,7 @@ impl Args {
                 "note: a hunt draws other faults than the scenario, so it ignores `expect` and `deviations`",
             );
         }
-        self.scenario.to_settings(protocols, &self.program, &overrides, file.as_ref())
+        self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())
     }
 
     fn list_seeds(&self) -> Result<Range<u64>, Failure> {

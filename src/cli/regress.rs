@@ -141,9 +141,15 @@ impl FileResult {
 
     /// Notes it if a run has another failure than the saved one. The file fails all the same, because that one may hide the bug.
     fn compare_with_saved(&mut self, loaded: &LoadedScenario<'_>, summary: &Summary) {
-        let Some(saved) = loaded.saved_system.as_ref().and_then(|system| system.failure.as_ref()) else {
+        let Some((system, present)) = loaded.saved_system.as_ref().zip(loaded.scenario.system.as_ref())
+        else {
             return;
         };
+        let Some(saved) = &system.failure else { return };
+        // An identity has the name of its check, so after a rename it cannot be compared.
+        if system.checks.iter().any(|name| !present.checks.contains(name)) {
+            return;
+        }
         if summary.verdict == Verdict::Fail && summary.fingerprint(&loaded.scenario).as_ref() != Some(saved) {
             self.is_other_failure = true;
             self.warnings

@@ -84,6 +84,11 @@ impl ScenarioArgs {
                 .collect(),
         };
         if let Some(file) = file {
+            if self.network.latency_dist.is_some() && self.network.latency.is_none() {
+                return Err(Failure::usage(
+                    "--latency-dist: this replaces the latency of the scenario; add --latency for its mean",
+                ));
+            }
             settings.merge_scenario(&file.scenario, file.document.clone());
         }
         settings.merge_system_file();

@@ -310,6 +310,9 @@ fn save_first_failure(
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
     let mut scenario = Scenario { seed: first.seed, program, ..loaded.scenario.clone() };
     tested_program::check_requests_drawable(sweep.base, protocol, &scenario)?;
+    if let Some(system) = &mut scenario.system {
+        system.failure = Some(first.fingerprint.clone());
+    }
     scenario.expect.digest = Some(first.digest.clone());
     scenario.expect.engine = match sweep.manifest.engines.as_slice() {
         [engine] => Some(*engine),

@@ -193,7 +193,9 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         }
         *document = with_node_names(document);
     }
-    (choices.draws_counts, choices.final_requests) = (saved.draws_counts, saved.final_requests);
+    choices.draws_counts = saved.draws_counts;
+    choices.final_requests = saved.final_requests;
+    choices.load_arguments = saved.load_arguments;
     // A saved scenario leaves out the keys that have the defaults of scenarios.
     if saved.roles.is_empty() {
         add_defaults(document, deployment);

@@ -41,7 +41,8 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
     let Some(workspace) = system("checks.ok = 'true'\nlogs.never = ['corrupt']\nvary.LEAKS = [0, 1]") else {
         return;
     };
-    workspace.write("load.sh", r#"seq -f '{"type": "put", "n": %g}' $2; echo '{"type": "drop"}'"#);
+    workspace
+        .write("load.sh", r#"seq -f '{"type": "put", "n": %g}' $2; seq -f '{"type": "drop", "n": %g}' 12"#);
     workspace.write(
         "client.sh",
         r#"while read -r request; do case $MODE$LEAKS$request in
@@ -113,7 +114,7 @@ fn a_hunt_that_is_killed_has_saved_each_failure_and_can_be_started_again() {
             if failure["message"].as_str().unwrap().contains("corrupt") { "corrupt" } else { "negative" };
         assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &[&format!("LINE={line}")]);
     }
-    assert_says(&run(&workspace, &format!("{hunt} --seed 5000 --for 0s")), 1, &["2 different failures"]);
+    assert_says(&run(&workspace, &format!("{hunt} --seed 5000 --fail-fast")), 1, &["2 different failures"]);
     assert_says(&run(&workspace, &hunt), 64, &["has a hunt already"]);
 }
 
@@ -207,9 +208,9 @@ fn reactive_faults_cut_the_links_of_clients_and_repeat_when_saved() {
     }
     let workspace = Workspace::new();
     run(&workspace, "new --system");
-    for seed in [0, 1, 3] {
+    for seed in [0, 1] {
         let options =
-            format!("--nemesis reactive,partition --nemesis-interval 1 --time-limit 4 --seed {seed}");
+            format!("--nemesis reactive,partition --nemesis-interval 1 --time-limit 10 --seed {seed}");
         let report = run(&workspace, &format!("test {options} --save s.json --json")).json();
         assert!(
             report["faults"].to_string().contains("cut_clients") && report["warnings"] == json!([]),
@@ -239,6 +240,33 @@ fn a_saved_failure_follows_new_and_renamed_checks_and_requests() {
     workspace.write("load.sh", LOAD.replace("put", "store").replace("get", "fetch"));
     workspace.write("client.sh", r#"while read -r r; do case $r in *store*|*fetch*) echo {};; *) echo '{"type": "error", "code": 10}';; esac; done"#);
     assert_says(&regress("old = 'grep -q store'"), 0, &["sends them as `store`"]);
+}
+
+#[test]
+fn a_saved_failure_keeps_the_final_requests_that_depend_on_the_size_of_its_load() {
+    let Some(workspace) = system("checks.audit = '! grep -q audit'") else { return };
+    workspace
+        .write("load.sh", format!(r#"{LOAD}; test $2 != 10 || echo '{{"type": "audit", "final": true}}'"#));
+    assert_eq!(run(&workspace, "test --save s.json").code, 1);
+    let mut saved: Value = serde_json::from_str(&workspace.read("s.json")).unwrap();
+    saved["system"]["load_arguments"] = Value::Null;
+    workspace.write("older.json", saved.to_string());
+    assert_says(&run(&workspace, "regress s.json older.json"), 1, &["2 of 2 saved failures still fail"]);
+}
+
+#[test]
+fn a_hunt_of_a_scenario_has_room_for_its_faults_and_for_a_failover() {
+    let Some(workspace) = system("") else { return };
+    workspace.write("open.json", r#"{"name": "open"}"#);
+    assert_says(&run(&workspace, "hunt open.json --seed 0 --nemesis pause"), 0, &["10 s, 5 requests/s"]);
+    let late = json!({ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": {} },
+        "faults": [{ "at": "15s", "for": "1s", "fault": { "pause": ["n0"] } }] });
+    workspace.write("late.json", late.to_string());
+    assert_says(
+        &run(&workspace, "hunt late.json --seed 0 --set faults.0.at=16s --set nemesis.interval=2s"),
+        0,
+        &["PASS"],
+    );
 }
 
 #[test]

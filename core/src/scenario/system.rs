@@ -40,6 +40,9 @@ pub struct SystemChoices {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<BTreeMap<String, Value>>")]
     pub final_requests: Vec<Raw>,
+    /// The seed and the number with which the load has printed the requests. With them, `regress` sees whether the load has changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub load_arguments: Option<[u64; 2]>,
     /// The identity of the failure that was saved. With it, `regress` can tell that failure from others.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,

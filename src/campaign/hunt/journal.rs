@@ -21,7 +21,7 @@ pub(super) struct Journal<'a> {
     saved: Vec<(Finding, SavedFile)>,
     /// Those of them that have not been counted, because an earlier seed is still running.
     uncounted: Vec<MeasuredRun>,
-    /// The failures of an unfinished hunt with the same folder that have not been run again.
+    /// The failures of an unfinished hunt with the same folder.
     earlier: Vec<Finding>,
 }
 
@@ -62,12 +62,6 @@ impl<'a> Journal<'a> {
         }
     }
 
-    /// Replaces what an unfinished hunt has found for a seed by a new run of that seed.
-    pub(super) fn replace_earlier(&mut self, run: &MeasuredRun) {
-        self.earlier.retain(|finding| finding.seed != run.outcome.seed);
-        self.save(run);
-    }
-
     pub(super) fn count(&mut self, run: MeasuredRun) {
         self.uncounted.retain(|other| other.outcome.seed != run.outcome.seed);
         add_run(&mut self.result, &run);
@@ -83,16 +77,17 @@ impl<'a> Journal<'a> {
         }
     }
 
-    /// Returns the result with these failures, and with those of an unfinished hunt that have not been run again.
+    /// Returns the result with these failures, and with those of an unfinished hunt.
     pub(super) fn to_result(&self, findings: Vec<Finding>) -> HuntResult {
         let mut result = self.result.clone();
-        for finding in findings {
-            result.add_failure(finding);
-        }
-        for finding in &self.earlier {
+        for finding in self.earlier.iter().filter(|earlier| !findings.iter().any(|new| new.explains(earlier)))
+        {
             result.tally.runs += finding.runs;
             result.tally.failed_runs += finding.runs;
             result.add_failure(finding.clone());
+        }
+        for finding in findings {
+            result.add_failure(finding);
         }
         result
     }
@@ -100,7 +95,10 @@ impl<'a> Journal<'a> {
     /// Removes the files that this hunt has created for runs that smaller ones have replaced. `examined` are those of the smaller ones.
     pub(super) fn remove_replaced_files(&self, examined: &[PathBuf], result: &HuntResult) {
         // A file that stays is only one more example of a failure, so errors are ignored.
-        for (_, SavedFile { path, is_new }) in &self.saved {
+        for (saved, SavedFile { path, is_new }) in &self.saved {
+            if !result.failures.iter().any(|finding| finding.explains(saved)) {
+                continue;
+            }
             if *is_new && !examined.contains(path) {
                 _ = std::fs::remove_file(path);
             }

@@ -82,7 +82,8 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
     use NemesisKind::*;
     let nodes = settings.nodes;
     let is_rust = matches!(nodes, NodeKind::Rust);
-    let has_peers = settings.node_count() > 1;
+    // A seed that draws only faults of missing links is wasted, which matters only for the costly runs with disks.
+    let has_peers = settings.node_count() > 1 || !nodes.has_disks();
     match kind {
         Partition => nodes.system_file().map_or(has_peers, Deployment::has_links_to_cut),
         Flaky | Slow => has_peers,

@@ -49,7 +49,9 @@ pub(super) fn resolve(
         {
             Ok((requests, final_requests)) => {
                 operations = schedule(requests, &scenario, load.time_limit);
-                scenario.system.get_or_insert_with(SystemChoices::default).final_requests = final_requests;
+                let system = scenario.system.get_or_insert_with(SystemChoices::default);
+                system.final_requests = final_requests;
+                system.load_arguments = Some([scenario.seed, load.request_count()]);
             }
             Err(cause) => error = Some(cause),
         }
