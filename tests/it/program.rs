@@ -18,8 +18,9 @@ use tempfile::TempDir;
 
 use crate::support::root;
 
-/// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(300);
+/// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine:
+/// the longest command computes for a minute, and may get as little as a thirtieth of a core.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// The only variables that commands inherit. They say where tools are, and where files may go.
 const INHERITED_VARIABLES: &str = "TMPDIR LD_LIBRARY_PATH CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE";

@@ -11,7 +11,9 @@ use std::time::{Duration, Instant};
 use indexmap::IndexMap;
 use serde_json::value::RawValue;
 
-use crate::program::{CommandOutput, TRACING, Workspace, example, fixed_command, send_signal, skip_without};
+use crate::program::{
+    CommandOutput, TIMEOUT, TRACING, Workspace, example, fixed_command, send_signal, skip_without,
+};
 use crate::support::root;
 
 mod kills;
@@ -354,6 +356,16 @@ fn kinds(trace: &str) -> BTreeMap<String, Vec<String>> {
 }
 
 #[test]
+fn time_in_a_trace_does_not_go_back_when_two_faults_end_at_once() {
+    let workspace = Workspace::new();
+    let kill = |node| serde_json::json!({ "at": "100ms", "for": "100ms", "fault": { "kill": [node] } });
+    let faults = format!("faults=[{}, {}]", kill("n0"), kill("n1"));
+    let test = "test -w echo --node-count 2 --time-limit 1 --settle 0 --trace trace.jsonl --set".split(' ');
+    workspace.run(test.chain([&faults, "--bin", RUMORMILL, "--", "serve", "echo"]));
+    assert!(kinds(&workspace.read("trace.jsonl")).contains_key("fault_ends"));
+}
+
+#[test]
 fn traces_of_real_and_simulated_runs_have_the_same_format() {
     let workspace = Workspace::new();
     let test = [
@@ -390,7 +402,12 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         "who was killed is down"
     );
     let (real, simulated) = (kinds(&real), kinds(&run(&["simulated.jsonl", "-p", "gossip"])));
+    // These events depend on the timing of a run, and so on the load of the machine.
+    let depends_on_timing = |kind: &str| ["timeout", "late", "drop_request down"].contains(&kind);
     for (kind, keys) in &real {
+        if depends_on_timing(kind) && !simulated.contains_key(kind) {
+            continue;
+        }
         // Not every storm has all reasons for dropped messages, which have the same keys.
         let alike =
             simulated.get(kind).or_else(|| simulated.get(kind.starts_with("drop ").then_some("drop loss")?));
@@ -400,7 +417,8 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
     let within = ["event", "timer"];
     let unseen: Vec<&String> = simulated.keys().filter(|kind| !real.contains_key(*kind)).collect();
     // Not every storm has all reasons for dropped messages.
-    let may_lack = |kind: &str| within.contains(&kind) || kind.starts_with("drop ");
+    let may_lack =
+        |kind: &str| within.contains(&kind) || depends_on_timing(kind) || kind.starts_with("drop ");
     assert!(unseen.iter().all(|kind| may_lack(kind)), "{unseen:?}");
 }
 
@@ -517,7 +535,7 @@ fn count_processes(word: &str) -> usize {
 
 fn wait_until(what: impl Fn() -> bool) -> bool {
     let began = Instant::now();
-    while began.elapsed() < Duration::from_secs(20) {
+    while began.elapsed() < TIMEOUT {
         if what() {
             return true;
         }

@@ -23,8 +23,10 @@ enum DiskAfterKill {
 
 impl Runner<'_> {
     /// Applies the fault transitions that are due: faults begin and end, and `busy` nodes are stopped and resumed.
-    pub(super) fn apply_fault_transitions(&mut self, now: Time) -> io::Result<()> {
-        while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= now) {
+    pub(super) fn apply_fault_transitions(&mut self, due: Time) -> io::Result<()> {
+        while let Some(transition) = self.fault_transitions.pop_if(|transition| transition.at <= due) {
+            // A transition takes real time, for example to start a process, so each one reads the clock.
+            let now = self.now();
             let index = transition.fault;
             if let Some(pulse) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
                 insert_transition(&mut self.fault_transitions, pulse);

@@ -19,23 +19,24 @@ impl<'a> RealTimeObserver<'a> {
         RealTimeObserver { observer, log: LogQueue::default(), last_time: Time::ZERO, held: None }
     }
 
-    /// Reports the lines that have been read. A line that an event has overtaken gets the time of that event, so that time never goes back.
+    /// Reports the lines that have been read.
     pub(super) fn report_logs(&mut self, now: Time) {
         if self.log.is_empty() {
             return;
         }
         for line in self.log.take() {
-            self.see(line.at.min(now).max(self.last_time), &TraceEvent::Log(line.node, &line.text));
+            self.see(line.at.min(now), &TraceEvent::Log(line.node, &line.text));
         }
     }
 }
 
 impl Observer for RealTimeObserver<'_> {
+    /// An event that another one has overtaken gets the time of that one, so that time never goes back.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         self.last_time = self.last_time.max(now);
         match &mut self.held {
-            Some(held) => held.as_observer().see(now, event),
-            None => self.observer.see(now, event),
+            Some(held) => held.as_observer().see(self.last_time, event),
+            None => self.observer.see(self.last_time, event),
         }
     }
 
