@@ -37,11 +37,21 @@ const RIGHT: u8 = 0;
 const KEEPS_REMOVALS_TO_ITSELF: u8 = 1;
 const SENDS_ONCE: u8 = 2;
 const PANICS: u8 = 3;
-const NEVER_ANSWERS_READS: u8 = 4;
-const REFUSES_READS: u8 = 5;
-const NEVER_ANSWERS_UPDATES: u8 = 6;
-const IGNORES_UPDATES: u8 = 7;
-const N1_REFUSES_UPDATES: u8 = 8;
+
+/// A mistake in answering clients. It is a setting, because the simulator is compiled again for each value of `BUG`.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+enum Flaw {
+    NeverAnswersReads,
+    RefusesReads,
+    NeverAnswersUpdates,
+    IgnoresUpdates,
+    N1RefusesUpdates,
+}
+
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+struct Settings {
+    flaw: Option<Flaw>,
+}
 
 /// An observed-remove set that sends its whole state to all peers.
 struct OrSet<const BUG: u8>(Tags);
@@ -56,12 +66,12 @@ impl<const BUG: u8> OrSet<BUG> {
 
 impl<const BUG: u8> Node for OrSet<BUG> {
     type Workload = Convergence<Edit, BTreeSet<u8>>;
-    type Config = ();
+    type Config = Settings;
     type Message = Message;
     type Timer = ();
     type Durable = Tags;
 
-    fn start(_: &(), tags: Tags, ctx: &mut Context<'_, Self>) -> Self {
+    fn start(_: &Settings, tags: Tags, ctx: &mut Context<'_, Self>) -> Self {
         if BUG != SENDS_ONCE {
             ctx.set_timer((), ms(2_000));
         }
@@ -70,16 +80,21 @@ impl<const BUG: u8> Node for OrSet<BUG> {
 
     fn on_request(&mut self, request: Request<Edit>, call: Call, ctx: &mut Context<'_, Self>) {
         let Tags { added, removed } = &mut self.0;
+        let flaw = ctx.config().flaw;
         match request {
-            Request::Read if BUG == NEVER_ANSWERS_READS => {}
-            Request::Read if BUG == REFUSES_READS => ctx.reject(call, ErrorCode::KeyDoesNotExist, "no set"),
+            Request::Read if flaw == Some(Flaw::NeverAnswersReads) => {}
+            Request::Read if flaw == Some(Flaw::RefusesReads) => {
+                ctx.reject(call, ErrorCode::KeyDoesNotExist, "no set")
+            }
             Request::Read => {
                 let state = added.difference(removed).map(|(element, _)| *element).collect();
                 ctx.reply(call, Response::ReadOk { state });
             }
-            Request::Update { .. } if BUG == NEVER_ANSWERS_UPDATES => {}
-            Request::Update { .. } if BUG == IGNORES_UPDATES => ctx.reply(call, Response::UpdateOk),
-            Request::Update { .. } if BUG == N1_REFUSES_UPDATES && ctx.me() == NodeId(1) => {
+            Request::Update { .. } if flaw == Some(Flaw::NeverAnswersUpdates) => {}
+            Request::Update { .. } if flaw == Some(Flaw::IgnoresUpdates) => {
+                ctx.reply(call, Response::UpdateOk)
+            }
+            Request::Update { .. } if flaw == Some(Flaw::N1RefusesUpdates) && ctx.me() == NodeId(1) => {
                 ctx.reject(call, ErrorCode::TemporarilyUnavailable, "read only");
             }
             Request::Update { update } => {

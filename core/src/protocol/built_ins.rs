@@ -19,7 +19,9 @@ pub fn add_built_ins(registry: &mut impl Registry) {
     macro_rules! add {
         ($name:literal, $node:ty) => {{
             // This function is not generic, so the protocol is compiled in this package, which is optimised even for tests.
-            #[inline(never)]
+            // Without the commands, `inline` leaves it out of the build unless a crate asks for the built-in protocols.
+            #[cfg_attr(feature = "cli", inline(never))]
+            #[cfg_attr(not(feature = "cli"), inline)]
             fn compiled() -> CompiledProtocol {
                 compile::<$node>()
             }

@@ -72,6 +72,8 @@ pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledPro
 /// # Panics
 /// If there is no built-in protocol with this name.
 #[doc(hidden)]
+// Without this, every build of the library would compile the simulator for all built-in protocols.
+#[inline]
 pub fn built_in(name: &str) -> CompiledProtocol {
     struct Search<'a>(&'a str, Option<CompiledProtocol>);
     impl Registry for Search<'_> {

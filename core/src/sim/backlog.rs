@@ -12,8 +12,9 @@ pub const CAPACITY: usize = 10;
 /// The queues of messages for nodes that are killed or suspended.
 #[derive(Clone, Debug)]
 pub struct Backlogs<T> {
-    /// The queue of each node that was killed and has not started again.
-    killed: BTreeMap<NodeId, Vec<T>>,
+    /// The queue of each node that was killed and has not started again, sorted by node. A `BTreeMap` would be a tenth of the
+    /// code that is compiled for each node type.
+    killed: Vec<(NodeId, Vec<T>)>,
     /// Nodes that are suspended. The caller stores their waiting messages; this map only counts them.
     suspended: BTreeMap<NodeId, Suspended>,
 }
@@ -29,37 +30,49 @@ struct Suspended {
 
 impl<T> Default for Backlogs<T> {
     fn default() -> Backlogs<T> {
-        Backlogs { killed: BTreeMap::new(), suspended: BTreeMap::new() }
+        Backlogs { killed: Vec::new(), suspended: BTreeMap::new() }
     }
 }
 
 impl<T> Backlogs<T> {
+    /// Returns the position of a node in `killed`, or else the position at which it belongs.
+    fn find_killed(&self, node: NodeId) -> Result<usize, usize> {
+        self.killed.binary_search_by_key(&node, |(killed, _)| *killed)
+    }
+
     /// Opens the queue of a killed node, unless the queue is already open.
     pub fn open_queue(&mut self, node: NodeId) {
-        self.killed.entry(node).or_default();
+        if let Err(position) = self.find_killed(node) {
+            self.killed.insert(position, (node, Vec::new()));
+        }
     }
 
     /// Returns whether the node was killed and has not started again.
     #[cfg(all(unix, feature = "cli"))]
     pub fn is_killed(&self, node: NodeId) -> bool {
-        self.killed.contains_key(&node)
+        self.find_killed(node).is_ok()
     }
 
     /// Returns the queue of a killed node, or `None` if the queue is full or the node was not killed.
     pub fn queue(&mut self, node: NodeId, capacity: usize) -> Option<&mut Vec<T>> {
-        self.killed.get_mut(&node).filter(|queue| queue.len() < capacity)
+        let position = self.find_killed(node).ok()?;
+        let (_, queue) = &mut self.killed[position];
+        (queue.len() < capacity).then_some(queue)
     }
 
     /// Closes the queue of a killed node, and returns its messages in the order of their arrival.
     pub fn close_queue(&mut self, node: NodeId) -> Vec<T> {
-        self.killed.remove(&node).unwrap_or_default()
+        match self.find_killed(node) {
+            Ok(position) => self.killed.remove(position).1,
+            Err(_) => Vec::new(),
+        }
     }
 
     /// Visits the messages that wait for killed nodes, ordered by node and then by arrival.
     pub fn for_each<'a>(&'a self, visit: &mut dyn FnMut(NodeId, &'a T)) {
-        for (&node, queue) in &self.killed {
+        for (node, queue) in &self.killed {
             for message in queue {
-                visit(node, message);
+                visit(*node, message);
             }
         }
     }

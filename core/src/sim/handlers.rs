@@ -150,7 +150,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
         // The effects are responses, which do not wait for the node's disk.
-        self.drain_outbox(id, outbox);
+        if const { N::DURABILITY.needs_sync() } {
+            self.drain_outbox(id, outbox);
+        } else {
+            // This does the same without a further copy of its code.
+            self.apply_effects_rare(id, outbox);
+        }
         input
     }
 

@@ -39,7 +39,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Some(mut observer) = self.observer.take() else { return };
         let mut messages: Vec<(Envelope, &dyn Payload)> = Vec::new();
         self.for_each_undelivered(&mut |envelope, message| messages.push((envelope, message)));
-        messages.sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
+        sort_by_sending(&mut messages);
         for (envelope, message) in messages {
             observer.report(self.now, TraceEvent::Drop(envelope, Cause::UnderWay, message));
         }
@@ -61,6 +61,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         hasher.write_u64(self.service_queue.hash_of_in_flight());
         hasher.finish()
     }
+}
+
+/// Sorts messages by the time of sending. It is not generic, so that the sort is compiled once.
+fn sort_by_sending(messages: &mut [(Envelope, &dyn Payload)]) {
+    messages.sort_by_key(|(Envelope { src, dst, sent }, _)| (*sent, *src, *dst));
 }
 
 /// Returns the number of messages that the network carries. Those that wait for a killed or paused node have left it.

@@ -14,9 +14,13 @@ use serde_json::{Value as Json, json};
 
 use super::*;
 
-fn run<const BUG: u8>() -> Summary {
-    let protocol = of::<OrSet<BUG>>();
-    protocol.run(&read(protocol, "storm", STORM).unwrap(), None, None)
+fn storm_with(flaw: Flaw) -> String {
+    STORM.replace(r#""or-set": {}"#, &format!(r#""or-set": {}"#, json!({ "flaw": flaw })))
+}
+
+fn run(flaw: Flaw) -> Summary {
+    let protocol = of::<OrSet<RIGHT>>();
+    protocol.run(&read(protocol, "storm", &storm_with(flaw)).unwrap(), None, None)
 }
 
 #[test]
@@ -33,7 +37,7 @@ fn a_right_set_passes_and_wrong_ones_fail() {
 
 #[test]
 fn replicas_that_give_no_final_state_fail() {
-    for summary in [run::<NEVER_ANSWERS_READS>(), run::<REFUSES_READS>()] {
+    for summary in [run(Flaw::NeverAnswersReads), run(Flaw::RefusesReads)] {
         assert_eq!((summary.verdict, summary.problems.len()), (Verdict::Fail, 3));
         assert!(summary.problems[0].text.ends_with("did not answer its final read"));
         assert!(summary.evidence().unwrap().offending_operation().unwrap().is_final);
@@ -45,14 +49,14 @@ fn equal_states_prove_nothing_without_updates_that_show_or_without_a_second_repl
     let mut alone = Cluster::<OrSet<RIGHT>>::new(1).start();
     alone.call(0, Request::Update { update: Edit::Add { element: 1 } }).unwrap();
     for (summary, reason) in [
-        (run::<NEVER_ANSWERS_UPDATES>(), "no update was acknowledged"),
-        (run::<IGNORES_UPDATES>(), "every read returned the same state"),
+        (run(Flaw::NeverAnswersUpdates), "no update was acknowledged"),
+        (run(Flaw::IgnoresUpdates), "every read returned the same state"),
         (alone.judge(), "fewer than two replicas"),
     ] {
         assert_eq!(summary.verdict, Verdict::Unknown);
         assert!(summary.problems[0].text.starts_with(reason), "{:?}", summary.problems);
     }
-    let message = failure_of(|| assert_seeds_pass::<OrSet<IGNORES_UPDATES>>(STORM, 0..4));
+    let message = failure_of(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm_with(Flaw::IgnoresUpdates), 0..4));
     assert!(message.contains("4 seeds have no verdict") && message.contains("proves nothing"), "{message}");
 }
 
@@ -62,7 +66,7 @@ fn a_pass_says_which_replicas_took_no_updates() {
     cluster.call(2, Request::Update { update: Edit::Add { element: 1 } }).unwrap();
     for (summary, warning) in [
         (cluster.judge(), "not checked: conflicts between replicas, because only n2"),
-        (run::<N1_REFUSES_UPDATES>(), "not checked: updates at n1, which acknowledged none"),
+        (run(Flaw::N1RefusesUpdates), "not checked: updates at n1, which acknowledged none"),
     ] {
         assert_eq!(summary.verdict, Verdict::Pass);
         assert!(summary.warnings[0].starts_with(warning), "{:?}", summary.warnings);

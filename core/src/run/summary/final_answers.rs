@@ -60,8 +60,8 @@ impl FinalAnswers {
                 failures.swap_remove(&entry.node);
             }
         }
+        failures.sort_keys();
         answers.failures.extend(failures);
-        answers.failures.sort_by_key(|(node, _)| *node);
         answers
     }
 

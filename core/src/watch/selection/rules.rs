@@ -71,9 +71,13 @@ fn is_file(candidate: &Candidate) -> bool {
 
 /// Returns the first item of each list, then the second of each, and so on.
 fn in_turns<'a>(lists: impl IntoIterator<Item = List<'a>>) -> List<'a> {
-    let mut items: Vec<_> = lists.into_iter().flat_map(|list| list.into_iter().enumerate()).collect();
-    items.sort_by_key(|(turn, _)| *turn);
-    items.into_iter().map(|(_, candidate)| candidate).collect()
+    // This function is not generic, so that its sort is compiled once.
+    fn interleave(lists: Vec<List<'_>>) -> List<'_> {
+        let mut items: Vec<_> = lists.into_iter().flat_map(|list| list.into_iter().enumerate()).collect();
+        items.sort_by_key(|(turn, _)| *turn);
+        items.into_iter().map(|(_, candidate)| candidate).collect()
+    }
+    interleave(lists.into_iter().collect())
 }
 
 /// Groups a list by a key, in the order in which the keys first appear.
