@@ -56,6 +56,8 @@ mod panic_hook;
 mod pictures;
 #[allow(unused, reason = "each target of tests uses a part of it")]
 mod program;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod programs;
 mod protocols;
 mod races;
 mod readme;
