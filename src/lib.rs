@@ -103,6 +103,8 @@ mod cancellation;
 pub mod cli;
 #[cfg(feature = "cli")]
 mod deployment;
+#[cfg(all(unix, feature = "cli"))]
+mod exercise;
 #[cfg(feature = "cli")]
 mod failure;
 #[cfg(feature = "cli")]

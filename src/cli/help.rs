@@ -14,7 +14,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Test and see", &["hunt", "test", "regress", "run", "view", "replay", "judge"]),
     ("Find out why a run fails", &["shrink", "why", "explore"]),
     ("Many runs", &["sweep", "merge", "compare"]),
-    ("Choose a fanout", &["fanout", "spread"]),
+    ("Choose a fanout", &["fanout", "spread", "exercise"]),
     ("Scenarios and nodes", &["list", "new", "check", "serve"]),
     ("Your shell", &["completions", "man"]),
 ];

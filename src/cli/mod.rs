@@ -26,6 +26,8 @@ mod compare;
 mod completions;
 mod determinism_check;
 mod early_stop;
+#[cfg(unix)]
+mod exercise;
 mod experiment;
 mod explore;
 mod fanout;
@@ -179,6 +181,11 @@ enum Command {
     ///
     /// The result is exact. With --trials it is compared with random simulations.
     Spread(spread::Args),
+    /// Check a solution of the exercise on gossip fanout.
+    ///
+    /// The node must forward each new value once, to K random peers. Unlike `test`, this does not require that all values arrive.
+    #[cfg(unix)]
+    Exercise(exercise::Args),
     /// Run a single node on stdin and stdout, for Maelstrom.
     Serve(serve::Args),
     /// Start a node, and kill all of its processes when it ends. For internal use by `test --bin`.
@@ -260,6 +267,8 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::List(args) => list::list(protocols, &args, terminal, out),
         Command::Fanout(args) => fanout::fanout(&args, out),
         Command::Spread(args) => spread::spread(&args, out),
+        #[cfg(unix)]
+        Command::Exercise(args) => exercise::exercise(&args, terminal, out),
         Command::Serve(args) => serve::serve(protocols, &args),
         #[cfg(target_os = "linux")]
         Command::Guard(args) => guard::guard(&args, out),

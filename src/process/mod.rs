@@ -13,6 +13,7 @@ use std::time::Instant;
 use crate::base::thread_pool::lock;
 
 mod erased_workload;
+pub(crate) mod exercise;
 mod external_node;
 mod failures;
 pub(crate) mod forwarding;

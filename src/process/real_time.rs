@@ -33,7 +33,6 @@ use crate::base::id::{Members, NodeId};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::node::service::Services;
-use crate::report::node_logs::LogSettings;
 use crate::scenario::Scenario;
 use crate::sim::backlog::Backlogs;
 use crate::sim::client::Clients;
@@ -122,8 +121,8 @@ pub fn run<'a>(
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<RealTimeResult> {
-    run_in_full(setup, None, judge, program, &program.log_settings(), interrupt, observer)
-        .map(|run| run.result)
+    let log_sink = program.log_settings().open(&setup.members);
+    run_in_full(setup, None, judge, program, log_sink, interrupt, observer).map(|run| run.result)
 }
 
 /// All that is known about a run in real time.
@@ -137,13 +136,13 @@ pub(crate) struct FullRun {
     pub(crate) held: HeldEvents,
 }
 
-/// Like [`run`], but logs what `logs` asks for. With the scenario of the setup, it also checks that the nodes have recovered.
+/// Like [`run`], but logs to `log_sink`. With the scenario of the setup, it also checks that the nodes have recovered.
 pub(crate) fn run_in_full<'a>(
     setup: Setup<ExternalNode>,
     scenario: Option<&Scenario>,
     judge: &'a dyn ErasedWorkload,
     program: &'a Program,
-    logs: &LogSettings,
+    log_sink: Option<Arc<dyn LogSink>>,
     interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
 ) -> io::Result<FullRun> {
@@ -171,7 +170,7 @@ pub(crate) fn run_in_full<'a>(
         timeout: setup.timeout,
         is_checking: false,
         hosts: (0..node_count).map(|_| NodeHost::default()).collect(),
-        log_sink: logs.open(&setup.members),
+        log_sink,
         members: setup.members,
         program,
         output_sender,

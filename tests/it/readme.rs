@@ -10,7 +10,7 @@ use crate::support::root;
 
 /// Returns the output that a reader would see for this command. `None` if it tests a program in Python, and this machine cannot.
 fn output_of(workspace: &Path, line: &str) -> Option<String> {
-    if line.contains("--bin") && skip_without(&["python3", TRACING]) {
+    if (line.contains("--bin") || line.contains(" exercise ")) && skip_without(&["python3", TRACING]) {
         return None;
     }
     // On a busy machine, the default budget could end the search early.

@@ -20,6 +20,8 @@ mod client_programs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod differential;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod exercise;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod file_operations;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod forked;

@@ -70,7 +70,7 @@ impl ExternalProgramArgs {
     }
 
     /// Starts the programs in virtual time.
-    pub(super) fn start(&self, protocols: &Protocols) -> Result<&'static RunningProgram, Failure> {
+    pub(in crate::cli) fn start(&self, protocols: &Protocols) -> Result<&'static RunningProgram, Failure> {
         // This and the pool are leaked, since `Protocols` needs `'static` references.
         let deployment = self.to_deployment(protocols)?.map(|deployment| &*Box::leak(Box::new(deployment)));
         let needs_today = self.has_sockets() && !self.are_runs_stored;

@@ -160,7 +160,7 @@ impl RealTimeTest<'_> {
             Some(&scenario),
             judge,
             program,
-            &logs,
+            logs.open(&members),
             self.interrupt.flag(),
             observers.as_observer(),
         );

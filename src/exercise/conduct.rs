@@ -1,0 +1,154 @@
+//! What the nodes of the exercise did, collected from the lines that they received and printed.
+//!
+//! The exercise leaves the messages between nodes open. So a message carries a value if its body has that number anywhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Mutex;
+
+use rumormill_core::internal::{LineKind, LogSink};
+use serde_json::Value;
+
+use super::VALUES;
+use crate::base::id::NodeId;
+use crate::base::thread_pool::lock;
+use crate::base::time::Time;
+
+/// Maximum number of arrivals, and of sends, that are kept for one value on one node. Only a storm of messages exceeds it.
+const MAX_COPIES: usize = 100;
+
+/// A message in which a node has passed a value on.
+#[derive(Debug)]
+pub(super) struct SentCopy {
+    pub(super) at: Time,
+    pub(super) receiver: NodeId,
+    /// How often the node had got the value by then.
+    pub(super) arrival_count: usize,
+    message_type: String,
+}
+
+/// What one node did with one value.
+#[derive(Debug, Default)]
+pub(super) struct Handling {
+    /// Where the value came from each time. `None` is a client.
+    pub(super) sources: Vec<Option<NodeId>>,
+    pub(super) sends: Vec<SentCopy>,
+}
+
+/// A `broadcast` or a `read` of a client.
+#[derive(Debug)]
+pub(super) struct Request {
+    pub(super) node: NodeId,
+    client: String,
+    pub(super) body: Value,
+    pub(super) response: Option<Value>,
+    /// The values that the node had got when the request arrived.
+    pub(super) known_values: Vec<u32>,
+}
+
+/// What the nodes did in a run.
+#[derive(Debug, Default)]
+pub(crate) struct Conduct {
+    /// By node and value.
+    pub(super) handlings: BTreeMap<(NodeId, u32), Handling>,
+    pub(super) requests: Vec<Request>,
+    /// The types of messages that have gone to a node from which their value had not come. Other types are acknowledgements.
+    forwarding_types: BTreeSet<String>,
+}
+
+impl Conduct {
+    /// Returns the number of values that have not reached all nodes.
+    pub(crate) fn count_incomplete_values(&self, node_count: u32) -> usize {
+        let misses_a_node =
+            |value: &u32| (0..node_count).any(|node| !self.handlings.contains_key(&(NodeId(node), *value)));
+        VALUES.filter(misses_a_node).count()
+    }
+
+    fn add_received(&mut self, node: NodeId, src: &str, body: &Value) {
+        let source = parse_node(src);
+        if source.is_none() && (body["type"] == "broadcast" || body["type"] == "read") {
+            let known_values = VALUES.filter(|value| self.handlings.contains_key(&(node, *value))).collect();
+            let client = src.to_owned();
+            self.requests.push(Request { node, client, body: body.clone(), response: None, known_values });
+        }
+
+        for value in find_values(body) {
+            let sources = &mut self.handlings.entry((node, value)).or_default().sources;
+            if sources.len() < MAX_COPIES {
+                sources.push(source);
+            }
+        }
+    }
+
+    fn add_sent(&mut self, at: Time, node: NodeId, dest: &str, body: &Value) {
+        let Some(receiver) = parse_node(dest) else { return self.add_response(dest, body) };
+        let message_type = body["type"].to_string();
+        for value in find_values(body) {
+            let Some(Handling { sources, sends }) = self.handlings.get_mut(&(node, value)) else { continue };
+            if sends.len() == MAX_COPIES {
+                continue;
+            }
+            if !sources.contains(&Some(receiver)) {
+                self.forwarding_types.insert(message_type.clone());
+            }
+            sends.push(SentCopy {
+                at,
+                receiver,
+                arrival_count: sources.len(),
+                message_type: message_type.clone(),
+            });
+        }
+    }
+
+    fn add_response(&mut self, client: &str, body: &Value) {
+        let is_answered = |request: &&mut Request| {
+            request.client == client && request.body["msg_id"] == body["in_reply_to"]
+        };
+        if let Some(request) = self.requests.iter_mut().rfind(is_answered) {
+            request.response.get_or_insert_with(|| body.clone());
+        }
+    }
+}
+
+fn parse_node(address: &str) -> Option<NodeId> {
+    address.strip_prefix('n')?.parse().ok().map(NodeId)
+}
+
+fn find_values(body: &Value) -> BTreeSet<u32> {
+    let text = body.to_string();
+    let numbers = text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
+    numbers.filter(|number| VALUES.contains(number)).collect()
+}
+
+/// The log of a run that collects its [`Conduct`]. An observer would not do: it does not see what a node sends to itself.
+#[derive(Debug, Default)]
+pub(crate) struct ConductLog(Mutex<Conduct>);
+
+impl ConductLog {
+    /// Returns what the nodes have done, without their acknowledgements to each other.
+    pub(crate) fn finish(&self) -> Conduct {
+        let mut conduct = std::mem::take(&mut *lock(&self.0));
+        for handling in conduct.handlings.values_mut() {
+            handling.sends.retain(|send| conduct.forwarding_types.contains(&send.message_type));
+        }
+        conduct
+    }
+}
+
+impl LogSink for ConductLog {
+    fn wants(&self, kind: LineKind) -> bool {
+        kind != LineKind::Log
+    }
+
+    fn write_line(&self, now: Time, node: NodeId, kind: LineKind, text: &str) {
+        // The engine reports a line that is not a message.
+        let Ok(message) = serde_json::from_str::<Value>(text) else { return };
+        let address = |key: &str| message[key].as_str().unwrap_or_default();
+        match kind {
+            LineKind::Received => lock(&self.0).add_received(node, address("src"), &message["body"]),
+            LineKind::Sent => lock(&self.0).add_sent(now, node, address("dest"), &message["body"]),
+            LineKind::Log => {}
+        }
+    }
+
+    fn write_bytes(&self, _: NodeId, _: &[u8]) {}
+}
