@@ -21,6 +21,9 @@ const VALUES: Range<u32> = 731_500_000..731_500_120;
 /// Number of values that their clients broadcast a second time.
 const REPEATED_VALUES: usize = 4;
 
+/// Number of broadcasts for each read before the final ones.
+const READ_PERIOD: usize = 25;
+
 /// Milliseconds between two broadcasts.
 const BROADCAST_INTERVAL_MS: usize = 20;
 
@@ -32,9 +35,9 @@ pub(crate) struct Exercise {
 }
 
 impl Exercise {
-    /// Returns the size of the cluster. Without itself and the sender, a node still has two more peers than it must choose.
+    /// Returns the size of the cluster. Without itself and the sender, a node still has four more peers than it must choose.
     pub(crate) fn node_count(self) -> u32 {
-        self.fanout + 4
+        self.fanout + 6
     }
 
     pub(crate) fn value_count(self) -> usize {
@@ -46,16 +49,25 @@ impl Exercise {
         let mut operations = Vec::new();
         for (index, value) in VALUES.chain(VALUES.take(REPEATED_VALUES)).enumerate() {
             let node = if value % 2 == 0 { 0 } else { value / 2 % self.node_count() };
+            let at_ms = (index + 1) * BROADCAST_INTERVAL_MS;
             operations.push(json!({
-                "at": format!("{}ms", (index + 1) * BROADCAST_INTERVAL_MS),
+                "at": format!("{at_ms}ms"),
                 "client": node,
                 "node": NodeId(node).to_string(),
                 "request": { "type": "broadcast", "message": value },
             }));
+            if index % READ_PERIOD == 0 {
+                operations.push(json!({
+                    "at": format!("{}ms", at_ms + BROADCAST_INTERVAL_MS / 2),
+                    "client": node,
+                    "node": NodeId(node).to_string(),
+                    "request": { "type": "read" },
+                }));
+            }
         }
 
         // This is enough for nodes that flood and acknowledge each value, and soon stops those that never stop forwarding.
-        let max_events = 4 * VALUES.len() as u32 * self.node_count().pow(2);
+        let max_events = 8 * VALUES.len() as u32 * self.node_count().pow(2);
         let scenario = json!({
             "name": "exercise",
             "nodes": self.node_count(),

@@ -21,7 +21,7 @@ Examples:
   rumormill exercise python3 main.py
   rumormill exercise --fanout 3 ./node
 
-Exit codes: 0 solved; 1 not solved; 2 the machine was too busy to tell";
+Exit codes: 0 solved; 1 not solved; 2 verdict unknown";
 
 /// Whether unchanged programs can run in virtual time here.
 const HAS_VIRTUAL_TIME: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));
@@ -31,7 +31,8 @@ const HAS_VIRTUAL_TIME: bool = cfg!(all(target_os = "linux", target_arch = "x86_
 pub(super) struct Args {
     /// Your solution, or its interpreter.
     program: PathBuf,
-    /// Arguments for the program. Those that look like options must come after --.
+    /// Arguments for the program. Options of rumormill come before the program.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
     /// The number of peers to which your node forwards a value.
     #[arg(short = 'k', long, value_name = "K", default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=10))]
@@ -85,17 +86,16 @@ For `exercise`, the option for real time is --real-time"
 }
 
 /// Writes the verdict with its reasons, and returns it.
-fn report(exercise: Exercise, attempt: Attempt, screen: &mut Screen) -> Verdict {
-    let Attempt { conduct, mut problems, failures, too_busy } = attempt;
+fn report(exercise: Exercise, mut attempt: Attempt, screen: &mut Screen) -> Verdict {
     let subject = format!("gossip fanout · K = {} · {} nodes", exercise.fanout, exercise.node_count());
-    let mut mistakes = find_mistakes(exercise, &conduct);
-    if !problems.is_empty() {
+    let mut mistakes = find_mistakes(exercise, &attempt.conduct);
+    if !attempt.problems.is_empty() {
         mistakes.retain(|mistake, _| !mistake.needs_whole_run());
     }
     if mistakes.contains_key(&Mistake::ForwardsTwice) {
-        // The storm of messages has stopped the run.
-        problems.clear();
+        attempt.remove_storms();
     }
+    let Attempt { conduct, problems, failures, too_busy } = &attempt;
 
     if mistakes.is_empty() && problems.is_empty() {
         let peers = format_count(exercise.fanout.into(), "random peer");
@@ -109,18 +109,18 @@ fn report(exercise: Exercise, attempt: Attempt, screen: &mut Screen) -> Verdict 
         }
         return Verdict::Pass;
     }
-    if let Some(reason) = too_busy
+    if let Some(reason) = too_busy.as_ref().or(problems.first().map(|problem| &problem.text))
         && mistakes.keys().all(|mistake| mistake.needs_whole_run())
-        && problems.iter().all(crate::process::is_caused_by_slowness)
+        && attempt.has_only_excusable_problems()
     {
-        screen.verdict_with_sentence(Verdict::Unknown, "", &subject, &reason);
+        screen.verdict_with_sentence(Verdict::Unknown, "", &subject, reason);
         return Verdict::Unknown;
     }
 
     let mut titles: Vec<&str> = problems.iter().map(|problem| &*problem.kind).collect();
     titles.extend(mistakes.keys().map(|mistake| mistake.title()));
     screen.verdict(Verdict::Fail, &join_facts([titles.join(", "), subject]));
-    for problem in &problems {
+    for problem in problems {
         screen.blank();
         screen.row("problem", &problem.text);
     }

@@ -11,10 +11,13 @@ use serde_json::Value;
 use super::VALUES;
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 
 /// Maximum number of arrivals, and of sends, that are kept for one value on one node. Only a storm of messages exceeds it.
 const MAX_COPIES: usize = 100;
+
+/// Time after which a read must list a value that has arrived. A node with threads may handle its inputs in another order.
+const TIME_TO_STORE: Span = Span::from_secs(1);
 
 /// A message in which a node has passed a value on.
 #[derive(Debug)]
@@ -32,6 +35,7 @@ pub(super) struct Handling {
     /// Where the value came from each time. `None` is a client.
     pub(super) sources: Vec<Option<NodeId>>,
     pub(super) sends: Vec<SentCopy>,
+    first_arrival: Option<Time>,
 }
 
 /// A `broadcast` or a `read` of a client.
@@ -41,7 +45,7 @@ pub(super) struct Request {
     client: String,
     pub(super) body: Value,
     pub(super) response: Option<Value>,
-    /// The values that the node had got when the request arrived.
+    /// The values that the node must have stored when the request arrived.
     pub(super) known_values: Vec<u32>,
 }
 
@@ -63,16 +67,20 @@ impl Conduct {
         VALUES.filter(misses_a_node).count()
     }
 
-    fn add_received(&mut self, node: NodeId, src: &str, body: &Value) {
+    fn add_received(&mut self, at: Time, node: NodeId, src: &str, body: &Value) {
         let source = parse_node(src);
         if source.is_none() && (body["type"] == "broadcast" || body["type"] == "read") {
-            let known_values = VALUES.filter(|value| self.handlings.contains_key(&(node, *value))).collect();
+            let first_arrival = |value: u32| self.handlings.get(&(node, value))?.first_arrival;
+            let is_known =
+                |value: &u32| first_arrival(*value).is_some_and(|arrival| at.since(arrival) >= TIME_TO_STORE);
+            let known_values = VALUES.filter(is_known).collect();
             let client = src.to_owned();
             self.requests.push(Request { node, client, body: body.clone(), response: None, known_values });
         }
 
         for value in find_values(body) {
-            let sources = &mut self.handlings.entry((node, value)).or_default().sources;
+            let Handling { sources, first_arrival, .. } = self.handlings.entry((node, value)).or_default();
+            first_arrival.get_or_insert(at);
             if sources.len() < MAX_COPIES {
                 sources.push(source);
             }
@@ -83,7 +91,9 @@ impl Conduct {
         let Some(receiver) = parse_node(dest) else { return self.add_response(dest, body) };
         let message_type = body["type"].to_string();
         for value in find_values(body) {
-            let Some(Handling { sources, sends }) = self.handlings.get_mut(&(node, value)) else { continue };
+            let Some(Handling { sources, sends, .. }) = self.handlings.get_mut(&(node, value)) else {
+                continue;
+            };
             if sends.len() == MAX_COPIES {
                 continue;
             }
@@ -144,7 +154,7 @@ impl LogSink for ConductLog {
         let Ok(message) = serde_json::from_str::<Value>(text) else { return };
         let address = |key: &str| message[key].as_str().unwrap_or_default();
         match kind {
-            LineKind::Received => lock(&self.0).add_received(node, address("src"), &message["body"]),
+            LineKind::Received => lock(&self.0).add_received(now, node, address("src"), &message["body"]),
             LineKind::Sent => lock(&self.0).add_sent(now, node, address("dest"), &message["body"]),
             LineKind::Log => {}
         }

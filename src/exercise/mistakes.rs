@@ -8,7 +8,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Span;
 
-/// Probability below which a pattern in a node's choices is no coincidence. A run has at most 200 series of choices.
+/// Probability below which a pattern in a node's choices is no coincidence. A run has at most 256 series of choices.
 const COINCIDENCE: f64 = 1e-9;
 
 /// Maximum time between the first and the last send of one round of gossip.
@@ -138,18 +138,20 @@ fn check_handling(
     mistakes
 }
 
-/// Splits the sends of a value into its first round of gossip and the rest. The first `fanout` sends may take any time.
+/// Splits the sends of a value into its first round of gossip and the rest. A round that reaches new peers may take any time.
 fn split_first_round(sends: &[SentCopy], fanout: usize) -> (&[SentCopy], &[SentCopy]) {
-    if sends.len() <= fanout {
+    let peers: BTreeSet<NodeId> = sends.iter().map(|send| send.receiver).collect();
+    let follow_one_arrival = sends.iter().all(|send| send.arrival_count == sends[0].arrival_count);
+    if sends.len() <= fanout || (follow_one_arrival && peers.len() == sends.len()) {
         return (sends, &[]);
     }
     let is_in_first_round = |send: &&SentCopy| {
         send.arrival_count == sends[0].arrival_count && send.at.since(sends[0].at) < MAX_ROUND_DURATION
     };
-    sends.split_at(sends.iter().take_while(is_in_first_round).count())
+    sends.split_at(sends.iter().take_while(is_in_first_round).count().max(fanout))
 }
 
-/// Reports a series of choices that has too few different sets of peers to be random.
+/// Reports a series of choices that has too few different sets of peers to be random, or that repeats itself.
 fn check_randomness(
     exercise: Exercise,
     node: NodeId,
@@ -161,13 +163,17 @@ fn check_randomness(
     let used = BTreeSet::from_iter(series).len();
     // An upper bound for the probability that all random choices fall among some `used` of the possible sets.
     let chance = count_subsets(possible, used) * libm::pow(used as f64 / possible, series.len() as f64);
-    if chance >= COINCIDENCE {
-        return None;
-    }
+    let is_period = |period: &usize| {
+        let repeats = series.len() - period;
+        series[..repeats] == series[*period..] && libm::pow(possible, -(repeats as f64)) < COINCIDENCE
+    };
 
-    let pattern = match used {
-        1 => format!("sent all of them to {}", format_nodes(series[0].iter().copied())),
-        _ => format!("chose only {used} of the {possible:.0} possible sets of peers"),
+    let pattern = if chance >= COINCIDENCE {
+        format!("repeated its choices after every {}", (1..series.len()).find(is_period)?)
+    } else if used == 1 {
+        format!("sent all of them to {}", format_nodes(series[0].iter().copied()))
+    } else {
+        format!("chose only {used} of the {possible:.0} possible sets of peers")
     };
     let values = format_count(series.len() as u64, "value");
     Some((Mistake::FixedPeers, format!("{node} got {values} from {}, and {pattern}.", format_source(source))))

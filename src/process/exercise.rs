@@ -5,9 +5,9 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use rumormill_core::internal::{LogSink, ProgramFailure};
+use rumormill_core::internal::{LogSink, ProblemKind, ProgramFailure};
 
-use super::violations::ViolationKind;
+use super::violations::{ViolationKind, is_caused_by_node, is_caused_by_slowness};
 use super::{ErasedWorkload, ExternalNode, Observed, Program, ProgramPool, erase_workload, run_in_full};
 use crate::base::time::Span;
 use crate::exercise::{Conduct, ConductLog};
@@ -27,6 +27,25 @@ pub(crate) struct Attempt {
     pub(crate) failures: Vec<ProgramFailure>,
     /// Why this machine was too busy for a run in real time, if it was.
     pub(crate) too_busy: Option<String>,
+}
+
+impl Attempt {
+    /// Returns whether a correct solution can have all of the problems, because of a limit of the run or of the machine.
+    pub(crate) fn has_only_excusable_problems(&self) -> bool {
+        self.problems.iter().all(|problem| {
+            ProblemKind::of(problem) == Some(ProblemKind::MaxEvents)
+                || !is_caused_by_node(problem)
+                || (self.too_busy.is_some() && is_caused_by_slowness(problem))
+        })
+    }
+
+    /// Removes the problems that only say that there were too many messages.
+    pub(crate) fn remove_storms(&mut self) {
+        self.problems.retain(|problem| {
+            let kind = ViolationKind::from_id(&problem.kind);
+            !matches!(kind, None | Some(ViolationKind::MessageStorm | ViolationKind::Floods))
+        });
+    }
 }
 
 /// Runs the scenario with the program of `pool` in place of `protocol`.

@@ -9,12 +9,12 @@ fn judge(arguments: &str) -> Option<CommandOutput> {
     }
     let workspace = Workspace::with_quick_json("student.py", include_str!("../fixtures/student.py"));
     let (options, flags) = arguments.split_once(" -- ").unwrap_or(("", arguments));
-    Some(workspace.shell(&format!("\"$RUMORMILL\" exercise {options} python3 -- -S student.py {flags}")))
+    Some(workspace.shell(&format!("\"$RUMORMILL\" exercise {options} python3 -S student.py {flags}")))
 }
 
 #[test]
 fn right_solutions_pass_although_they_lose_values_and_know_no_topology() {
-    for arguments in ["", "own-messages", "rounds", "-k 1 -- one"] {
+    for arguments in ["", "always-replies", "own-messages", "rounds", "-k 1 -- one"] {
         let Some(output) = judge(arguments) else { return };
         assert_says(&output, 0, &["The exercise is solved", "missed a node by chance"]);
     }
@@ -27,7 +27,10 @@ fn each_wrong_solution_is_told_its_mistake() {
         ("one", "fewer than K peers", "--fanout"),
         ("only-from-clients", "fewer than K peers", "sent it to no peer"),
         ("first", "fixed peers", "sent all of them to n1 and n2"),
-        ("in-turn", "fixed peers", "only 5 of the 10 possible sets"),
+        ("in-turn", "fixed peers", "only 7 of the 21 possible sets"),
+        ("cycle", "fixed peers", "repeated its choices after every 21"),
+        ("half", "more than K peers", "--fanout"),
+        ("caches-read", "wrong read", "lacks"),
         ("with-replacement", "repeated peers", "random.sample"),
         ("itself", "sends to itself", "own id"),
         ("back", "sends to the sender", "`src`"),
