@@ -21,8 +21,6 @@ use crate::support::few_or_many;
 
 mod command;
 mod found;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod programs;
 
 /// A protocol that records which runs are judged.
 struct Recorder {

@@ -15,8 +15,6 @@
 
 mod bridge;
 mod by_hand;
-#[cfg(unix)]
-mod ci;
 mod cli;
 mod convergence;
 mod data_folder;
@@ -38,7 +36,6 @@ mod foreign_texts;
 #[cfg(unix)]
 mod growth;
 mod histories;
-mod host;
 mod interrupted;
 mod liars;
 mod libraries;

@@ -13,14 +13,20 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+#[cfg(unix)]
+mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod campaigns;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client_programs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod diagrams;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod differential;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exercise;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod explore;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod file_operations;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -29,6 +35,7 @@ mod forked;
 mod forwarding;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod hangs;
+mod host;
 mod hunt;
 #[cfg(unix)]
 mod printed_commands;

@@ -9,8 +9,6 @@ use rumormill::watch::sequence_diagram::SequenceDiagram;
 use crate::program::{Workspace, skip_without};
 use crate::support::root;
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod corpus;
 mod laws;
 mod scripted;
 

@@ -1,6 +1,6 @@
 //! Failures whose causes are known, each with the rows that its diagram must show. A change of the selection must keep them all.
 //!
-//! `scripted` has further cases, whose events are written by hand.
+//! `tests/it/diagrams/scripted.rs` has further cases, whose events are written by hand.
 
 use serde_json::{Value, json};
 
