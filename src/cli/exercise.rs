@@ -1,7 +1,7 @@
 //! `exercise`: says whether a program solves the exercise on gossip fanout, and names its mistakes.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::program::ExternalProgramArgs;
 use super::program::start_errors::spawn_failure;
@@ -53,11 +53,11 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
 
 fn run(args: &Args, exercise: Exercise) -> Result<Attempt, Failure> {
     let protocols = crate::registry::all();
-    let gossip = protocols.find("gossip").expect("gossip is built in").protocol;
+    let gossip = crate::protocol::built_in("gossip").protocol;
     let scenario =
         crate::run::read(gossip, "the exercise", &exercise.to_scenario()).map_err(Failure::internal)?;
     let mut program = ExternalProgramArgs::default();
-    program.bin = Some(args.program.clone());
+    program.bin = Some(find_program(&args.program));
     program.args.clone_from(&args.arguments);
 
     if HAS_VIRTUAL_TIME && !args.real_time {
@@ -83,6 +83,12 @@ For `exercise`, the option for real time is --real-time"
         return Err(interrupt.to_failure(""));
     }
     attempt.map_err(|error| spawn_failure(&args.program, &error))
+}
+
+/// Returns the path with which a program is started. A bare name means the file in this folder if there is one, and else a program on the PATH.
+fn find_program(name: &Path) -> PathBuf {
+    let is_here = name.components().count() == 1 && name.is_file();
+    if is_here { Path::new(".").join(name) } else { name.to_owned() }
 }
 
 /// Writes the verdict with its reasons, and returns it.

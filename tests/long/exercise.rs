@@ -60,3 +60,9 @@ fn a_program_that_does_nothing_does_not_pass() {
     let output = Workspace::new().run(["exercise", "sh", "--", "-c", "while read -r line; do :; done"]);
     assert_says(&output, 1, &["never answered init"]);
 }
+
+#[test]
+fn a_bare_name_means_the_file_in_this_folder() {
+    let output = Workspace::with("main.py", "#!/bin/sh\n").run(["exercise", "main.py"]);
+    assert_says(&output, 74, &["./main.py", "executable"]);
+}

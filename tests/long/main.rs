@@ -13,10 +13,10 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
-#[cfg(unix)]
-mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod campaigns;
+#[cfg(unix)]
+mod ci;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client_programs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
