@@ -1,4 +1,4 @@
-//! Cancels runs of external programs on SIGINT or SIGTERM, since they may take minutes. Runs of built-in protocols are not cancelled.
+//! Cancels runs of external programs on a signal, since they may take minutes. Runs of built-in protocols are not cancelled.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,10 +9,18 @@ use rumormill_core::internal::ProblemKind;
 
 use crate::workload::Problem;
 
-/// Set by the handler of SIGINT and SIGTERM.
+/// Set by the handler of SIGINT, SIGTERM and SIGHUP.
 pub(crate) static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 static HAS_CANCELLED: AtomicBool = AtomicBool::new(false);
+
+static HAS_RUN_PROGRAMS: AtomicBool = AtomicBool::new(false);
+
+/// Returns whether the command has begun to run an external program.
+#[cfg(unix)]
+pub(crate) fn has_run_programs() -> bool {
+    HAS_RUN_PROGRAMS.load(Ordering::Relaxed)
+}
 
 /// Returns whether any run has been cancelled. From then on, the outcomes of runs must not be counted or stored.
 pub(crate) fn has_cancelled() -> bool {
@@ -40,7 +48,8 @@ pub(crate) fn cancel_all(cause: Shortage) {
     IS_REQUESTED.store(true, Ordering::SeqCst);
 }
 
-/// The cancellation token of one run.
+/// The cancellation token of one run, or of one wait for a program.
+#[derive(Debug)]
 pub(crate) struct Cancellation {
     /// Only runs that began before the signal are cancelled. Later runs are needed to print the partial results.
     began_before_signal: bool,
@@ -49,6 +58,7 @@ pub(crate) struct Cancellation {
 impl Cancellation {
     /// Creates the token for a run that begins now.
     pub(crate) fn new() -> Cancellation {
+        HAS_RUN_PROGRAMS.store(true, Ordering::Relaxed);
         Cancellation { began_before_signal: !IS_REQUESTED.load(Ordering::SeqCst) }
     }
 

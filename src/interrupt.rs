@@ -1,4 +1,4 @@
-//! Handles SIGINT and SIGTERM, so that long commands can print and store their partial results.
+//! Handles SIGINT, SIGTERM and SIGHUP, so that long commands can print and store their partial results.
 //!
 //! A command that makes many runs checks a flag between two runs. A single long run cannot check the flag. So it gets a thread of its
 //! own, while the calling thread waits for the end of the run or for a signal.
@@ -19,7 +19,7 @@ use crate::campaign::progress::now;
 use crate::cancellation;
 use crate::failure::{Exit, Failure};
 
-/// A cancellation flag, set by SIGINT or SIGTERM.
+/// A cancellation flag, set by a signal.
 #[derive(Clone, Debug)]
 pub(crate) struct Interrupt {
     stop: Arc<AtomicBool>,
@@ -31,6 +31,9 @@ pub(crate) struct Interrupt {
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time after the first signal in which further signals are ignored.
 const SIGNAL_DEBOUNCE: Duration = Duration::from_millis(500);
+/// Further time after which a command that runs external programs exits, whatever they do.
+#[cfg(unix)]
+const EXIT_DELAY: Duration = Duration::from_secs(8);
 /// How long to wait for more output from the worker thread after a signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// Number of bytes that the worker buffers before it sends them, because each send costs as much as writing a hundred lines.
@@ -45,13 +48,26 @@ pub(crate) fn ignore_file_size_signal() {
     let _ = flag::register(signal_hook::consts::SIGXFSZ, Arc::new(AtomicBool::new(false)));
 }
 
+/// Returns the signals that interrupt a command. SIGHUP is one of them only if /proc shows that it is not ignored, as it is under nohup(1).
+fn list_signals() -> Vec<i32> {
+    const SIGHUP: i32 = 1;
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let ignored =
+        status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    if ignored.is_some_and(|mask| mask & (1 << (SIGHUP - 1)) == 0) {
+        vec![SIGHUP, SIGINT, SIGTERM]
+    } else {
+        vec![SIGINT, SIGTERM]
+    }
+}
+
 /// Returns a flag that becomes true [`SIGNAL_DEBOUNCE`] after the first signal. `install` makes signals end the process once it is true.
 #[cfg(unix)]
 fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     use std::io::Read as _;
     use std::os::unix::net::UnixStream;
     let (mut signals, sender) = UnixStream::pair()?;
-    for signal in [SIGINT, SIGTERM] {
+    for signal in list_signals() {
         signal_hook::low_level::pipe::register(signal, sender.try_clone()?)?;
     }
     let is_armed = Arc::new(AtomicBool::new(false));
@@ -60,6 +76,15 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
         if signals.read_exact(&mut [0]).is_ok() {
             std::thread::sleep(SIGNAL_DEBOUNCE);
             thread_flag.store(true, Ordering::Relaxed);
+            // Runs that begin after the signal are not cancelled, because a report may need them. But they may never end.
+            std::thread::sleep(EXIT_DELAY);
+            if cancellation::has_run_programs() {
+                _ = writeln!(
+                    io::stderr(),
+                    "interrupted: the programs did not end in time, so the report is incomplete"
+                );
+                signal_hook::low_level::exit(Exit::Interrupted as i32);
+            }
         }
     };
     if std::thread::Builder::new().stack_size(1 << 16).spawn(arm_after_signal).is_err() {
@@ -89,14 +114,14 @@ impl Interrupt {
         interrupt
     }
 
-    /// Installs handlers for SIGINT and SIGTERM: the first signal sets the flag, and a second one exits the process.
+    /// Installs the handlers: the first signal sets the flag, and a further SIGINT or SIGTERM exits the process.
     ///
     /// Signals within [`SIGNAL_DEBOUNCE`] count as one, because timeout(1) and job schedulers signal both a process and its group.
     pub(crate) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
         // The flag is registered before the other handlers, so that every signal that is caught sets the flag.
-        for signal in [SIGINT, SIGTERM] {
+        for signal in list_signals() {
             flag::register(signal, Arc::clone(&interrupt.stop)).map_err(to_failure)?;
         }
         let is_armed = forced_exit_flag().map_err(to_failure)?;

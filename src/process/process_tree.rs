@@ -6,6 +6,7 @@ use rumormill_linux::system::proc::{list_threads, read_cpu_time_and_wait, read_p
 
 use super::process_handle::ProcessHandle;
 use super::read_clock;
+use crate::cancellation::Cancellation;
 
 /// Returns the ids of a process and of all its descendants.
 fn list_process_tree(pid: i32) -> Vec<i32> {
@@ -75,6 +76,8 @@ pub(super) struct ProcessTimeout {
     initial_usage: Option<CpuUsage>,
     /// Time of the next check, measured from `started_at`.
     next_check: Duration,
+    /// A signal ends the wait at once, since a program may compute for the whole limit.
+    cancellation: Cancellation,
 }
 
 /// Time until the first sample of the CPU use, and between two checks of a busy process.
@@ -85,11 +88,20 @@ const MAX_SLOWDOWN: u32 = 12;
 
 impl ProcessTimeout {
     pub(super) fn start(limit: Duration) -> ProcessTimeout {
-        ProcessTimeout { started_at: read_clock(), limit, initial_usage: None, next_check: limit }
+        ProcessTimeout {
+            started_at: read_clock(),
+            limit,
+            initial_usage: None,
+            next_check: limit,
+            cancellation: Cancellation::new(),
+        }
     }
 
     /// Returns whether the time limit has passed, not counting waits for a CPU. A busy process may go on until it has computed that long.
     pub(super) fn is_expired(&mut self, process: &ProcessHandle) -> bool {
+        if self.cancellation.check().is_some() {
+            return true;
+        }
         let elapsed = self.started_at.elapsed();
         if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
             self.initial_usage = Some(CpuUsage::sample(process));
@@ -115,7 +127,8 @@ impl ProcessTimeout {
         let usage = CpuUsage::sample(process).since(&self.initial_usage.unwrap_or_default());
         let elapsed = self.started_at.elapsed();
         self.next_check = elapsed + CHECK_INTERVAL;
-        usage.cpu_time + usage.runner_cpu_time >= self.limit
+        self.cancellation.check().is_some()
+            || usage.cpu_time + usage.runner_cpu_time >= self.limit
             || elapsed >= self.limit * MAX_SLOWDOWN + usage.cpu_wait + usage.runner_cpu_wait
     }
 

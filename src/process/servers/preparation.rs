@@ -15,6 +15,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::cancellation::Cancellation;
 use crate::deployment::Deployment;
 use crate::process::lock;
 use crate::process::virtual_time::PreparationError;
@@ -107,7 +108,9 @@ impl Preparer<'_> {
             text: format!("{key} {words}"),
             quote: Some(LogQuote { heading: "It printed".to_owned(), lines }),
         };
-        let (disks, mut now) = (Disks::new(self.disk), Time::ZERO);
+        let cancellation = Cancellation::new();
+        let disks = Disks::new(self.disk);
+        let mut now = Time::ZERO;
         let shell = HostShell::start(
             self.pool,
             incarnation,
@@ -119,6 +122,9 @@ impl Preparer<'_> {
         let script = format!("{variables}\n{}", Scripts::for_command(command));
         let mut input = StepInput::Script(&script);
         loop {
+            if cancellation.check().is_some() {
+                return Err(to_error("was interrupted".to_owned(), Vec::new()));
+            }
             let step =
                 shell.step(ClockReading::correct(now), input).map_err(|words| to_error(words, Vec::new()))?;
             match (step.ended_task, step.wake_up) {
