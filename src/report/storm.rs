@@ -6,7 +6,9 @@ use rumormill_core::internal::describe_fault;
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
+use crate::base::text::printable;
 use crate::base::time::Time;
+use crate::deployment::UPGRADE;
 use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
@@ -81,6 +83,7 @@ pub(crate) fn name_in_plural(kind: &FaultKind) -> &'static str {
         },
         FaultKind::PauseClients(_) => "pauses of the clients",
         FaultKind::CutClients(_) => "cuts between clients and servers",
+        FaultKind::Action(action) if action.name == UPGRADE => "rolling upgrades",
         FaultKind::Action(_) => "actions",
     }
 }
@@ -90,6 +93,9 @@ pub(super) fn count_faults(kind: &FaultKind, count: usize) -> String {
     use FaultKind::{Disk, Hold, Link, Stall};
     match (kind, count) {
         (Link(_) | Hold { .. }, 1) => kind.description().to_owned(),
+        (FaultKind::Action(action), 1) if action.name != UPGRADE => {
+            format!("the action `{}`", printable(&action.name))
+        }
         (_, 1) => format!("a {}", kind.description()),
         (Link(_) | Hold { .. } | Disk(_) | Stall(_), _) => {
             format!("{count} periods with {}", name_in_plural(kind))

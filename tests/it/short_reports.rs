@@ -132,7 +132,7 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
           warning   faults[2] (cut) had no effect: the nodes send each other no messages (--verbose has 2
                     more warnings)
-          requests  3 ok · 16 without an answer
+          requests  3 ok · 16 with an unknown outcome
     "#]]
     .assert_eq(&text(&output));
     let shown = output.stdout.matches("  warning  ").count();

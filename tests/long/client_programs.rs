@@ -122,7 +122,7 @@ fn a_client_is_started_again_after_a_timeout_and_can_be_paused() {
         );
         let output =
             run(&workspace, &format!("{SHORT_TEST} {options} {FORGETFUL_SERVER} {CLIENT} --log-stderr"));
-        assert_says(&output, 0, &["All 2 values", "1 without an answer"]);
+        assert_says(&output, 0, &["All 2 values", "1 with an unknown outcome"]);
         assert_eq!(output.stderr.matches(": starting").count(), start_count, "{output:?}");
     }
 }

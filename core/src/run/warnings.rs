@@ -108,6 +108,7 @@ impl fmt::Display for NemesisTiming {
 /// A warning about the faults, the network or the results of a run. `Display` writes its message.
 enum Warning<'a> {
     IneffectiveFault { index: usize, name: &'static str, cause: NoEffectCause },
+    ShortenedFault { index: usize, name: &'static str, written_end: Time, storm_end: Time },
     NoNemesisFaults(NemesisTiming),
     NoFaultsOfKind { kind: NemesisKind, timing: NemesisTiming },
     EndedBeforeFaults { ended: Time, first_fault: Time, timing: NemesisTiming },
@@ -130,6 +131,7 @@ impl Warning<'_> {
                 WarningKind { is_about_drawn_kind: true, ..WarningKind::about(Faults, &(variant, kind)) }
             }
             Warning::NoNemesisFaults(_)
+            | Warning::ShortenedFault { .. }
             | Warning::EndedBeforeFaults { .. }
             | Warning::MissedDeviation { .. }
             | Warning::NoRegion(_) => WarningKind::about(Faults, &variant),
@@ -144,6 +146,12 @@ impl fmt::Display for Warning<'_> {
             Warning::IneffectiveFault { index, name, cause } => {
                 write!(f, "faults[{index}] ({name}) had no effect: {}", cause.reason())
             }
+            Warning::ShortenedFault { index, name, written_end, storm_end } => write!(
+                f,
+                "faults[{index}] ({name}) should last until {}, but faults end with the load, at {}. Raise `time_limit`, or shorten the fault",
+                format_time(written_end),
+                format_time(storm_end)
+            ),
             Warning::NoNemesisFaults(timing) => {
                 write!(f, "the nemesis injected no faults: {timing}. {}", timing.advice())
             }
@@ -250,7 +258,11 @@ impl Summary {
             });
         }
         let endless_messages = self.idle.filter(|idle| idle.is_endless).map(Warning::EndlessMessages);
-        for warning in [no_region_warning(scenario, &members), endless_messages].into_iter().flatten() {
+        for warning in
+            [self.find_shortened_fault(scenario), no_region_warning(scenario, &members), endless_messages]
+                .into_iter()
+                .flatten()
+        {
             newer_warnings += 1;
             warnings.push(warning);
         }
@@ -297,6 +309,20 @@ impl Summary {
             warnings.extend(of_nemesis);
         }
         (warnings, newer_count)
+    }
+
+    /// Returns a warning about the first written fault that the time limit cuts short.
+    fn find_shortened_fault(&self, scenario: &Scenario) -> Option<Warning<'static>> {
+        // A saved scenario lists its requests. Its faults were drawn or shrunk, so nobody has chosen their durations.
+        if scenario.operations.is_some() {
+            return None;
+        }
+        let storm_end = self.storm_end;
+        scenario.faults.iter().enumerate().find_map(|(index, fault)| {
+            let written_end = fault.at + fault.lasts.filter(|span| *span != Span::FOREVER)?;
+            let warning = Warning::ShortenedFault { index, name: fault.fault.name(), written_end, storm_end };
+            (fault.at < storm_end && storm_end < written_end).then_some(warning)
+        })
     }
 
     /// Returns whether the figure `warnings` counts this fault without effect. Stored scenarios bound that figure, so the answer is fixed.

@@ -1,6 +1,7 @@
 //! A readable transcript of a run: one line for each event, optionally only for a time window or a node.
 //!
-//! Lines have the same order and the same event names as the [`trace`](crate::watch::trace). This module knows no protocol.
+//! Lines have the same order and the same event names as the [`trace`](crate::watch::trace), except that a kill is not called a crash.
+//! This module knows no protocol.
 
 use std::io::{self, Write};
 
@@ -8,6 +9,7 @@ use crate::base::id::NodeId;
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
+use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
     describe_drop, describe_message_drop, describe_payload, describe_stall, describe_wait, fault,
@@ -48,6 +50,8 @@ pub struct Transcript<W: Write> {
     error: Option<io::Error>,
     lines_written: u64,
     events_seen: u64,
+    /// Whether the fault that has begun last is a kill. Nodes go down directly after the start of their fault.
+    is_in_kill: bool,
     pub(crate) states: LastStates,
 }
 
@@ -61,6 +65,7 @@ impl<W: Write> Transcript<W> {
             error: None,
             lines_written: 0,
             events_seen: 0,
+            is_in_kill: false,
             states: LastStates::default(),
         }
     }
@@ -92,6 +97,11 @@ impl<W: Write> Transcript<W> {
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
         self.states.see(event);
+        match event {
+            TraceEvent::FaultBegins(_, fault) => self.is_in_kill = matches!(fault.fault, FaultKind::Kill(_)),
+            TraceEvent::Deviates(..) => self.is_in_kill = false,
+            _ => {}
+        }
         let count = u64::from(!event.is_annotation());
         self.events_seen += count;
         let Window { from, until, node } = self.window;
@@ -100,7 +110,11 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
         self.lines_written += count;
-        self.write_line(&format_line(time, event, &self.names));
+        let mut fields = EventFields::from_event(event);
+        if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
+            fields.kind = "kill";
+        }
+        self.write_line(&format_line(time, event, &fields, &self.names));
     }
 
     fn wants_states(&self) -> bool {
@@ -133,11 +147,10 @@ fn name_of(endpoint: Endpoint, names: &[String]) -> String {
     endpoint.to_string()
 }
 
-fn format_line(time: Time, event: &TraceEvent<'_>, names: &[String]) -> String {
-    let fields = EventFields::from_event(event);
+fn format_line(time: Time, event: &TraceEvent<'_>, fields: &EventFields<'_>, names: &[String]) -> String {
     let endpoints: Vec<_> =
         fields.src.iter().chain(&fields.dst).map(|endpoint| name_of(*endpoint, names)).collect();
-    format_columns(time, &endpoints.join(" -> "), fields.kind, &describe_details(event, &fields))
+    format_columns(time, &endpoints.join(" -> "), fields.kind, &describe_details(event, fields))
 }
 
 fn format_columns(time: Time, endpoints: &str, kind: &str, details: &str) -> String {

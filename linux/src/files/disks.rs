@@ -178,8 +178,8 @@ impl Disks {
         let inherited = disks.iter().find_map(|(node, disk)| {
             let path = lock(disk).first_inherited_file.clone()?;
             Some(format!(
-                "{node} opened {path} for writing, which existed before the run, so it began with that content; if an earlier run \
-                 has left the file, remove it"
+                "{node} opened {path} for writing, which existed before the run, so it began with that content; if it should \
+                 begin without the file, use a path in $RUMORMILL_DATA"
             ))
         });
         [full, inherited]

@@ -81,7 +81,9 @@ impl Report<'_> {
     fn describe_requests(&self) -> String {
         match ["ok", "fail", "info"].map(|name| self.figure(name).unwrap_or_default() as u64) {
             [_, 0, 0] => String::new(),
-            [ok, fail, info] => join_counts([(ok, "ok"), (fail, "refused"), (info, "without an answer")]),
+            [ok, fail, info] => {
+                join_counts([(ok, "ok"), (fail, "refused"), (info, "with an unknown outcome")])
+            }
         }
     }
 

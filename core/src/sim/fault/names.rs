@@ -78,7 +78,8 @@ impl FaultKind {
             FaultKind::Aimed(aimed) => aimed.description(),
             FaultKind::PauseClients(_) => "pause of the clients",
             FaultKind::CutClients(_) => "cut between clients and servers",
-            FaultKind::Action(_) => "maintenance action",
+            FaultKind::Action(action) if action.name == "upgrade" => "rolling upgrade",
+            FaultKind::Action(_) => "action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {
                 self.name()
             }

@@ -381,7 +381,12 @@ impl Disk {
 
     /// Notes that the node opens a file of the machine to change it. Its content may be what an earlier run has left.
     pub(crate) fn note_inherited(&mut self, path: &Path) {
-        if self.first_inherited_file.is_none() && fs::metadata(path).is_ok_and(|real| real.len() > 0) {
+        // A script that edits the configuration of a package means to begin with its content.
+        let is_installed = ["/etc", "/usr"].iter().any(|folder| self.shorten(path).starts_with(folder));
+        if self.first_inherited_file.is_none()
+            && !is_installed
+            && fs::metadata(path).is_ok_and(|real| real.len() > 0)
+        {
             self.first_inherited_file = Some(self.describe(path));
         }
     }
