@@ -26,10 +26,10 @@ mod validation;
 mod values;
 
 pub(crate) use file::{FILE_NAME, schema};
-pub(crate) use values::Scalar;
+pub(crate) use values::{Pattern, Scalar};
 
 use file::SystemFile;
-use values::{Count, Pattern};
+use values::Count;
 
 /// The name of the workload whose requests a system file has.
 pub(crate) const REQUESTS: &str = "requests";
@@ -134,6 +134,8 @@ pub(crate) struct Clients {
     pub(crate) rate: Option<f64>,
     /// How long a client may take for a request. The default is "5s".
     pub(crate) timeout: Option<Span>,
+    /// Whether a run fails if a client process stays broken after the faults, although a new one works. By default that is a warning.
+    pub(crate) must_recover: bool,
     /// The words after `--` on the command line.
     #[serde(skip)]
     pub(crate) arguments: Vec<String>,
@@ -301,6 +303,17 @@ impl Deployment {
         let to_json = |values: &Vec<Scalar>| values.iter().map(|value| value.0.clone()).collect();
         choices.vary = self.vary.iter().map(|(name, values)| (name.clone(), to_json(values))).collect();
         choices
+    }
+
+    /// Returns the value of `[vary]` that a saved one stands for. A saved scenario may have the number 3.1 where the file has 3.10.
+    pub(crate) fn to_listed_value(&self, name: &str, saved: serde_json::Value) -> serde_json::Value {
+        let listed = || self.vary.get(name).into_iter().flatten();
+        if !saved.is_f64() || listed().any(|value| value.0 == saved) {
+            return saved;
+        }
+        listed()
+            .find(|value| value.to_string().parse().ok() == saved.as_f64())
+            .map_or(saved, |value| value.0.clone())
     }
 
     /// Returns how the user has written a key of a role: "--ready", or "roles.db.ready".

@@ -6,7 +6,7 @@ pub use rumormill_node::internal::{
 
 use crate::base::id::NodeId;
 pub use crate::base::text::log_line::{
-    CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line,
+    CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line, strip_escape_sequences,
 };
 use crate::base::time::Span;
 use crate::base::topology::Adjacency;

@@ -166,6 +166,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         &Vec::from_iter(choices.vary.keys().cloned()),
     )?;
     for (name, value) in saved.settings {
+        let value = deployment.to_listed_value(&name, value);
         let is_replaced = options.iter().any(|option| option.split('=').next() == Some(&name));
         if !is_replaced && !choices.vary[&name].contains(&value) {
             let text = format!(

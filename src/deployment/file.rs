@@ -127,6 +127,7 @@ impl Converter<'_> {
     }
 
     fn convert(&mut self, value: &Spanned<DeValue<'_>>, path: &str) -> Result<String, ScenarioError> {
+        let is_variable = path.starts_with("env.") || path.starts_with("vary.");
         let json = match value.get_ref() {
             DeValue::Table(table) => return self.convert_table(table, path),
             DeValue::Array(items) => {
@@ -149,7 +150,15 @@ impl Converter<'_> {
             DeValue::Integer(number) => i64::from_str_radix(number.as_str(), number.radix())
                 .map(|number| number.to_string())
                 .map_err(|_| "this number is too large; write it in quotes"),
-            DeValue::Float(number) => match number.as_str().parse::<f64>() {
+            DeValue::Float(written) => match written.as_str().parse::<f64>() {
+                // A variable is a text for its program, and the version 3.10 is not 3.1.
+                Ok(number)
+                    if is_variable
+                        && number.is_finite()
+                        && json!(number).to_string().as_str() != written.as_str() =>
+                {
+                    Ok(json!(written.as_str()).to_string())
+                }
                 Ok(number) if number.is_finite() => Ok(json!(number).to_string()),
                 _ => Err("write a finite number"),
             },

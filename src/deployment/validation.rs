@@ -191,6 +191,12 @@ impl Deployment {
     fn validate_clients(&self) -> Validation {
         let Clients { run, talk_to, requests, workload, count, rate, .. } = &self.clients;
         let has_requests = requests.is_some() || workload.is_some();
+        require(
+            !self.clients.must_recover
+                || (run.is_some() && !self.has_clients_on_nodes() && self.workload() != "command"),
+            "clients.must_recover",
+            "this needs clients that send one request after the other to a server; remove the key",
+        )?;
         if run.is_none() {
             require(!has_requests, "clients", "the key `run` is missing; write the command of a client")?;
             require(

@@ -94,6 +94,15 @@ impl TryFrom<String> for Pattern {
     type Error = String;
 
     fn try_from(text: String) -> Result<Pattern, String> {
+        if text.contains('\u{8}') {
+            return Err(
+                "in double quotes, TOML turns \\b into a backspace; write the pattern in single quotes"
+                    .to_owned(),
+            );
+        }
+        if needs_line_break(&text) {
+            return Err("a pattern sees one line at a time, so a line break never matches; write $ for the end of a line".to_owned());
+        }
         match Regex::new(&text) {
             Ok(regex) if regex.is_match("") => {
                 Err("this pattern needs no text to match; write a part of the line".to_owned())
@@ -104,6 +113,13 @@ impl TryFrom<String> for Pattern {
             )),
         }
     }
+}
+
+/// Returns whether a pattern certainly needs a line break. One with alternatives, groups or classes may not.
+fn needs_line_break(pattern: &str) -> bool {
+    let pattern = pattern.replace(r"\\", "_").replace(r"\n", "\n");
+    !pattern.contains(['|', '(', '['])
+        && pattern.split('\n').skip(1).any(|rest| !rest.starts_with(['?', '*', '{']))
 }
 
 /// Returns the schema of a table whose values are a `T`, or only its command.

@@ -27,6 +27,7 @@ use crate::base::hash::IndexMap;
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::Reseed;
 use crate::base::rounded::format_time;
+use crate::base::text::printable;
 use crate::base::time::{Span, Time};
 use crate::deployment::{Deployment, REQUESTS, Role, RoleId};
 use crate::node::{Input, InputOf};
@@ -44,12 +45,15 @@ mod clients;
 mod exits;
 mod faults;
 mod host_shell;
+mod identity;
 mod log_patterns;
 mod outcomes;
 mod preparation;
+mod probes;
 mod readiness;
 mod responses;
 mod scripts;
+mod survivors;
 mod tasks;
 
 pub(super) use boot::boot;
@@ -59,8 +63,9 @@ use agenda::Agenda;
 use checks::Checks;
 use clients::Client;
 use host_shell::SPARE_HOST;
-use log_patterns::LogPatterns;
+use log_patterns::{ForbiddenLine, LogPatterns};
 use outcomes::Outcomes;
+use probes::ProbeTarget;
 use readiness::{RoleStage, Server, Stage};
 use scripts::Scripts;
 
@@ -110,6 +115,8 @@ pub(super) struct Servers {
     repeats_until: Time,
     outcomes: Outcomes,
     checks: Checks,
+    /// `None` until the probes begin.
+    probe_target: Option<ProbeTarget>,
     log_patterns: Option<Arc<LogPatterns>>,
 }
 
@@ -120,6 +127,8 @@ enum Event {
     Client(usize),
     /// The client with this index has not answered an attempt at a final read in time.
     Overdue(usize),
+    /// The client with this index may have had its time for a response that it owes.
+    LateResponseDue(usize),
     /// A node begins a task.
     Task(NodeId, Task),
     /// A node runs its `ready`, unless it has done so more often than this.
@@ -159,6 +168,8 @@ impl Servers {
         let log_patterns = LogPatterns::new(&deployment.logs, run.log_sink.clone());
         run.log_sink = log_patterns.clone().map(|patterns| patterns as _).or(run.log_sink);
         let stage = if run.first_violation().is_some() { Stage::Failed } else { Stage::Starting };
+        run.incidents.served_role =
+            (deployment.roles.len() > 1).then(|| deployment.role_name(deployment.served_role()));
         let mut checks = Checks::default();
         checks.waits_until = setup.storm_end + scenario.settle;
         Servers {
@@ -190,6 +201,7 @@ impl Servers {
             repeats_until: Time::ZERO,
             outcomes: Outcomes::default(),
             checks,
+            probe_target: None,
             log_patterns,
         }
     }
@@ -282,7 +294,7 @@ impl Servers {
     /// Returns the index of the client that an event is for.
     fn client_of(&self, event: &Event) -> Option<usize> {
         match event {
-            Event::Client(index) | Event::Overdue(index) => Some(*index),
+            Event::Client(index) | Event::Overdue(index) | Event::LateResponseDue(index) => Some(*index),
             Event::Packet(receiver, _) => self.find_client(*receiver),
             _ => None,
         }
@@ -328,6 +340,7 @@ impl Servers {
             }
             (Event::Client(index), _) => self.step_client(index, None, ctx),
             (Event::Overdue(index), _) => self.repeat_overdue_request(index, ctx),
+            (Event::LateResponseDue(index), _) => self.miss_late_response(index, now),
             (Event::Listened(node), _) => self.note_listening(node, now),
             (Event::Task(node, task), _) => return Some(HostedInput::Timer(self.begin_task(node, task))),
             (Event::Probe(node, count), _) => {
@@ -374,7 +387,8 @@ impl Servers {
 
     /// Fails the run if a server has logged what it never should.
     fn report_forbidden_line(&mut self) {
-        let Some((at, node, line)) = self.log_patterns.as_ref().and_then(|log| log.take_forbidden_line())
+        let Some(ForbiddenLine { at, node, text: line, pattern }) =
+            self.log_patterns.as_ref().and_then(|log| log.take_forbidden_line())
         else {
             return;
         };
@@ -385,6 +399,7 @@ impl Servers {
         );
         let log = self.machines.processes.get(&node).map(|shell| shell.process.stderr_log.last_lines());
         let logs = vec![(format!("The log of {node} ends with"), log.unwrap_or_default())];
+        self.run.incidents.set_identity(ViolationKind::ForbiddenLine.id(), printable(pattern));
         self.report_with_logs(node, at, ViolationKind::ForbiddenLine, text, logs);
     }
 
@@ -405,6 +420,14 @@ impl Servers {
         logs: Vec<(String, Vec<String>)>,
     ) {
         if self.run.first_violation().is_some() {
+            return;
+        }
+        let is_exit = matches!(
+            kind,
+            ViolationKind::ServerEnded | ViolationKind::FatalSignal | ViolationKind::BadClient
+        );
+        if is_exit && self.outcomes.may_have_duplicates {
+            self.outcomes.exit_after_duplicate.get_or_insert(text);
             return;
         }
         let time = self.run.to_scenario_time(time);
@@ -485,7 +508,7 @@ impl Nodes for Servers {
 
     fn find_reason_to_stop(&mut self, now: Time) -> Option<Problem> {
         self.report_forbidden_line();
-        if self.is_hopeless(now) {
+        if self.have_clients_never_answered(now) {
             self.report_no_success(now);
         }
         self.run.first_violation()
@@ -502,7 +525,7 @@ impl Nodes for Servers {
     fn list_served_members(&self) -> Option<Members> {
         let served = self.list_served();
         let others = (0..self.run.members.id_count()).map(NodeId).filter(|node| !served.contains(node));
-        self.deployment.file.as_ref().map(|_| self.run.members.clone().without(&NodeSet::from_nodes(others)))
+        Some(self.run.members.clone().without(&NodeSet::from_nodes(others)))
     }
 
     fn list_untouched_faults(&self, listed: &[Fault]) -> Vec<usize> {
@@ -518,12 +541,13 @@ impl Nodes for Servers {
 
     fn explain_clients(&mut self, history: &[Entry<Body, Body>], ended: Time) -> Warnings {
         let has_failed = |entry: &&Entry<Body, Body>| {
-            entry.phase == Phase::Final && !matches!(entry.outcome, Outcome::Ok(_))
+            // The problem of a probe has its own advice.
+            self.probe_target.is_none()
+                && entry.phase == Phase::Final
+                && !matches!(entry.outcome, Outcome::Ok(_))
         };
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
-        let mut warnings = self.explain_outcomes(ended, &unanswered);
-        warnings.extend(self.find_unproven_recovery(history).filter(|_| unanswered.is_empty()));
-        warnings
+        self.explain_outcomes(ended, &unanswered)
     }
 }
 

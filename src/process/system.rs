@@ -103,12 +103,17 @@ impl System {
         }
     }
 
-    /// Returns the servers if a system file describes them.
-    pub(crate) fn file(&self) -> Option<&'static Deployment> {
+    /// Returns the servers, whether a file or options describe them.
+    pub(super) fn deployment(&self) -> Option<&'static Deployment> {
         match self.software {
-            Software::Servers(deployment) => deployment.file.is_some().then_some(deployment),
+            Software::Servers(deployment) => Some(deployment),
             Software::Program(_) => None,
         }
+    }
+
+    /// Returns the servers if a system file describes them.
+    pub(crate) fn file(&self) -> Option<&'static Deployment> {
+        self.deployment().filter(|deployment| deployment.file.is_some())
     }
 
     pub(super) fn has_client_programs(&self) -> bool {

@@ -56,6 +56,16 @@ rumormill_core::identifiers! {
         NotReady = "server did not start",
         SetupFailed = "setup failed",
         ServerEnded = "server exited",
+        /// The `ready` of a server fails at the end of the run.
+        NoLongerReady = "server not ready",
+        /// A server computes without end.
+        ServerLoops = "endless loop",
+        /// A server was killed, because it has broken another limit, such as that on memory.
+        ServerStopped = "server broke a limit",
+        /// A client process stays broken, although a new one works.
+        StuckClient = "client did not recover",
+        /// Requests of one type get no answer, but that may be what the system intends.
+        Unanswered = "requests get no answer",
         /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
         Spins = "threads spin",
         /// A process of a system has died of a signal such as SIGSEGV.
@@ -130,6 +140,11 @@ impl ViolationKind {
             | Self::NotReady
             | Self::SetupFailed
             | Self::ServerEnded
+            | Self::NoLongerReady
+            | Self::ServerLoops
+            | Self::ServerStopped
+            | Self::StuckClient
+            | Self::Unanswered
             | Self::FatalSignal
             | Self::ForbiddenLine
             | Self::BadClient
@@ -170,7 +185,12 @@ pub(super) fn to_verdict(problems: &[Problem]) -> Verdict {
 pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
     !matches!(
         ViolationKind::from_id(&problem.kind),
-        Some(ViolationKind::NotStarted | ViolationKind::NoSuccess | ViolationKind::Spins)
+        Some(
+            ViolationKind::NotStarted
+                | ViolationKind::NoSuccess
+                | ViolationKind::Spins
+                | ViolationKind::Unanswered
+        )
     )
 }
 

@@ -33,7 +33,7 @@ use crate::scenario::Scenario;
 use crate::sim::Setup;
 use crate::workload::Problem;
 
-mod checks;
+pub(super) mod checks;
 mod hung_requests;
 mod inspected_run;
 mod lockstep;

@@ -83,7 +83,7 @@ impl Workload for Requests {
         Vec::new()
     }
 
-    /// No request is known to be harmless, so only the readiness of the servers is checked.
+    /// No request is known to be harmless, so before the checks only the readiness of the servers is awaited. Probes follow them.
     fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<AnyBody, AnyBody>> {
         Some(RecoveryPlan::default())
     }
@@ -113,7 +113,9 @@ impl Workload for Requests {
         let is_ok = |entry: &&EntryOf<Self>| matches!(entry.outcome, Outcome::Ok(_));
         let failed = history.iter().find(|entry| entry.phase == Phase::Final && !is_ok(entry));
         let problem = failed.map(|entry| {
-            let text = format!("after the faults, a final request to {} did not succeed", entry.node);
+            let others =
+                if run_context.members.present_count() > 1 { ", and no other node served it" } else { "" };
+            let text = format!("after the faults, a final request to {} did not succeed{others}", entry.node);
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
         let (mut judged, ok_count) =

@@ -14,6 +14,8 @@
 )]
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod broken_systems;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod campaigns;
 #[cfg(unix)]
 mod ci;

@@ -7,6 +7,7 @@ mod errors;
 mod faults;
 mod roles;
 mod scenarios;
+mod verdicts;
 
 /// The settings of a short run.
 const SHORT: &str = "name = 'demo'\ntime_limit = '2s'\nsettle = '1s'\n";

@@ -29,7 +29,7 @@ mod rounds;
 mod simulated;
 
 pub use held_events::HeldEvents;
-use rounds::{Rounds, Setback};
+use rounds::{CheckError, Rounds};
 pub use simulated::check_simulation;
 
 /// Time that a cluster has to recover in addition to `settle`. Servers have as long to start.
@@ -133,6 +133,16 @@ impl Recovery {
         !self.problems.is_empty()
     }
 
+    /// Returns the problems that the check has found.
+    pub fn list_problems(&self) -> Vec<Problem> {
+        self.problems.iter().map(|(problem, _)| problem.clone()).collect()
+    }
+
+    /// Keeps reports from saying that the cluster has recovered, because a part of it may not have.
+    pub fn withdraw_success(&mut self) {
+        self.has_succeeded = false;
+    }
+
     /// Replaces the findings by problems that have stopped the check, if there are any. All else may be their consequence.
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
         if !problems.is_empty() {
@@ -158,7 +168,7 @@ impl Recovery {
             return;
         }
         summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
-        summary.problems.splice(..0, self.problems.iter().map(|(problem, _)| problem.clone()));
+        summary.problems.splice(..0, self.list_problems());
         for (problem, evidence) in &self.problems {
             if let Some(evidence) = evidence {
                 summary.set_evidence(problem.clone(), evidence.clone());
@@ -191,14 +201,14 @@ pub fn check_recovery<W: Workload>(
     }
     let history = cluster.history();
     // A cluster that has failed its final requests is reported as such, and so is one that did not serve even before its faults.
-    let is_telling = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
+    let shows_service = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
     // Servers were ready when the run began, so a request that a fault has met says nothing against them.
     let chances =
         history.iter().map(|entry| if ordeal.has_client_programs { entry.completed } else { entry.invoked });
     let first_chance = chances.min().map(|index| index.at);
     let had_no_chance = W::final_request().is_none()
         && ordeal.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
-    let is_checkable = had_no_chance || history.iter().filter(is_telling).any(has_result);
+    let is_checkable = had_no_chance || history.iter().filter(shows_service).any(has_result);
     let plan = is_checkable.then(|| W::recovery_plan(config, &history));
     let Some(plan) = plan.flatten() else { return Recovery::default() };
     let mut rounds = Rounds::<W>::new(scenario, ordeal, cluster);
@@ -210,17 +220,17 @@ pub fn check_recovery<W: Workload>(
     let mut problems =
         if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, ordeal, cluster) };
     match setback {
-        Some(Setback::Failed(problem, _)) if ordeal.excuses_outage(scenario) => {
+        Some(CheckError::Failed(problem, _)) if ordeal.excuses_outage(scenario) => {
             warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
         }
-        Some(Setback::Failed(mut problem, citation)) => {
+        Some(CheckError::Failed(mut problem, citation)) => {
             let (settle, more) = (format_span(scenario.settle), format_span(RECOVERY_TIME));
             problem.text +=
                 &format!(". Nodes have {settle} and another {more} to recover; --settle extends that");
             let evidence = resolve_citation::<W>(&cluster.history(), *citation, cluster.now());
             problems.push((problem, Some(evidence)));
         }
-        Some(Setback::Stopped) => {
+        Some(CheckError::Stopped) => {
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
         None => recovery.has_succeeded = !ordeal.faults.is_empty() && !ordeal.survivors().is_empty(),
@@ -242,8 +252,8 @@ fn follow_plan<W: Workload>(
     ordeal: &Ordeal,
     scenario: &Scenario,
     rounds: &mut Rounds<'_, W>,
-) -> Result<(), Setback> {
-    let unready = rounds.cluster.await_nodes().ok_or(Setback::Stopped)?;
+) -> Result<(), CheckError> {
+    let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
     let may_lose_writes = !ordeal.wipes.is_empty() || ordeal.excuses_outage(scenario);
     rounds.read(&plan.reads, plan.find_lost_write.filter(|_| !may_lose_writes))?;
     require_ready(&unready, &rounds.cluster.history())?;
@@ -255,14 +265,14 @@ fn follow_plan<W: Workload>(
 }
 
 /// Fails if a server that is not ready has not served a final request either.
-fn require_ready<Q, A>(unready: &[NodeId], history: &[Entry<Q, A>]) -> Result<(), Setback> {
+fn require_ready<Q, A>(unready: &[NodeId], history: &[Entry<Q, A>]) -> Result<(), CheckError> {
     let has_served = |node: NodeId| {
         history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && has_result(entry))
     };
     let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
     let Some(&first) = dead.first() else { return Ok(()) };
     let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
-    Err(Setback::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
+    Err(CheckError::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
 }
 
 /// Returns whether an operation has succeeded, or was rejected with an error that tells the state.

@@ -152,6 +152,8 @@ impl Summary {
     /// The reason names the judge and the kind of the worst problem, or the first violated bound. Runs that fail in the same way have the
     /// same reason, so the shrinker can compare them. If the scenario expects a failure and the run passes, the bounds are ignored, because
     /// they describe the expected failure.
+    ///
+    /// For a system, the reason also has the forbidden pattern that a log has matched, or the sentence of a check without its data.
     pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
         let workload = &scenario.workload.name;
         let kind_or =
@@ -175,7 +177,12 @@ impl Summary {
             }
             Verdict::Fail => Fingerprint::Fail { workload, kind: kind_or(ProblemKind::Unspecified) },
         };
-        Some(fingerprint.to_string())
+        Some(match (&self.programs.identity, self.problems.first()) {
+            (Some((kind, words)), Some(problem)) if *kind == *problem.kind => {
+                format!("{fingerprint}: {words}")
+            }
+            _ => fingerprint.to_string(),
+        })
     }
 
     /// Returns whether the run stopped at the event that made it fail, such as a broken invariant or a panic.
@@ -230,6 +237,7 @@ pub fn synopsis(summary: &Summary) -> Synopsis {
         rows: &Vec::from_iter(rows.cloned()),
         metrics: &summary.metrics,
         node_count: summary.nodes,
+        served_role: summary.programs.served_role,
         has_permanent_outage: summary.faults.iter().any(|fault| fault.permanently_down().is_some()),
     })
 }

@@ -14,6 +14,8 @@ pub struct RunFigures<'a> {
     pub(crate) unsuccessful: u64,
     pub(crate) metrics: &'a [(Figure, Metric)],
     pub(crate) node_count: u32,
+    /// The role of those nodes, if the system has other nodes, too.
+    pub(crate) served_role: Option<&'static str>,
     pub(crate) has_permanent_outage: bool,
 }
 

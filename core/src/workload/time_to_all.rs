@@ -91,6 +91,11 @@ pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
         format!("{values} survived, but not every node has shown {}", if total == 1 { "it" } else { "them" })
     } else if run.has_permanent_outage {
         format!("{values} reached all nodes that stayed up")
+    } else if let Some(role) = run.served_role {
+        match run.node_count {
+            1 => format!("{values} reached the node of the role {role}"),
+            count => format!("{values} reached {} of the role {role}", format_all_nodes(count)),
+        }
     } else {
         format!("{values} reached {}", format_all_nodes(run.node_count))
     };

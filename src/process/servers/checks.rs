@@ -1,11 +1,13 @@
 //! Runs the checks of a system file one after the other, when the system has recovered, and turns their output into a problem.
 
-use rumormill_core::internal::{ProblemKind, decode_log_line};
+use rumormill_core::internal::{ProblemKind, WarningKind, WarningTopic, clean_log_line, decode_log_line};
 
 use super::agenda::EventId;
 use super::host_shell::{HostShell, SPARE_HOST, describe_start_error};
+use super::identity::{list_data_words, to_identity};
 use super::readiness::MAX_WAIT;
 use super::scripts::{Scripts, advise_on_shell_status};
+use super::survivors::MAX_WAIT_BESIDE_FROZEN;
 use super::tasks::TaskEnd;
 use super::{Event, Servers};
 use crate::base::hash::IndexMap;
@@ -21,7 +23,7 @@ use crate::process::system::Task;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{CheckFailure, CheckProgress};
 use crate::process::virtual_time::stepped_process::StepInput;
-use crate::report::error_lines::exit_cause;
+use crate::report::error_lines::{exit_cause, find_error};
 use crate::workload::{Entry, Phase, Problem};
 
 /// Virtual time between two looks at whether a check has ended.
@@ -36,6 +38,10 @@ const MAX_SENTENCE_CHARS: usize = 500;
 /// The word with which a line of a check's output cites operations.
 const CITE: &str = "cite";
 
+/// How the output of md5sum, sha1sum, sha256sum, sha512sum and cksum begins if their input is empty.
+const CHECKSUMS_OF_NOTHING: [&str; 5] =
+    ["d41d8cd98f00", "da39a3ee5e6b", "e3b0c44298fc", "cf83e1357eef", "4294967295 0"];
+
 /// How far the checks of a run have got.
 #[derive(Default)]
 pub(super) struct Checks {
@@ -47,6 +53,8 @@ pub(super) struct Checks {
     begun: Option<(Time, Time)>,
     /// The hosts of the present attempt, each with its result once it has one.
     results: IndexMap<NodeId, Option<TaskEnd>>,
+    /// How the present check has failed while frozen clients still had their connections. It then runs once more.
+    first_failure: Option<(NodeId, TaskEnd)>,
     /// The shell on the host of checks, and its next wake-up.
     shell: Option<HostShell>,
     wake_up: Option<EventId>,
@@ -69,43 +77,69 @@ impl Servers {
             return CheckProgress::Waits(time);
         }
         let Some((first_begun, begun)) = self.checks.begun.filter(|_| !self.checks.results.is_empty()) else {
-            self.checks.history.get_or_insert_with(|| to_history_lines(history));
+            self.checks
+                .history
+                .get_or_insert_with(|| to_history_lines(&self.outcomes.with_serving_nodes(history)));
             self.begin_check(check, now);
             return CheckProgress::Waits(now + POLL_INTERVAL);
         };
-        let fail = |text: String, hosts: &[NodeId], cited: Vec<usize>| {
+        let fail = |text: String, identity: String, hosts: &[NodeId], cited: Vec<usize>| {
             let nodes = hosts.iter().copied().filter(|host| *host != SPARE_HOST).collect();
             let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), text);
-            CheckProgress::Failed(CheckFailure { problem, cited, nodes })
+            CheckProgress::Failed(CheckFailure { problem, identity, cited, nodes })
         };
         let place = |host: NodeId| if check.on.is_some() { format!("on {host}, ") } else { String::new() };
         if let Some((&host, _)) = self.checks.results.iter().find(|(_, result)| result.is_none()) {
+            if now >= begun + MAX_WAIT_BESIDE_FROZEN {
+                self.release_frozen(now);
+            }
             if now < begun + MAX_WAIT {
                 return CheckProgress::Waits(now + POLL_INTERVAL);
             }
             return fail(
                 format!("{}the check did not end within {}", place(host), format_span(MAX_WAIT)),
+                "did not end".to_owned(),
                 &[host],
                 Vec::new(),
             );
         }
         let results: Vec<(NodeId, TaskEnd)> =
             self.checks.results.drain(..).filter_map(|(host, end)| Some((host, end?))).collect();
-        if let Some((host, end)) = results.iter().find(|(_, end)| end.status != 0) {
-            let Findings { sentence, cited, is_complete } = parse_findings(check, end, history.len());
+        let first_failure = self.checks.first_failure.take();
+        if let Some(failure) = results.iter().find(|(_, end)| end.status != 0) {
+            if self.has_frozen_clients() {
+                self.release_frozen(now);
+                self.checks.first_failure = Some(failure.clone());
+                return CheckProgress::Waits(now + POLL_INTERVAL);
+            }
+            let (host, end) = first_failure.as_ref().unwrap_or(failure);
+            let Findings { sentence, cause, cited, is_complete } = parse_findings(check, end, history.len());
             if !is_complete {
                 self.run.incidents.add_quote("The check printed".to_owned(), end.last_lines());
             }
-            return fail(place(*host) + &sentence, &[*host], cited);
+            let identity = to_identity(&cause, &list_data_words(history));
+            return fail(place(*host) + &sentence, identity, &[*host], cited);
+        }
+        if let Some((_, end)) = first_failure {
+            let sentence = parse_findings(check, &end, history.len()).sentence;
+            let text = format!(
+                "the check {} passed only in a second attempt, after old clients were killed. First it said: {sentence}",
+                printable(name)
+            );
+            self.run.check_warnings.push((text, WarningKind::of(name)));
         }
         if let Some((text, hosts)) = find_difference(&results).filter(|_| check.equal) {
             // A replica may only be behind.
             let deadline = first_begun + self.settle.max(FIRST_COMPARISON_DELAY);
             if begun >= deadline {
-                return fail(text, &hosts, Vec::new());
+                return fail(text, "the replicas differ".to_owned(), &hosts, Vec::new());
             }
             self.checks.waits_until = deadline.min(now + now.since(first_begun).max(FIRST_COMPARISON_DELAY));
         } else {
+            if let Some(words) = explain_empty_pass(check, &results) {
+                let text = format!("the check {} may prove nothing: {words}", printable(name));
+                self.run.check_warnings.push((text, WarningKind::about(WarningTopic::LeftOut, name)));
+            }
             self.run.incidents.passed_checks.push(name);
             self.checks.begun = None;
         }
@@ -233,6 +267,8 @@ impl Servers {
 /// What a check that fails has said.
 struct Findings {
     sentence: String,
+    /// The whole sentence, after the error on stderr if there is one: a check may print a line, and then crash.
+    cause: String,
     /// The positions of the cited operations in the history.
     cited: Vec<usize>,
     /// Whether the rest of its output adds nothing to a report.
@@ -252,12 +288,56 @@ fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findi
         }
     }
     let advice = advise_on_shell_status(&check.run, end.status);
-    let own_words = others.first().cloned().or_else(|| exit_cause(&end.stderr)).filter(|_| advice.is_none());
-    let sentence = match own_words {
-        Some(words) => printable(&truncate_chars(words.trim(), MAX_SENTENCE_CHARS)),
-        None => format!("the check exited with status {}{}", end.status, advice.unwrap_or_default()),
+    let words = match (others.first().cloned().or_else(|| exit_cause(&end.stderr)), advice) {
+        (Some(words), None) => words,
+        (_, advice) => format!("the check exited with status {}{}", end.status, advice.unwrap_or_default()),
     };
-    Findings { sentence, is_complete: !cited.is_empty() || others.len() + end.stderr.len() <= 1, cited }
+    let sentence = printable(&truncate_chars(words.trim(), MAX_SENTENCE_CHARS));
+    let cause = match find_error(&end.stderr) {
+        Some(index) => format!("{} {}", end.stderr[index], clean_log_line(&words)),
+        None => clean_log_line(&words),
+    };
+    Findings {
+        sentence,
+        cause,
+        is_complete: !cited.is_empty() || others.len() + end.stderr.len() <= 1,
+        cited,
+    }
+}
+
+/// Says why a check that has passed could not have failed. A pipe has the status of its last command, and so hides the errors of others.
+fn explain_empty_pass(check: &Check, results: &[(NodeId, TaskEnd)]) -> Option<String> {
+    let (first_host, first) = results.first()?;
+    let quote = |line: &str| format!("`{}`", shorten_line(line.as_bytes()));
+    let is_missing_command = |line: &&String| {
+        line.ends_with(": command not found") || (line.contains("sh: ") && line.ends_with(": not found"))
+    };
+    if let Some(line) = results.iter().flat_map(|(_, end)| &end.stderr).find(is_missing_command) {
+        return Some(format!(
+            "it passed, but printed {}; install that program, or correct its path",
+            quote(line)
+        ));
+    }
+    if !check.equal {
+        return None;
+    }
+    if results.len() == 1 {
+        return Some(format!("it ran only on {first_host}, so there was nothing to compare"));
+    }
+
+    let is_empty_checksum =
+        |line: &Vec<u8>| CHECKSUMS_OF_NOTHING.iter().any(|start| line.starts_with(start.as_bytes()));
+    let output = if first.stdout.is_empty() {
+        "nothing"
+    } else if first.stdout.iter().all(is_empty_checksum) {
+        "the checksum of nothing"
+    } else if results.iter().all(|(_, end)| find_error(&end.stderr).is_some()) {
+        "an error"
+    } else {
+        return None;
+    };
+    let cause = exit_cause(&first.stderr).map(|line| format!("; stderr has {}", quote(&line)));
+    Some(format!("it printed {output} on all nodes{}", cause.unwrap_or_default()))
 }
 
 /// Describes the first line in which a host's output differs from the first host's. Also returns both hosts.

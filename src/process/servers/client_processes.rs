@@ -4,6 +4,7 @@ use rumormill_core::internal::LineKind;
 use rumormill_linux::{FIRST_CLIENT_HOST, OrphanedSockets};
 
 use super::clients::OpenRequest;
+use super::survivors::Activity;
 use super::{Event, Servers, write_to_log};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -24,6 +25,7 @@ pub(super) struct ClientProcess {
     pub(super) traced: TracedProcess,
     /// The instant from which its monotonic clock counts. So that clock does not jump after the startup, which a template runs at time 0.
     origin: Time,
+    pub(super) activity: Activity,
 }
 
 impl ClientProcess {
@@ -40,6 +42,10 @@ impl Servers {
     /// Sends the packets of a client. Those of a client on a node go nowhere, because it shares its address with other processes.
     fn send_client_packets(&mut self, index: usize, packets: Vec<(NodeId, Body)>, now: Time) {
         if self.has_clients_on_nodes() {
+            let has_server =
+                |node: &NodeId| node.index() < self.nodes.len() && self.role_of(*node).run.is_some();
+            let receiver = packets.iter().map(|(receiver, _)| *receiver).find(has_server);
+            self.outcomes.unreachable_node = self.outcomes.unreachable_node.or(receiver);
             return;
         }
         for (receiver, packet) in packets {
@@ -52,8 +58,13 @@ impl Servers {
 
     /// Ends the processes of a client, and closes its connections.
     pub(super) fn kill_client(&mut self, index: usize, now: Time) {
+        if let Some(process) = self.clients[index].process.take() {
+            self.kill_process_of(index, process, now);
+        }
+    }
+
+    pub(super) fn kill_process_of(&mut self, index: usize, process: ClientProcess, now: Time) {
         let clocks = self.read_client_clocks(index, now);
-        let Some(process) = self.clients[index].process.take() else { return };
         let monotonic = process.to_own_clocks(clocks).monotonic;
         // Links of clients lose nothing, so the sockets need not stay to retransmit.
         if let Some(mut orphans) = process.traced.into_orphans() {
@@ -95,7 +106,7 @@ impl Servers {
         };
         traced.join_run(self.machines.host.clone(), clocks);
         traced.allow_long_steps();
-        Ok(ClientProcess { traced, origin: clocks.monotonic })
+        Ok(ClientProcess { traced, origin: clocks.monotonic, activity: Activity::default() })
     }
 
     /// Gives a client a packet, or its request, or only the time. Starts its process if the request needs one.
@@ -104,7 +115,10 @@ impl Servers {
         let clocks = self.read_client_clocks(index, now);
         let (kind, client) = (self.client_kind, &mut self.clients[index]);
         let is_due = |request: &&mut OpenRequest| {
-            !request.is_written && packet.is_none() && now >= client.backoff_until
+            !request.is_written
+                && packet.is_none()
+                && now >= client.backoff_until
+                && client.survivor.late_until.is_none()
         };
         let line = client.request.as_mut().filter(is_due).map(|request| {
             request.is_written = true;
@@ -125,6 +139,10 @@ impl Servers {
                 Err(error) => return self.report_start_error(error, ctx),
             },
         };
+        if line.is_some() {
+            let is_final = self.clients[index].request.as_ref().is_some_and(|request| request.is_final);
+            process.activity.note_request((!is_final).then_some(name), now);
+        }
         let input = match (&line, packet) {
             (Some(line), _) if kind == ClientKind::Lines => {
                 self.run.log(LineKind::Received, format!("{name}: {line}").as_bytes(), ctx);
@@ -150,6 +168,7 @@ impl Servers {
         }
         match result {
             Ok(output) => {
+                process.activity.has_sent_packets |= !output.packets.is_empty();
                 write_to_log(
                     self.client_destination(ctx),
                     &name,

@@ -7,7 +7,9 @@ use rumormill_linux::FIRST_CLIENT_HOST;
 
 use super::agenda::EventId;
 use super::client_processes::ClientProcess;
-use super::outcomes::Setback;
+use super::outcomes::FailedRequest;
+use super::probes::ProbeTarget;
+use super::survivors::Survivor;
 use super::{Event, Servers};
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rounded::format_span;
@@ -25,7 +27,7 @@ const FIRST_BACKOFF: Span = Span::from_millis(100);
 const MAX_BACKOFF: Span = Span::from_secs(1);
 
 /// Number of times that a final read is repeated quickly. A server that is ready may still have to find its leader.
-const QUICK_RETRIES: u32 = 4;
+pub(super) const QUICK_RETRIES: u32 = 4;
 
 /// Virtual time between the later attempts at a final read.
 const SLOW_RETRY_DELAY: Span = Span::from_secs(5);
@@ -39,6 +41,7 @@ pub(super) struct Client {
     /// The client of the history that it acts for.
     pub(super) name: ClientId,
     pub(super) process: Option<ClientProcess>,
+    pub(super) survivor: Survivor,
     pub(super) start_count: u32,
     has_had_final_request: bool,
     pub(super) request: Option<OpenRequest>,
@@ -55,6 +58,8 @@ pub(super) struct OpenRequest {
     pub(super) is_written: bool,
     pub(super) is_final: bool,
     retry_count: u32,
+    /// Number of times that the request has moved on to another node.
+    move_count: usize,
     /// The timeout of the present attempt, if another one may follow.
     overdue: Option<EventId>,
 }
@@ -89,6 +94,7 @@ impl Servers {
             node,
             name: ClientId(worker),
             process: None,
+            survivor: Survivor::default(),
             start_count: 0,
             has_had_final_request: false,
             request: None,
@@ -153,11 +159,22 @@ impl Servers {
         if let Err(rejection) = &result
             && self.will_repeat(index, Some(rejection.code), ctx.host_time())
         {
-            return self.repeat_request(index, ctx.host_time());
+            let has_had_retries = self.clients[index]
+                .request
+                .as_ref()
+                .is_some_and(|request| request.retry_count >= QUICK_RETRIES || request.move_count > 0);
+            return if has_had_retries {
+                self.move_request(index, ctx.host_time())
+            } else {
+                self.repeat_request(index, ctx.host_time())
+            };
         }
         let Some(request) = self.take_request(index) else { return };
         if request.is_final && result.is_ok() {
             self.outcomes.final_servers.insert(self.clients[index].node);
+            if self.has_own_requests && self.probe_target.is_none() {
+                self.outcomes.own_final_servers.push(self.clients[index].node);
+            }
         }
         match result {
             Ok(response) => ctx.reply(request.call, response),
@@ -178,11 +195,41 @@ impl Servers {
         let Some(request) = self.clients[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
         };
-        // A follower may refuse forever, if another node serves.
-        let is_follower = error.is_some_and(ErrorCode::is_definite)
+        // A follower may refuse forever, if another node serves. A request of the user moves on to that node.
+        let is_follower = !self.has_own_requests
+            && error.is_some_and(ErrorCode::is_definite)
             && self.outcomes.final_servers.iter().any(|node| *node != self.clients[index].node)
             && request.retry_count >= QUICK_RETRIES;
         now < self.repeats_until && !is_follower && !error.is_some_and(describes_state)
+    }
+
+    /// Repeats a final request of the user on the next node, with a pause after each round. Other requests stay with their node.
+    fn move_request(&mut self, index: usize, now: Time) {
+        let nodes = self.list_reachable();
+        // Nodes without a server share nothing, so none can answer for another.
+        if !self.has_own_requests || self.has_clients_on_nodes() || nodes.len() < 2 {
+            return self.repeat_request(index, now);
+        }
+        let Some(mut request) = self.take_request(index) else { return };
+        request.is_written = false;
+        request.move_count += 1;
+
+        let Client { worker, node, name, .. } = self.clients[index];
+        let next_node = nodes.iter().copied().find(|other| *other > node).unwrap_or(nodes[0]);
+        let next = self.find_idle_client(worker, next_node);
+        self.clients[next].name = name;
+        self.prepare_for_final_requests(next, now);
+        if request.move_count.is_multiple_of(nodes.len()) {
+            self.clients[next].request = Some(request);
+            self.repeat_request(next, now);
+        } else {
+            self.schedule_attempt(next, request, now);
+        }
+    }
+
+    /// Returns the nodes that get requests, without those that have exited or are down forever.
+    pub(super) fn list_reachable(&self) -> Vec<NodeId> {
+        self.list_served().into_iter().filter(|node| !self.is_gone(*node)).collect()
     }
 
     fn repeat_request(&mut self, index: usize, now: Time) {
@@ -209,10 +256,13 @@ impl Servers {
     }
 
     /// Records why the request of a client has had no success.
-    pub(super) fn note_setback(&mut self, index: usize, words: String, log: Vec<String>, now: Time) {
+    pub(super) fn note_failure(&mut self, index: usize, words: String, log: Vec<String>, now: Time) {
         let Client { name, node, request: Some(request), .. } = &self.clients[index] else { return };
-        let setback = Setback { client: *name, node: *node, at: now, words, log };
-        self.outcomes.add_setback(type_tag(&request.body.text), setback);
+        let failure = FailedRequest { client: *name, node: *node, at: now, words, log };
+        self.outcomes.add_failure(type_tag(&request.body.text), failure);
+        if request.is_final {
+            self.release_frozen_if_in_the_way(index, now);
+        }
     }
 
     /// Lets a client that runs on the context's node continue.
@@ -232,33 +282,66 @@ impl Servers {
 
     pub(super) fn accept_request(&mut self, request: HostedRequest<Body>, ctx: &mut NodeContext<'_>) {
         let HostedRequest { request: body, call, client: name, worker, is_final } = request;
-        // The final reads of a built-in workload ask every node, but those of the user need only one.
-        let has_left = self.nodes[ctx.me().index()].has_left;
-        let substitute = self.list_served().first().copied().filter(|_| self.has_own_requests);
-        let node = match (is_final && has_left, substitute) {
-            (false, _) => ctx.me(),
-            (true, Some(node)) => node,
-            (true, None) => {
-                return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the server has exited");
-            }
+        let now = ctx.host_time();
+        let node = if is_final { self.choose_final_node(ctx.me()) } else { Some(ctx.me()) };
+        let Some(node) = node else {
+            return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the server has exited");
         };
-        let index = self.find_idle_client(worker.0 % self.workers, node);
-        let request = OpenRequest { call, body, is_written: false, is_final, retry_count: 0, overdue: None };
-        self.schedule_attempt(index, request, ctx.host_time());
-        let client = &mut self.clients[index];
-        client.name = name;
-        let is_first_final = is_final && !std::mem::replace(&mut client.has_had_final_request, true);
-        // A library may wait for a connection that a fault has broken for longer than the timeout. That says nothing about the server.
-        if is_first_final && !self.has_clients_on_nodes() && !self.faults.is_empty() {
-            self.kill_client(index, ctx.host_time());
+        let is_running =
+            |client: &Client| client.node == node && client.process.is_some() && client.request.is_none();
+        let chosen = match self.probe_target {
+            None => None,
+            // To start a process takes real time.
+            Some(ProbeTarget::Servers) => self.clients.iter().position(is_running),
+            Some(ProbeTarget::Client(index)) => Some(index),
+        };
+        let index = chosen.unwrap_or_else(|| self.find_idle_client(worker.0 % self.workers, node));
+        self.clients[index].name = name;
+        if self.probe_target.is_some() {
+            // Probes make their own pauses, and measure how long a request takes.
+            self.clients[index].backoff_until = now;
+        }
+
+        let request = OpenRequest {
+            call,
+            body,
+            is_written: false,
+            is_final,
+            retry_count: 0,
+            move_count: 0,
+            overdue: None,
+        };
+        self.schedule_attempt(index, request, now);
+        if is_final && self.probe_target.is_none() {
+            self.prepare_for_final_requests(index, now);
         }
     }
 
-    /// Kills the client that has not answered a call in time.
+    /// Returns the node that first gets a final request for `asked`, or `None` if that server has exited.
+    ///
+    /// A request of the user needs only one node. It follows the one before it, so that a final read sees a final write.
+    fn choose_final_node(&self, asked: NodeId) -> Option<NodeId> {
+        let mut candidates = vec![asked];
+        if self.has_own_requests && self.probe_target.is_none() {
+            candidates.splice(..0, self.outcomes.own_final_servers.last().copied());
+            candidates.extend(self.list_served());
+        }
+        candidates.into_iter().find(|node| !self.nodes[node.index()].has_left)
+    }
+
+    /// Gives the final requests of a client a new process after faults. A library that has not recovered says nothing about the server.
+    fn prepare_for_final_requests(&mut self, index: usize, now: Time) {
+        let is_first = !std::mem::replace(&mut self.clients[index].has_had_final_request, true);
+        if is_first && !self.has_clients_on_nodes() && !self.faults.is_empty() {
+            self.replace_process(index, now);
+        }
+    }
+
+    /// Ends a call that its client has not answered in time.
     pub(super) fn give_up_request(&mut self, call: &Call, ctx: &NodeContext<'_>) {
         let has_call = |client: &Client| client.request.as_ref().is_some_and(|request| request.call == *call);
         let Some(index) = self.clients.iter().position(has_call) else { return };
-        self.kill_silent_client(index, ctx.host_time());
+        self.time_out_client(index, ctx.host_time());
         self.take_request(index);
         self.wake_clients_on(ctx.me(), ctx.host_time());
     }
@@ -267,14 +350,14 @@ impl Servers {
     pub(super) fn repeat_overdue_request(&mut self, index: usize, ctx: &NodeContext<'_>) {
         let now = ctx.host_time();
         if self.will_repeat(index, None, now) {
-            self.kill_silent_client(index, now);
-            self.repeat_request(index, now);
+            self.time_out_client(index, now);
+            self.move_request(index, now);
             self.wake_clients_on(ctx.me(), now);
         }
     }
 
-    /// Kills a client that has got its request, and records that it has not answered.
-    fn kill_silent_client(&mut self, index: usize, now: Time) {
+    /// Records that a client has not answered the request that it has got, and ends its process unless that must recover.
+    fn time_out_client(&mut self, index: usize, now: Time) {
         let client = &self.clients[index];
         let is_written = client.request.as_ref().is_some_and(|request| request.is_written);
         if let Some(ClientProcess { traced, .. }) = client.process.as_ref().filter(|_| is_written) {
@@ -291,8 +374,8 @@ impl Servers {
                     .logs_of_failure
                     .push((format!("The output of {} ends with", client.name), log.clone()));
             }
-            self.note_setback(index, words, log, now);
-            self.kill_client(index, now);
+            self.note_failure(index, words, log, now);
+            self.handle_silent_process(index, now);
         }
     }
 

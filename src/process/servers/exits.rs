@@ -70,7 +70,7 @@ impl Servers {
     /// Returns whether an end fails the run wherever it happens. To abort is a right response to a failed sync.
     pub(super) fn is_fatal(&self, end: ProcessEnd, node: NodeId) -> bool {
         let is_crash = matches!(end, ProcessEnd::Signaled(signal) if FATAL_SIGNALS.contains(&signal));
-        is_crash && self.deployment.file.is_some() && !self.machines.has_failed_disk(node)
+        is_crash && !self.machines.has_failed_disk(node)
     }
 
     /// Describes the first of these children that has crashed, in words that follow the name of its node or client.
@@ -88,8 +88,8 @@ impl Servers {
         if self.run.boot_time.is_none() || self.nodes[node.index()].running_task_count > 0 {
             return Vec::new();
         }
-        let (telling, others): (Vec<_>, Vec<_>) =
-            exits.into_iter().partition(|exit| self.is_telling_exit(exit, node));
+        let (relevant, others): (Vec<_>, Vec<_>) =
+            exits.into_iter().partition(|exit| self.may_explain_failure(exit, node));
         let held = &mut self.nodes[node.index()].held_exits;
         for exit in others.into_iter().filter(|exit| !exit.status.success()) {
             if exit.make_room_in(held, |(exit, _)| exit) {
@@ -97,7 +97,7 @@ impl Servers {
                 held.push((exit, ProgramError { node, at: Some(now), stderr }));
             }
         }
-        telling
+        relevant
     }
 
     /// Passes on the failed children of each server that has not come back: it is not ready in time, or has fewer ports than it once had.
@@ -114,7 +114,7 @@ impl Servers {
 
     /// Returns whether the end of a child in the present step may explain a failure: it has crashed, or a port has closed with it.
     /// Servers also run probes and scripts, whose failures are normal.
-    fn is_telling_exit(&self, exit: &ChildExit, node: NodeId) -> bool {
+    fn may_explain_failure(&self, exit: &ChildExit, node: NodeId) -> bool {
         let server = &self.nodes[node.index()];
         let has_closed_port = || {
             let listeners = self.machines.processes[&node].tracer.listeners();
@@ -162,6 +162,11 @@ impl Servers {
             && (server.has_left || !self.is_under_faults(now))
         {
             self.outcomes.add_server_error(me, &describe_end(end), self.run.to_scenario_time(now));
+        }
+        if end != ProcessEnd::Exited(0) && self.outcomes.may_have_duplicates {
+            self.outcomes
+                .exit_after_duplicate
+                .get_or_insert(format!("the server of {me} {}", describe_end(end)));
         }
         let log = &mut self.machines.processes[&me].process.stderr_log;
         log.flush();
@@ -215,7 +220,7 @@ impl Servers {
         let (server, start_count) = (&self.nodes[node.index()], self.run.startups[node.index()].start_count);
         let command = self.server_command(node).unwrap_or_default();
         let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
-        if advice.is_empty() && self.role_of(node).may_exit && self.run.boot_time.is_some() {
+        if advice.is_empty() && end.is_some() && self.role_of(node).may_exit && self.run.boot_time.is_some() {
             advice = "; `may_exit` covers no error in an upgrade, or of a role's last server".to_owned();
         } else if advice.is_empty() && end == Some(ProcessEnd::Exited(0)) {
             advice = match self.deployment.file {
@@ -237,10 +242,12 @@ impl Servers {
         } else {
             let restart =
                 if start_count > 1 && !server.is_ready && end.is_some() { " after its restart" } else { "" };
-            (
-                ViolationKind::ServerEnded,
-                format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)),
-            )
+            let kind = match failure {
+                ProcessFailure::Ended => ViolationKind::ServerEnded,
+                ProcessFailure::Hangs => ViolationKind::ServerLoops,
+                _ => ViolationKind::ServerStopped,
+            };
+            (kind, format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)))
         };
         self.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
     }

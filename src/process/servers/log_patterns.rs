@@ -1,13 +1,17 @@
 //! Looks for the patterns of `[logs]` in each line that a server logs, whether or not anybody reads that log.
+//!
+//! A pattern may match a line as the server has written it, that line without its colours, or the line as reports show it.
 
 use std::sync::{Arc, Mutex};
 
-use rumormill_core::internal::{LineKind, LogSink, decode_log_line};
+use rumormill_core::internal::{
+    LineKind, LogSink, MAX_LINE_BYTES, clean_log_line, decode_log_line, strip_escape_sequences,
+};
 
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::deployment::Logs;
+use crate::deployment::{Logs, Pattern};
 use crate::process::lock;
 
 /// Maximum number of bytes that are kept of a line that has not ended yet.
@@ -22,16 +26,29 @@ pub(super) struct LogPatterns {
     matches: Mutex<Matches>,
 }
 
+/// A line that matches a pattern of `never`.
+#[derive(Debug)]
+pub(super) struct ForbiddenLine {
+    pub(super) at: Time,
+    pub(super) node: NodeId,
+    pub(super) text: String,
+    pub(super) pattern: &'static str,
+}
+
 #[derive(Debug, Default)]
 struct Matches {
-    /// The first line that must never appear, with its time and its node.
-    forbidden: Option<(Time, NodeId, String)>,
+    /// Whether further lines are only passed on.
+    is_closed: bool,
+    /// The first line that must never appear.
+    forbidden: Option<ForbiddenLine>,
     /// For each pattern of `sometimes`, whether it has been seen.
     seen: Vec<bool>,
     /// The line that each node has begun. If it ends in a later step, `write_line` gets it in pieces.
     open_lines: IndexMap<NodeId, Vec<u8>>,
-    /// Such a line as far as it is known, until `write_line` has its latest piece.
-    joined_line: Option<String>,
+    /// Whether `write_line` gets such a piece next.
+    is_continued: bool,
+    /// The lines that `write_line` gets changed, cut or in pieces, as they were written. Its next call tells their time.
+    original_lines: Vec<(NodeId, String)>,
 }
 
 impl LogPatterns {
@@ -43,7 +60,12 @@ impl LogPatterns {
             .then(|| Arc::new(LogPatterns { patterns, next, matches }))
     }
 
-    pub(super) fn take_forbidden_line(&self) -> Option<(Time, NodeId, String)> {
+    /// Stops looking for the patterns.
+    pub(super) fn close(&self) {
+        lock(&self.matches).is_closed = true;
+    }
+
+    pub(super) fn take_forbidden_line(&self) -> Option<ForbiddenLine> {
         lock(&self.matches).forbidden.take()
     }
 
@@ -59,18 +81,45 @@ impl LogPatterns {
 }
 
 impl Matches {
-    fn follow_open_line(&mut self, node: NodeId, bytes: &[u8]) {
-        let open_line = self.open_lines.entry(node).or_default();
-        let mut pieces = bytes.split(|byte| *byte == b'\n');
-        let (first, was_open) = (pieces.next().unwrap_or_default(), !open_line.is_empty());
-        open_line.extend_from_slice(first);
-        if was_open && !first.is_empty() {
-            self.joined_line = Some(decode_log_line(open_line));
+    fn keep_original_lines(&mut self, node: NodeId, bytes: &[u8]) {
+        let line = self.open_lines.entry(node).or_default();
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
+            let was_open = !line.is_empty();
+            self.is_continued |= was_open && !clean_log_line(&decode_log_line(piece)).is_empty();
+            line.extend_from_slice(piece.strip_suffix(b"\n").unwrap_or(piece));
+            let is_plain = line.len() <= MAX_LINE_BYTES
+                && !line.ends_with(b" ")
+                && line.iter().all(|byte| matches!(byte, b' '..=b'~'));
+            if (was_open || !is_plain) && !line.trim_ascii().is_empty() {
+                self.original_lines.push((node, decode_log_line(line)));
+            }
+            if piece.ends_with(b"\n") {
+                line.clear();
+            }
         }
-        if let Some(last) = pieces.next_back() {
-            *open_line = last.to_vec();
+        line.drain(..line.len().saturating_sub(MAX_OPEN_BYTES));
+    }
+
+    /// Looks for the patterns in the forms of one line.
+    fn search(&mut self, patterns: &'static Logs, forms: &[&str], node: NodeId, now: Time) {
+        if self.is_closed {
+            return;
         }
-        open_line.drain(..open_line.len().saturating_sub(MAX_OPEN_BYTES));
+        let is_match = |pattern: &Pattern| forms.iter().any(|form| pattern.0.is_match(form));
+        if self.forbidden.is_none()
+            && let Some(pattern) = patterns.never.iter().find(|pattern| is_match(pattern))
+        {
+            self.forbidden = Some(ForbiddenLine {
+                at: now,
+                node,
+                text: clean_log_line(forms[0]),
+                pattern: pattern.0.as_str(),
+            });
+        }
+        // Every run has a boot, so its lines show nothing about faults.
+        for (is_seen, pattern) in self.seen.iter_mut().zip(patterns.sometimes.values()) {
+            *is_seen = *is_seen || (now > Time::ZERO && is_match(pattern));
+        }
     }
 }
 
@@ -82,16 +131,14 @@ impl LogSink for LogPatterns {
     fn write_line(&self, now: Time, node: NodeId, kind: LineKind, text: &str) {
         if kind == LineKind::Log {
             let matches = &mut *lock(&self.matches);
-            let joined_line = matches.joined_line.take();
-            let text = joined_line.as_deref().unwrap_or(text);
-            if matches.forbidden.is_none()
-                && self.patterns.never.iter().any(|pattern| pattern.0.is_match(text))
-            {
-                matches.forbidden = Some((now, node, text.to_owned()));
+            // The rest of a line is no line: a pattern with ^ must not match its start.
+            if !std::mem::take(&mut matches.is_continued) {
+                matches.search(self.patterns, &[text], node, now);
             }
-            // Every run has a boot, so its lines show nothing about faults.
-            for (is_seen, pattern) in matches.seen.iter_mut().zip(self.patterns.sometimes.values()) {
-                *is_seen = *is_seen || (now > Time::ZERO && pattern.0.is_match(text));
+            for (node, line) in std::mem::take(&mut matches.original_lines) {
+                let colourless =
+                    strip_escape_sequences(line.trim_start_matches('\u{feff}').trim_end_matches('\r'));
+                matches.search(self.patterns, &[&colourless, &line, &clean_log_line(&line)], node, now);
             }
         }
         if let Some(next) = self.next.as_ref().filter(|next| next.wants(kind)) {
@@ -100,7 +147,7 @@ impl LogSink for LogPatterns {
     }
 
     fn write_bytes(&self, node: NodeId, bytes: &[u8]) {
-        lock(&self.matches).follow_open_line(node, bytes);
+        lock(&self.matches).keep_original_lines(node, bytes);
         if let Some(next) = self.next.as_ref().filter(|next| next.wants(LineKind::Log)) {
             next.write_bytes(node, bytes);
         }

@@ -1,20 +1,19 @@
 //! Why requests of client programs had no success. A client may fail while a fault lasts, so this is reported only if it explains a result.
 
-use rumormill_core::internal::{WarningKind, WarningTopic};
+use rumormill_core::internal::WarningKind;
 
 use super::Servers;
 use super::readiness::describe_listeners;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::rounded::format_time;
-use crate::base::text::{format_count, printable};
+use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::process::external_node::Body;
-use crate::process::line::type_tag;
 use crate::process::system::ClientKind;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::Warnings;
-use crate::workload::{Entry, Outcome};
+use crate::workload::{Entry, Phase};
 
 /// Virtual time without faults after which a run ends, if requests have failed and no client has printed a response.
 const MAX_SILENCE: Span = Span::from_secs(10);
@@ -23,7 +22,7 @@ const MAX_SILENCE: Span = Span::from_secs(10);
 const MIN_FAILURES_FOR_WARNING: u64 = 3;
 
 /// A request that has ended with an error, a timeout or the exit of its client.
-pub(super) struct Setback {
+pub(super) struct FailedRequest {
     pub(super) client: ClientId,
     pub(super) node: NodeId,
     pub(super) at: Time,
@@ -42,7 +41,8 @@ enum Concern {
     ClientExits,
     ServerErrors,
     UnfinishedUpgrade,
-    UnprovenRecovery,
+    ErrorInSuccess,
+    NoNetwork,
 }
 
 /// How the requests of a run have ended.
@@ -52,12 +52,22 @@ pub(super) struct Outcomes {
     pub(super) has_response: bool,
     /// The nodes that have served a final request.
     pub(super) final_servers: IndexSet<NodeId>,
+    /// The node that has served each of the user's final requests, in their order.
+    pub(super) own_final_servers: Vec<NodeId>,
+    /// Whether probes repeat requests that programs may not expect twice.
+    pub(super) may_have_duplicates: bool,
+    /// The first exit or crash since then. It ends the probes, and fails no run.
+    pub(super) exit_after_duplicate: Option<String>,
+    /// The first response that has the key `error`, but counts as a success.
+    pub(super) error_in_success: Option<String>,
+    /// The first other node to which a client on a node has tried to send a packet.
+    pub(super) unreachable_node: Option<NodeId>,
     /// The types of requests that have succeeded.
     successes: IndexSet<String>,
-    /// For each type of request, the number of its setbacks and the first one.
-    setbacks: IndexMap<String, (u64, Setback)>,
-    /// The last setback of the clients of each node.
-    last_setbacks: IndexMap<NodeId, (Time, String)>,
+    /// For each type of request, the number of its failures and the first one.
+    failures: IndexMap<String, (u64, FailedRequest)>,
+    /// The last failure of the clients of each node.
+    last_failures: IndexMap<NodeId, (Time, String)>,
     exit_count: u64,
     first_exit: String,
     /// The number of servers that a role has let end with an error, for good or without a fault, and the first of them.
@@ -68,14 +78,24 @@ pub(super) struct Outcomes {
 }
 
 impl Outcomes {
+    /// Returns a history in which each of the user's final requests has the node that served it, and not the one that was asked first.
+    pub(super) fn with_serving_nodes(&self, history: &[Entry<Body, Body>]) -> Vec<Entry<Body, Body>> {
+        let mut history = history.to_vec();
+        let finals = history.iter_mut().filter(|entry| entry.phase == Phase::Final);
+        for (entry, node) in finals.zip(&self.own_final_servers) {
+            entry.node = *node;
+        }
+        history
+    }
+
     pub(super) fn add_success(&mut self, request_type: String) {
         self.successes.insert(request_type);
     }
 
-    pub(super) fn add_setback(&mut self, request_type: String, setback: Setback) {
-        self.last_setbacks
-            .insert(setback.node, (setback.at, format!("{} {}", setback.client, setback.words)));
-        self.setbacks.entry(request_type).or_insert((0, setback)).0 += 1;
+    pub(super) fn add_failure(&mut self, request_type: String, failure: FailedRequest) {
+        self.last_failures
+            .insert(failure.node, (failure.at, format!("{} {}", failure.client, failure.words)));
+        self.failures.entry(request_type).or_insert((0, failure)).0 += 1;
     }
 
     pub(super) fn add_server_error(&mut self, node: NodeId, words: &str, now: Time) {
@@ -98,16 +118,27 @@ impl Servers {
     pub(super) fn has_only_failed_without_faults(&self) -> bool {
         let is_before_faults = |at: Time| self.faults.iter().all(|fault| fault.at > at);
         self.outcomes.successes.is_empty()
-            && self.outcomes.setbacks.first().is_some_and(|(_, (_, first))| is_before_faults(first.at))
+            && self.outcomes.failures.first().is_some_and(|(_, (_, first))| is_before_faults(first.at))
     }
 
     /// Returns whether the clients are evidently unable to answer.
-    pub(super) fn is_hopeless(&self, now: Time) -> bool {
+    pub(super) fn have_clients_never_answered(&self, now: Time) -> bool {
         !self.outcomes.has_response
-            && self.outcomes.setbacks.values().map(|(count, _)| count).sum::<u64>()
+            && self.outcomes.failures.values().map(|(count, _)| count).sum::<u64>()
                 >= MIN_FAILURES_FOR_WARNING
             && now >= Time::ZERO + MAX_SILENCE
             && self.faults.iter().all(|fault| fault.period(self.storm_end).0 > now)
+    }
+
+    /// Says why the packets of a client have gone nowhere, if it runs on a node and has sent any.
+    fn explain_missing_network(&self) -> Option<String> {
+        let node = self.outcomes.unreachable_node?;
+        let own = self.deployment.role_name(self.deployment.served_role());
+        let other = self.deployment.role_name(self.roles[node.index()]);
+        Some(format!(
+            "clients run on the nodes of `{own}` and have no network there, but one sent a packet to {node}; \
+             set clients.talk_to = \"{other}\", or give `{own}` a `run`"
+        ))
     }
 
     /// Returns a sentence on how a client reaches a node, after a full stop, or "".
@@ -115,7 +146,7 @@ impl Servers {
         let listeners = &self.nodes[node.index()].listeners;
         let words = describe_listeners(listeners);
         if self.has_clients_on_nodes() {
-            String::new()
+            self.explain_missing_network().map(|text| format!(". The {text}")).unwrap_or_default()
         } else if !listeners.is_empty() && listeners.iter().all(|address| address.ip().is_loopback()) {
             format!(". Clients have hosts of their own, but {node} only {words}: let it listen on 0.0.0.0")
         } else if self.nodes[node.index()].has_client_packets {
@@ -131,8 +162,8 @@ impl Servers {
     pub(super) fn report_no_success(&mut self, now: Time) {
         let outcomes = &self.outcomes;
         let can_fail = self.has_only_failed_without_faults() && self.client_kind == ClientKind::Lines;
-        let Some((request_type, (_, first))) = outcomes.setbacks.first().filter(|_| can_fail) else { return };
-        let Setback { client, node, at, words, log } = first;
+        let Some((request_type, (_, first))) = outcomes.failures.first().filter(|_| can_fail) else { return };
+        let FailedRequest { client, node, at, words, log } = first;
         let text = format!(
             "no request succeeded. At {}, after `{request_type}`, the client {client} {}{}",
             format_time(*at),
@@ -143,34 +174,6 @@ impl Servers {
         self.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
     }
 
-    /// Returns a warning if requests of a type still fail after the faults, and no later one succeeds.
-    ///
-    /// It is no failure, because the system may only recover slowly. Built-in workloads need none: their recovery is probed.
-    pub(super) fn find_unproven_recovery(
-        &self,
-        history: &[Entry<Body, Body>],
-    ) -> Option<(String, WarningKind)> {
-        self.deployment.clients.requests.as_ref()?;
-        let healed = self.faults.iter().map(|fault| fault.period(self.storm_end).1).max()?;
-        let mut failure_counts: IndexMap<String, u64> = IndexMap::default();
-        for entry in history.iter().filter(|entry| entry.invoked.at >= healed) {
-            let count = failure_counts.entry(type_tag(&entry.request.text)).or_default();
-            match entry.outcome {
-                Outcome::Ok(_) => *count = 0,
-                Outcome::Info(_) => *count += 1,
-                // A refusal may be right, as when a shop is sold out.
-                Outcome::Fail(_) | Outcome::Open => {}
-            }
-        }
-        let (tag, count) =
-            failure_counts.into_iter().find(|(_, count)| *count >= MIN_FAILURES_FOR_WARNING)?;
-        let tag = printable(&tag);
-        let text = format!(
-            "not checked: whether `{tag}` works again. The last {count} failed after the faults; add a final `{tag}`"
-        );
-        Some((text, WarningKind::about(WarningTopic::LeftOut, &Concern::UnprovenRecovery)))
-    }
-
     /// Returns the warnings about the clients of a run. `unanswered` has the nodes of the final requests that have failed.
     pub(super) fn explain_outcomes(&mut self, ended: Time, unanswered: &[NodeId]) -> Warnings {
         self.report_no_success(ended);
@@ -178,12 +181,12 @@ impl Servers {
             return Vec::new();
         }
         let log = std::mem::take(&mut self.outcomes.logs_of_failure).into_iter().next();
-        let Outcomes { successes, setbacks, last_setbacks, exit_count, first_exit, warnings, .. } =
+        let Outcomes { successes, failures, last_failures, exit_count, first_exit, warnings, .. } =
             &self.outcomes;
         let mut warnings: Vec<_> =
             warnings.iter().map(|text| (text.clone(), Concern::UnreadyServer)).collect();
         if let Some((node, (at, text))) =
-            unanswered.iter().find_map(|node| Some((node, last_setbacks.get(node)?)))
+            unanswered.iter().find_map(|node| Some((node, last_failures.get(node)?)))
         {
             let advice = match successes.is_empty() {
                 true => self.advise_on_connecting(*node),
@@ -192,13 +195,20 @@ impl Servers {
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
             warnings.push((text, Concern::FailedFinalRequest));
         }
-        for (request_type, (count, Setback { client, at, words, .. })) in setbacks {
+        for (request_type, (count, FailedRequest { client, at, words, .. })) in failures {
             if *count >= MIN_FAILURES_FOR_WARNING && !successes.contains(request_type) {
                 let text =
                     format!("no `{request_type}` succeeded: at {}, {client} {words}", format_time(*at));
                 warnings.push((text, Concern::NoSuccess { request_type: request_type.clone() }));
             }
         }
+        if let Some(response) = &self.outcomes.error_in_success {
+            let text = format!(
+                "the response {response} counts as a success. For a failure, print {{\"type\": \"error\", \"code\": 13}}; otherwise give it another `type`"
+            );
+            warnings.push((text, Concern::ErrorInSuccess));
+        }
+        warnings.extend(self.explain_missing_network().map(|text| (text, Concern::NoNetwork)));
         if *exit_count > 0 {
             let text =
                 format!("clients exited during {}, first {first_exit}", format_count(*exit_count, "request"));

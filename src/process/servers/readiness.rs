@@ -178,6 +178,23 @@ impl Servers {
         self.agenda.add(self.recovery_deadline, Event::Deadline(Stage::Recovering));
     }
 
+    /// Lets a server that is ready show that again. Without a `ready`, it must still listen on a port.
+    pub(super) fn require_ready_again(&mut self, node: NodeId, now: Time) {
+        let role = self.role_of(node);
+        let server = &mut self.nodes[node.index()];
+        if role.run.is_none() || (role.ready.is_none() && !server.listeners.is_empty()) {
+            return;
+        }
+        server.is_ready = false;
+        server.is_awaited = true;
+        server.ready_at = None;
+        server.failed_probe = None;
+        if let Some(shell) = self.machines.processes.get(&node) {
+            server.log = shell.process.stderr_log.tail();
+        }
+        self.agenda.add(now, Event::Probe(node, server.probe_count));
+    }
+
     /// Lets these nodes run a task, and waits for them.
     fn await_task(&mut self, task: Task, nodes: Vec<NodeId>, now: Time) {
         for node in nodes {
@@ -392,7 +409,11 @@ impl Servers {
     }
 
     /// Describes the first of these nodes, which has not got ready within `limit`. Returns the text, and the logs that explain it.
-    fn describe_unready(&self, nodes: &[NodeId], limit: &str) -> (String, Vec<(String, Vec<String>)>) {
+    pub(super) fn describe_unready(
+        &self,
+        nodes: &[NodeId],
+        limit: &str,
+    ) -> (String, Vec<(String, Vec<String>)>) {
         let (node, server) = (nodes[0], &self.nodes[nodes[0].index()]);
         let key = self.deployment.name_key(self.roles[node.index()], "ready");
         let also = if nodes.len() > 1 {
@@ -452,7 +473,7 @@ impl Servers {
         if stage == Stage::Syncing {
             return self.report_unfinished_task("sync", node, now);
         }
-        // The final requests decide whether this is a failure.
+        // Faults that last forever may excuse this, so the check of recovery decides whether it is a failure.
         let (text, logs) =
             self.describe_unready(&nodes, &format!("--settle and another {}", format_span(MAX_WAIT)));
         self.outcomes.warnings.push(format!("after its restart, {text}"));

@@ -5,6 +5,7 @@ use rumormill_core::internal::{LineKind, ProcessEnd, describes_state};
 use super::client_processes::ClientProcess;
 use super::clients::Client;
 use super::scripts::advise_on_shell_status;
+use super::tasks::without_byte_order_mark;
 use super::{Servers, write_to_log};
 use crate::base::rounded::format_time;
 use crate::node::{ErrorCode, Rejection};
@@ -42,14 +43,26 @@ fn parse_client_line(
     parse_response(judge, &body).map_err(|(_, text)| text)
 }
 
+/// Returns whether a response has no `type`, and seems to report an error in a key of its own.
+fn has_error_key(line: &[u8]) -> bool {
+    let response: serde_json::Value = serde_json::from_slice(line).unwrap_or_default();
+    let is_set =
+        |key: &str| !["null", "false", "0", "\"\"", "[]", "{}"].contains(&response[key].to_string().as_str());
+    !is_set("type") && ["error", "Error", "err", "exception"].into_iter().any(is_set)
+}
+
 impl Servers {
     pub(super) fn handle_client_line(&mut self, index: usize, line: &[u8], ctx: &mut NodeContext<'_>) {
+        let line = without_byte_order_mark(line);
         if line.trim_ascii().is_empty() {
             return;
         }
         let (me, now, judge) = (ctx.me(), ctx.host_time(), self.run.judge);
         let name = self.clients[index].name;
         self.run.log(LineKind::Sent, &[format!("{name}: ").as_bytes(), line].concat(), ctx);
+        if self.stop_awaiting_late_response(index, now) {
+            return;
+        }
         let client = &mut self.clients[index];
         let log = |client: &Client| {
             client.process.as_ref().map(|process| process.traced.process.stderr_log.last_lines())
@@ -73,13 +86,17 @@ impl Servers {
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
                         }
-                        self.note_setback(index, words, log, now);
+                        self.note_failure(index, words, log, now);
                     }
                     Ok(_) | Err(_) => {
                         client.failure_count = 0;
                         self.outcomes.add_success(tag);
                     }
                 }
+                if result.is_ok() && self.outcomes.error_in_success.is_none() && has_error_key(line) {
+                    self.outcomes.error_in_success = Some(shorten_line(line.trim_ascii()));
+                }
+                self.note_response(index, result.as_ref().err().map(|rejection| rejection.code), now);
                 self.end_request(index, result, ctx);
             }
             Err(words) => {
@@ -153,6 +170,7 @@ impl Servers {
         for line in output.split(|byte| *byte == b'\n') {
             self.handle_client_line(index, line, ctx);
         }
+        self.stop_awaiting_late_response(index, now);
         if self.is_fatal(end, me) && failure == ProcessFailure::Ended {
             return self.report_crashed_client(index, &describe_end(end), log, ctx);
         }
@@ -192,7 +210,7 @@ impl Servers {
             return;
         }
         self.outcomes.add_exit(name, &words, now);
-        self.note_setback(index, words.clone(), log, now);
+        self.note_failure(index, words.clone(), log, now);
         if !self.will_repeat(index, Some(ErrorCode::Crash), now) {
             self.back_off(index, now);
         }

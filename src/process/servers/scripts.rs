@@ -54,8 +54,7 @@ impl Scripts {
 
     /// Returns the script with which a node's shell begins. The server becomes its first child.
     pub(super) fn for_node(&self, server: Option<&str>, node: NodeId) -> String {
-        let keep_id = if self.deployment.file.is_some() { " server=$!" } else { "" };
-        let start = server.map(|server| format!("{} </dev/null >&2 &{keep_id}", in_new_shell(server)));
+        let start = server.map(|server| format!("{} </dev/null >&2 & server=$!", in_new_shell(server)));
         format!("{}\n{}\n", self.export_variables(node), start.unwrap_or_default())
     }
 

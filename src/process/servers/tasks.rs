@@ -34,6 +34,7 @@ pub(super) struct TaskEnd {
 impl TaskOutput {
     /// Adds a line of the shell's stdout. Returns the task that it ends. If `keeps_stdout` says so of its code, that is another task's.
     pub(super) fn add(&mut self, line: &[u8], keeps_stdout: impl FnOnce(usize) -> bool) -> Option<TaskEnd> {
+        let line = without_byte_order_mark(line);
         if let Some((code, status)) = parse_end(line) {
             let stderr = self.stderr.take().map(|log| log.last_lines()).unwrap_or_default();
             let mut end = TaskEnd { code, status, stdout: Vec::new(), stderr };
@@ -86,4 +87,9 @@ fn parse_end(line: &[u8]) -> Option<(usize, i32)> {
 /// Returns whether a line is one of the marks, and not the output of a command.
 pub(super) fn is_mark(line: &[u8]) -> bool {
     line == STDERR_MARK.as_bytes() || parse_end(line).is_some()
+}
+
+/// Removes the mark with which some editors and runtimes begin a text. A command may print several files, so any line may have one.
+pub(super) fn without_byte_order_mark(line: &[u8]) -> &[u8] {
+    line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line)
 }

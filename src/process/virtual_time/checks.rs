@@ -1,18 +1,19 @@
-//! The last steps of the run of a system file: its final requests, and its checks.
+//! The last steps of a run of servers: its final requests, its checks, and the probes that follow them.
 
 use rumormill_core::internal::{EndedCluster, Ordeal, ProblemKind, Recovery, WarningKind, WarningTopic};
 
-use super::nodes::{CheckFailure, CheckProgress, SharedRunState};
+use super::nodes::{CheckFailure, CheckProgress, SharedRunState, Warnings};
 use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
 use crate::base::time::Span;
-use crate::deployment::{Deployment, REQUESTS};
+use crate::deployment::{Deployment, REQUESTS, RoleId};
 use crate::process::system::System;
 use crate::process::{Body, ErasedWorkload, ExternalNode};
 use crate::scenario::Scenario;
 use crate::sim::Setup;
-use crate::workload::{Evidence, Operation, Outcome, Phase, Problem, ReadOrWrite};
+use crate::workload::{Operation, Outcome, Phase, Problem, ReadOrWrite, Verdict};
 
-/// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user.
+/// Leaves only the final reads that go to the role of the clients, and adds the final requests of the user. Those begin at the
+/// first node, and their client moves on to others if it fails.
 pub(super) fn aim_final_requests(
     setup: &mut Setup<ExternalNode>,
     deployment: &Deployment,
@@ -36,82 +37,144 @@ pub(super) fn aim_final_requests(
 }
 
 /// A run whose final requests have ended.
-pub(super) struct EndedRun<'a> {
-    pub(super) scenario: &'a Scenario,
+pub(crate) struct EndedRun<'a> {
+    pub(crate) scenario: &'a Scenario,
     pub(super) system: &'a System,
-    pub(super) judge: &'a dyn ErasedWorkload,
-    pub(super) ordeal: &'a Ordeal,
+    pub(crate) judge: &'a dyn ErasedWorkload,
+    pub(crate) ordeal: &'a Ordeal,
+    /// The verdict of the workload's judge.
+    pub(super) judged: Verdict,
     pub(super) state: &'a SharedRunState,
 }
 
+/// Why the checks or the probes of a run end early.
+pub(crate) enum CheckError {
+    Failed(Box<CheckFailure>),
+    /// The simulation cannot go on.
+    Stopped,
+}
+
+/// Asks servers and clients whether they still work. Only `servers` can, which some platforms lack.
+pub(crate) trait Probes {
+    /// Returns a warning for each part of the system whose recovery stays in doubt.
+    fn probe(
+        &self,
+        run: &EndedRun<'_>,
+        cluster: &mut dyn EndedCluster<Body, Body>,
+    ) -> Result<Warnings, CheckError>;
+}
+
+impl From<CheckFailure> for CheckError {
+    fn from(failure: CheckFailure) -> CheckError {
+        CheckError::Failed(Box::new(failure))
+    }
+}
+
 impl EndedRun<'_> {
-    /// Checks that the cluster has recovered, and then runs the checks of a system file.
+    /// Runs the workload's check of recovery. For servers, the user's checks and the probes follow.
     pub(super) fn check(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Recovery {
-        let EndedRun { scenario, system, judge, ordeal, state } = *self;
-        let mut recovery = judge.check_recovery(scenario, ordeal, cluster);
-        let Some(deployment) = system.file() else { return recovery };
+        let mut recovery = self.judge.check_recovery(self.scenario, self.ordeal, cluster);
+        let Some(deployment) = self.system.deployment() else { return recovery };
         if recovery.has_failed() {
             return recovery;
         }
-        let is_excused = |node| may_stay_unready(node, deployment, scenario, ordeal);
-        let omission = match run_checks(state, judge, cluster, &is_excused) {
-            Some(problem) => {
-                recovery.stop_at(cluster.now(), Vec::from_iter(problem));
-                (deployment.checks.is_empty() && scenario.workload.name == REQUESTS)
-                    .then_some("the responses and the data; add [checks] to the system file")
+
+        let result = (self.await_restarted_servers(deployment, cluster))
+            .and_then(|()| self.run_checks(cluster))
+            .and_then(|()| self.run_probes(cluster));
+        match result {
+            Ok(doubts) if doubts.is_empty() => {}
+            Ok(doubts) => {
+                recovery.withdraw_success();
+                self.state.lock().run().check_warnings.extend(doubts);
             }
-            None => Some("the checks of the system file, which take too many events"),
-        };
-        let warning = omission
-            .map(|text| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text)));
-        recovery.warning = recovery.warning.or(warning);
+            Err(CheckError::Failed(failure)) => self.record_failure(*failure, cluster, &mut recovery),
+            Err(CheckError::Stopped) => {
+                recovery.withdraw_success();
+                recovery.warning =
+                    Some(describe_omission("the end of the system's checks, which take too many events"));
+            }
+        }
+        if deployment.checks.is_empty() && self.scenario.workload.name == REQUESTS {
+            recovery.warning.get_or_insert(describe_omission(
+                "the responses and the data; add [checks] to the system file",
+            ));
+        }
         recovery
     }
-}
 
-/// Returns whether a right node may never get ready again, given what has happened to its role or to one that it starts after.
-fn may_stay_unready(node: NodeId, deployment: &Deployment, scenario: &Scenario, ordeal: &Ordeal) -> bool {
-    let own = deployment.role_of(node);
-    let earlier = deployment.role(own).after.iter().map(|name| deployment.find_role(Some(name)));
-    earlier.chain([own]).any(|role| {
-        let members = scenario.members();
+    /// Returns whether a correct role may never serve again, given what has happened to it.
+    pub(crate) fn excuses_role(&self, role: RoleId, deployment: &Deployment) -> bool {
+        let members = self.scenario.members();
         let others = NodeSet::from_nodes(members.iter().filter(|node| deployment.role_of(*node) != role));
-        Ordeal { members: members.without(&others), ..ordeal.clone() }.excuses_outage(scenario)
-    })
-}
-
-/// Runs the checks. Returns the problem that the first failing one has found, or `None` if the simulation has stopped.
-fn run_checks(
-    state: &SharedRunState,
-    judge: &dyn ErasedWorkload,
-    cluster: &mut dyn EndedCluster<Body, Body>,
-    is_excused: &dyn Fn(NodeId) -> bool,
-) -> Option<Option<(Problem, Evidence)>> {
-    let mut unready = cluster.await_nodes()?;
-    // A workload looks only at the role that serves it, and only if it has requests.
-    let served: Vec<NodeId> = (cluster.history().iter())
-        .filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
-        .map(|entry| entry.node)
-        .collect();
-    unready.retain(|node| !served.contains(node) && !is_excused(*node));
-    if !unready.is_empty() {
-        let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&unready));
-        return Some(Some((Problem::new(ProblemKind::Silent, text), Evidence::at(cluster.now(), unready))));
+        Ordeal { members: members.without(&others), ..self.ordeal.clone() }.excuses_outage(self.scenario)
     }
-    loop {
-        let progress = state.lock().advance_checks(&cluster.history(), cluster.now());
-        match progress {
-            CheckProgress::Waits(time) => cluster.run_until(time)?,
-            CheckProgress::Passed => return Some(None),
-            CheckProgress::Failed(CheckFailure { problem, cited, nodes }) => {
-                let mut evidence = judge.cite(&cluster.history(), &cited, nodes, cluster.now());
-                let numbers = cluster.operation_indices();
-                evidence
-                    .operations
-                    .iter_mut()
-                    .for_each(|operation| operation.index = numbers[operation.index]);
-                return Some(Some((problem, evidence)));
+
+    /// Returns whether a correct node may never get ready again, given what has happened to its role or to one that it starts after.
+    pub(crate) fn may_stay_unready(&self, node: NodeId, deployment: &Deployment) -> bool {
+        let own = deployment.role_of(node);
+        let earlier = deployment.role(own).after.iter().map(|name| deployment.find_role(Some(name)));
+        earlier.chain([own]).any(|role| self.excuses_role(role, deployment))
+    }
+
+    /// Fails if a restarted server neither gets ready nor has served, because a check would then fail for a misleading reason.
+    fn await_restarted_servers(
+        &self,
+        deployment: &Deployment,
+        cluster: &mut dyn EndedCluster<Body, Body>,
+    ) -> Result<(), CheckError> {
+        let mut nodes = cluster.await_nodes().ok_or(CheckError::Stopped)?;
+        // A workload looks only at the role that serves it, and only if it has requests.
+        let served: Vec<NodeId> = (cluster.history().iter())
+            .filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
+            .map(|entry| entry.node)
+            .collect();
+        nodes.retain(|node| !served.contains(node) && !self.may_stay_unready(*node, deployment));
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&nodes));
+        let problem = Problem::new(ProblemKind::Silent, text);
+        Err(CheckFailure { problem, identity: String::new(), cited: Vec::new(), nodes }.into())
+    }
+
+    /// Runs the user's checks until one fails.
+    fn run_checks(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Result<(), CheckError> {
+        loop {
+            let progress = self.state.lock().advance_checks(&cluster.history(), cluster.now());
+            match progress {
+                CheckProgress::Waits(time) => cluster.run_until(time).ok_or(CheckError::Stopped)?,
+                CheckProgress::Passed => return Ok(()),
+                CheckProgress::Failed(failure) => return Err(failure.into()),
             }
         }
     }
+
+    /// Probes a system that would otherwise pass.
+    fn run_probes(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Result<Warnings, CheckError> {
+        match &self.state.probes {
+            Some(probes) if self.judged == Verdict::Pass => probes.probe(self, cluster),
+            Some(_) | None => Ok(Warnings::new()),
+        }
+    }
+
+    fn record_failure(
+        &self,
+        failure: CheckFailure,
+        cluster: &dyn EndedCluster<Body, Body>,
+        recovery: &mut Recovery,
+    ) {
+        let CheckFailure { problem, identity, cited, nodes } = failure;
+        let mut evidence = self.judge.cite(&cluster.history(), &cited, nodes, cluster.now());
+        let numbers = cluster.operation_indices();
+        for operation in &mut evidence.operations {
+            operation.index = numbers[operation.index];
+        }
+        self.state.lock().run().incidents.set_identity(&problem.kind, identity);
+        recovery.stop_at(cluster.now(), vec![(problem, evidence)]);
+    }
+}
+
+fn describe_omission(words: &str) -> (String, WarningKind) {
+    (format!("not checked: {words}"), WarningKind::about(WarningTopic::LeftOut, &words))
 }

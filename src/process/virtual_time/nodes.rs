@@ -10,6 +10,7 @@ use rumormill_core::internal::{ClientHosts, Hang, ProgramDisks, ProgramIncidents
 use serde::{Deserialize, Serialize};
 
 use super::StartError;
+use super::checks::Probes;
 use super::run_state::RunState;
 use super::stepped_process::{Process, ProcessFailure, StepInput, StepOutput, StepResult};
 use crate::base::id::{Members, NodeId};
@@ -33,9 +34,11 @@ pub(crate) enum CheckProgress {
     Failed(CheckFailure),
 }
 
-/// What a check has found.
+/// What a check or a probe has found.
 pub(crate) struct CheckFailure {
     pub(crate) problem: Problem,
+    /// What tells this failure from others of its kind, and is the same in each run that has it. It may be empty.
+    pub(crate) identity: String,
     /// The positions in the history of the operations that prove it.
     pub(crate) cited: Vec<usize>,
     pub(crate) nodes: Vec<NodeId>,
@@ -213,6 +216,8 @@ pub struct SharedRunState {
     pub(crate) disks: Option<Arc<dyn ProgramDisks + Send + Sync>>,
     #[serde(skip)]
     pub(crate) client_hosts: Option<Arc<dyn ClientHosts<ExternalNode> + Send + Sync>>,
+    #[serde(skip)]
+    pub(crate) probes: Option<Arc<dyn Probes + Send + Sync>>,
 }
 
 /// Problems, warnings and stderr excerpts from the programs of a run.

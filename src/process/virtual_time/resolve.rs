@@ -44,7 +44,8 @@ pub(super) fn resolve(
     let (mut operations, mut error) = (built_in.drawn(&scenario).operations, None);
     if let Some(command) = deployment.clients.requests.as_ref().filter(|_| scenario.workload.name == REQUESTS)
     {
-        match print_requests(command, &scenario, load.request_count())
+        match (load.check_count().map_err(|text| PreparationError { text, quote: None }))
+            .and_then(|()| print_requests(command, &scenario, load.request_count()))
             .and_then(|lines| parse_requests(&lines, load.request_count()))
         {
             Ok((requests, final_requests)) => {
@@ -81,6 +82,18 @@ impl Load {
         }
     }
 
+    fn check_count(&self) -> Result<(), String> {
+        if self.request_count() <= MAX_REQUESTS as u64 {
+            return Ok(());
+        }
+        Err(format!(
+            "{} requests a second for {} are {} requests, but a load may have at most {MAX_REQUESTS}; lower the rate or the time limit",
+            self.rate,
+            self.time_limit,
+            self.request_count()
+        ))
+    }
+
     fn request_count(&self) -> u64 {
         (self.rate * self.time_limit.as_secs_f64()).ceil() as u64
     }
@@ -98,7 +111,11 @@ fn parse_requests(lines: &[Vec<u8>], count: u64) -> Result<(Vec<Raw>, Vec<Raw>),
     if lines.is_empty() && count > 0 {
         return Err(to_error("printed no request; print one JSON object on each line of stdout".to_owned()));
     }
-    let (mut requests, mut final_requests) = (Vec::new(), Vec::new());
+    if lines.first().is_some_and(|line| line.starts_with(b"\xff\xfe") || line.starts_with(b"\xfe\xff")) {
+        return Err(to_error("printed UTF-16; print UTF-8, or save its file as UTF-8".to_owned()));
+    }
+    let mut requests = Vec::new();
+    let mut final_requests = Vec::new();
     for line in lines {
         let reject = |cause: &str| to_error(format!("printed {}: {cause}", shorten_line(line)));
         let mut fields: IndexMap<String, &RawValue> = serde_json::from_slice(line)
@@ -150,6 +167,14 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
             "workload",
             "the system file has no clients to send requests; add [clients] with the key `run`",
         ));
+    }
+    if scenario.workload.name == REQUESTS
+        && scenario.operations.is_none()
+        && deployment.clients.requests.is_some()
+    {
+        Load::of(&with_drawn_system(scenario))
+            .check_count()
+            .map_err(|text| ScenarioError::at("workload.requests.rate", text))?;
     }
     if deployment.nodes_of(deployment.served_role(), &scenario.members()).is_empty() {
         return Err(ScenarioError::at("absent", "no node is left for the clients; keep one of their role"));

@@ -8,6 +8,7 @@ use rumormill_linux::message_bytes;
 use rustix::io::Errno;
 
 use super::node_clock::{ClockReading, NodeClock};
+use super::nodes::Warnings;
 use super::processor::PinnedCpu;
 use super::stepped_process::{Process, StepInput};
 use super::{PreparationError, SpawnMode, StartError};
@@ -44,6 +45,8 @@ pub(crate) struct RunState {
     /// The clients' timeout, for reporting late responses. `None` if the scenario delays nodes, because then a node is not to blame.
     pub(super) client_timeout: Option<Span>,
     pub(crate) incidents: ProgramIncidents,
+    /// The warnings of the checks and of the probes that follow them.
+    pub(crate) check_warnings: Warnings,
     /// In the workload `command`, the node to which each client has last sent a packet.
     pub(crate) command_peers: IndexMap<ClientId, NodeId>,
     /// The patterns that a log should sometimes show, and whether it has.
@@ -107,6 +110,7 @@ impl RunState {
             violations: ViolationLog::default(),
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
+            check_warnings: Warnings::new(),
             command_peers: IndexMap::default(),
             reached: Vec::new(),
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),

@@ -149,7 +149,7 @@ impl SingleRun<'_> {
         let sends_forever = self.sends_forever(sim, &run, &recovery);
         run.state.lock().run().add_evidence_to(&mut summary);
 
-        let check_count = self.system().file().map_or(0, |deployment| deployment.checks.len());
+        let check_count = self.system().deployment().map_or(0, |deployment| deployment.checks.len());
         let findings = Findings {
             abort_reason: run.abort_reason.clone(),
             violations: problems,
@@ -273,7 +273,7 @@ impl SingleRun<'_> {
 
     fn list_injection_points(&self, sim: &mut Simulation<'_>) -> Vec<InjectionPoint> {
         let mut points = sim.injection_points().to_vec();
-        if let Some(deployment) = self.system().file() {
+        if let Some(deployment) = self.system().deployment() {
             points.retain(|point| deployment.allows_fault_at(point.decided.what));
         }
         points
@@ -348,6 +348,7 @@ impl SingleRun<'_> {
             system: self.system(),
             judge: self.protocol.judge,
             ordeal: &ordeal,
+            judged,
             state,
         };
         let mut find_stop =
@@ -358,6 +359,7 @@ impl SingleRun<'_> {
         if recovery.has_failed() {
             *warnings = state.lock().explain_clients(sim.history(), sim.now());
         }
+        warnings.append(&mut state.lock().run().check_warnings);
         warnings.extend(recovery.warning.take());
         recovery
     }

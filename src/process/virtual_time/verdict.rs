@@ -36,7 +36,7 @@ impl Findings<'_> {
 
         summary.verdict = match summary.verdict {
             _ if !violations.is_empty() => to_verdict(&violations),
-            _ if recovery.has_failed() => Verdict::Fail,
+            _ if recovery.has_failed() => to_verdict(&recovery.list_problems()),
             Verdict::Pass if has_unfinished_checks => Verdict::Unknown,
             judged => judged,
         };

@@ -185,7 +185,7 @@ fn a_load_that_hangs_for_good_without_a_fault_proves_nothing_but_one_that_is_ref
 }
 
 #[test]
-fn a_pass_names_the_requests_that_never_work_again_after_a_fault() {
+fn a_pass_names_the_client_whose_requests_never_work_again_after_a_fault() {
     let fails = r#"n=$((n+1)); case $request in *put*) test $n -gt 9 -a $n -le $LAST;; *) false;; esac && echo "{\"type\": \"error\", \"code\": 13}" || echo "{}""#;
     let clients = CLIENTS.replace(r#"echo "{}""#, fails);
     let text = format!("[roles.db]\n{IDLE}{clients}rate = 10\n[checks]\nc = 'true'");
@@ -193,9 +193,9 @@ fn a_pass_names_the_requests_that_never_work_again_after_a_fault() {
     let kill = json!({"at": "0.1s", "for": "0.1s", "fault": {"kill": ["db"]}});
     workspace.write("s.json", json!({"name": "s", "faults": [kill]}).to_string());
     let [stuck, recovered] = [1000, 14].map(|last| run(&workspace, &format!("run s.json --env LAST={last}")));
-    assert_says(&stuck, 0, &["not checked: whether `put` works again", "add a final `put`"]);
+    assert_says(&stuck, 0, &["the client c0 of db did not recover"]);
     assert_says(&recovered, 0, &["PASS"]);
-    assert!(!recovered.stdout.contains("not checked"), "{}", recovered.stdout);
+    assert!(!recovered.stdout.contains("did not recover"), "{}", recovered.stdout);
 }
 
 #[test]

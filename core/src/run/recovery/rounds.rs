@@ -25,7 +25,7 @@ const MAX_PAUSE: Span = Span::from_secs(5);
 const MAX_QUOTED_CHARS: usize = 80;
 
 /// Why the check ends without success.
-pub(super) enum Setback {
+pub(super) enum CheckError {
     Failed(Problem, Box<Citation>),
     /// The cluster cannot run on.
     Stopped,
@@ -80,11 +80,12 @@ impl<'a, W: Workload> Rounds<'a, W> {
         &mut self,
         requests: &[W::Request],
         find_loss: Option<LossFinder<W::Request, W::Response>>,
-    ) -> Result<(), Setback> {
+    ) -> Result<(), CheckError> {
         let Some(first_request) = requests.first().filter(|_| !self.nodes.is_empty()) else { return Ok(()) };
         self.begin_step();
         self.has_read = true;
-        let (mut served_count, mut do_followers_answer) = (0, false);
+        let mut served_count = 0;
+        let mut do_followers_answer = false;
         loop {
             let (mut nodes, mut failure, served_before) = (self.nodes.clone(), None, served_count);
             let is_repeated = served_count == requests.len();
@@ -112,7 +113,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
     }
 
     /// Sends a write to the node that served last, and then to one node after the other, until one acknowledges it.
-    pub(super) fn write(&mut self, to_request: &dyn Fn(i64) -> W::Request) -> Result<(), Setback> {
+    pub(super) fn write(&mut self, to_request: &dyn Fn(i64) -> W::Request) -> Result<(), CheckError> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
         let (nodes, mut attempts): (Vec<NodeId>, _) =
@@ -149,9 +150,9 @@ impl<'a, W: Workload> Rounds<'a, W> {
     }
 
     /// Plans the next round, or returns the failure of the last one if the time is over.
-    fn back_off(&mut self, (problem, citation): (Problem, Citation)) -> Result<(), Setback> {
+    fn back_off(&mut self, (problem, citation): (Problem, Citation)) -> Result<(), CheckError> {
         if self.round_start >= self.deadline {
-            return Err(Setback::Failed(problem, Box::new(citation)));
+            return Err(CheckError::Failed(problem, Box::new(citation)));
         }
         let (now, pause) = (self.cluster.now(), self.doubled(FIRST_PAUSE).min(MAX_PAUSE));
         self.round_start = (now + pause).min(self.deadline).max(now);
@@ -163,7 +164,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
         Span::from_nanos(span.as_nanos().saturating_mul(1 << self.futile_count.min(16)))
     }
 
-    fn ask(&mut self, request: &W::Request, nodes: &[NodeId]) -> Result<Vec<EntryOf<W>>, Setback> {
+    fn ask(&mut self, request: &W::Request, nodes: &[NodeId]) -> Result<Vec<EntryOf<W>>, CheckError> {
         let start = self.round_start.max(self.cluster.now());
         // Requests that have failed together are spread out, in case they have obstructed each other.
         let spread =
@@ -176,7 +177,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
         // A correct node may need longer than the timeout of the load for every request.
         let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
         let effect = if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
-        let entries = self.cluster.ask(request, effect, &targets, timeout).ok_or(Setback::Stopped)?;
+        let entries = self.cluster.ask(request, effect, &targets, timeout).ok_or(CheckError::Stopped)?;
         for entry in entries.iter().filter(|entry| has_answer(entry)) {
             self.silent.swap_remove(&entry.node);
         }

@@ -32,6 +32,10 @@ pub struct ProgramIncidents {
     pub hang: Option<Hang>,
     /// How the nodes forward values, if that is why the run has lost one.
     pub forwarding: Option<Forwarding>,
+    /// The role that gets the requests, if the system has others, too.
+    pub served_role: Option<&'static str>,
+    /// A kind of problem, and what tells this run's problem from others of that kind.
+    pub(super) identity: Option<(String, String)>,
 }
 
 /// Gossip without repairs: each node sends a new value once, to peers that it draws at random.
@@ -135,6 +139,13 @@ impl ProgramIncidents {
         let is_new = self.errors.iter().all(|known| known.stderr.last() != error.stderr.last());
         if is_new && self.errors.len() < MAX_ERRORS {
             self.errors.push(error);
+        }
+    }
+
+    /// Adds words to the [fingerprint](Summary::fingerprint) of a run whose worst problem is of this kind.
+    pub fn set_identity(&mut self, kind: &str, words: String) {
+        if !words.is_empty() {
+            self.identity.get_or_insert((kind.to_owned(), words));
         }
     }
 

@@ -36,7 +36,8 @@ pub fn decode(bytes: &[u8]) -> String {
     text
 }
 
-fn strip_escape_sequences(mut line: &str) -> String {
+/// Returns a line without the escape sequences of terminals.
+pub fn strip_escape_sequences(mut line: &str) -> String {
     let mut text = String::new();
     while let Some((before, after)) = line.split_once(ESCAPE) {
         text += before;

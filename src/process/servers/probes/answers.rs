@@ -1,0 +1,265 @@
+//! Which node has answered which type of request, and when. From that follows what is left to ask. This module runs nothing.
+
+use rumormill_core::internal::{Ordeal, describes_state};
+
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::node::ErrorCode;
+use crate::process::Body;
+use crate::process::line::{shorten_line, type_tag};
+use crate::workload::{Entry, Outcome, Phase, Reason};
+
+/// Virtual time from which a request that has failed may have waited for something.
+pub(in crate::process::servers) const MIN_WAIT: Span = Span::from_millis(100);
+
+/// A request has hung if it took this many times as long as a typical success. A new connection alone may double the time.
+const HANG_FACTOR: u64 = 3;
+
+/// Number of failed requests in a row that is more than bad luck.
+pub(super) const MIN_SERIES: usize = 3;
+
+/// Maximum number of types of requests that are probed. A load may give each request a type of its own.
+const MAX_TYPES: usize = 32;
+
+/// How a request has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reply {
+    /// A success, or an error that tells the state.
+    Served,
+    Refused(ErrorCode),
+    /// An error that leaves the outcome unknown. It may come from the client alone.
+    Failed,
+    TimedOut,
+}
+
+/// An operation of the run, or a probe.
+pub(super) struct Attempt {
+    /// The position in the history.
+    pub(super) position: usize,
+    pub(super) entry: Entry<Body, Body>,
+    pub(super) reply: Reply,
+}
+
+/// The requests with one `type`, in order of time.
+pub(super) struct RequestType {
+    pub(super) name: String,
+    pub(super) attempts: Vec<Attempt>,
+    /// Whether a node has answered a request that it had served before. Otherwise an error may only mean "duplicate".
+    pub(super) is_repeatable: bool,
+    /// The time from which a failed request counts as hung.
+    hang_time: Span,
+}
+
+/// The requests of a run by type. Those that can be repeated come first.
+pub(super) struct Answers {
+    pub(super) types: Vec<RequestType>,
+    /// The nodes that should answer.
+    pub(super) nodes: Vec<NodeId>,
+    /// The start of the first fault, or [`Time::MAX`].
+    pub(super) first_fault: Time,
+    /// The end of the last fault, or time 0.
+    pub(super) healed: Time,
+    /// The nodes that have answered a final request or a probe.
+    pub(super) live_nodes: IndexSet<NodeId>,
+    history_len: usize,
+}
+
+impl Reply {
+    pub(super) fn of(entry: &Entry<Body, Body>) -> Reply {
+        match &entry.outcome {
+            Outcome::Ok(_) => Reply::Served,
+            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+                match error.code {
+                    code if describes_state(code) => Reply::Served,
+                    code if code.is_definite() => Reply::Refused(code),
+                    _ => Reply::Failed,
+                }
+            }
+            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => Reply::TimedOut,
+        }
+    }
+}
+
+/// Says how a request has failed, in words such as "timed out".
+pub(super) fn describe_failure(entry: &Entry<Body, Body>) -> String {
+    match &entry.outcome {
+        Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+            match error.text.as_bytes() {
+                [] => format!("got error {}", error.code.number()),
+                text => format!("got error {} ({})", error.code.number(), shorten_line(text)),
+            }
+        }
+        Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "timed out".to_owned(),
+    }
+}
+
+impl Attempt {
+    fn new(position: usize, entry: &Entry<Body, Body>) -> Attempt {
+        Attempt { position, entry: entry.clone(), reply: Reply::of(entry) }
+    }
+
+    pub(super) fn is_served(&self) -> bool {
+        self.reply == Reply::Served
+    }
+
+    pub(super) fn is_answered(&self) -> bool {
+        matches!(self.reply, Reply::Served | Reply::Refused(_))
+    }
+
+    pub(super) fn is_of_load(&self) -> bool {
+        self.entry.phase == Phase::Storm
+    }
+
+    fn duration(&self) -> Span {
+        self.entry.completed.at.since(self.entry.invoked.at)
+    }
+}
+
+impl RequestType {
+    fn new(name: String, attempts: Vec<Attempt>) -> RequestType {
+        let mut served = IndexSet::default();
+        let mut durations = Vec::new();
+        let mut is_repeatable = false;
+        for attempt in attempts.iter().filter(|attempt| attempt.is_served()) {
+            is_repeatable |= !served.insert((attempt.entry.node, &attempt.entry.request.text));
+            durations.push(attempt.duration());
+        }
+        durations.sort_unstable();
+        let median = durations.get(durations.len().saturating_sub(1) / 2).copied().unwrap_or_default();
+        let hang_time = Span::from_nanos(median.as_nanos().saturating_mul(HANG_FACTOR)).max(MIN_WAIT);
+        RequestType { name, attempts, is_repeatable, hang_time }
+    }
+
+    /// Returns the attempts on a node, the latest first.
+    pub(super) fn latest_on(&self, node: NodeId) -> impl Iterator<Item = &Attempt> {
+        self.attempts.iter().rev().filter(move |attempt| attempt.entry.node == node)
+    }
+
+    pub(super) fn has_hung(&self, attempt: &Attempt) -> bool {
+        attempt.reply == Reply::TimedOut || attempt.duration() >= self.hang_time
+    }
+
+    /// Returns the request for a round of probes. Those that have never succeeded come first, because they are probably no duplicates.
+    pub(super) fn choose_request(&self, round: usize) -> Body {
+        let successes = || self.attempts.iter().filter(|attempt| attempt.is_served());
+        let served: IndexSet<&Body> = successes().map(|attempt| &attempt.entry.request).collect();
+        let load = self.attempts.iter().rev().filter(|attempt| attempt.is_of_load());
+        let mut candidates =
+            Vec::from_iter(load.filter(|attempt| !served.contains(&attempt.entry.request)).take(MIN_SERIES));
+        // A request that fails whenever it is sent must not be the only one.
+        candidates.extend(successes().next_back().or(self.attempts.first()));
+        candidates[round % candidates.len()].entry.request.clone()
+    }
+}
+
+impl Answers {
+    pub(super) fn new(history: &[Entry<Body, Body>], nodes: Vec<NodeId>, ordeal: &Ordeal) -> Answers {
+        let mut by_name: IndexMap<String, Vec<Attempt>> = IndexMap::default();
+        let mut live_nodes = IndexSet::default();
+        for (position, entry) in history.iter().enumerate() {
+            let attempt = Attempt::new(position, entry);
+            if attempt.is_answered() && !attempt.is_of_load() {
+                live_nodes.insert(entry.node);
+            }
+            by_name.entry(type_tag(&entry.request.text)).or_default().push(attempt);
+        }
+        let mut types =
+            Vec::from_iter(by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts)));
+        types.sort_by_key(|requests| !requests.is_repeatable);
+        types.truncate(MAX_TYPES);
+
+        let mut periods = Vec::from_iter(ordeal.faults.iter().map(|fault| fault.period(ordeal.storm_end)));
+        if ordeal.has_deviations {
+            periods.push((Time::ZERO, ordeal.storm_end));
+        }
+        Answers {
+            types,
+            nodes,
+            first_fault: periods.iter().map(|(start, _)| *start).min().unwrap_or(Time::MAX),
+            healed: periods.iter().map(|(_, end)| *end).max().unwrap_or(Time::ZERO).min(ordeal.storm_end),
+            live_nodes,
+            history_len: history.len(),
+        }
+    }
+
+    /// Adds the next entries of the history, which are of the type with this index.
+    pub(super) fn add_probes(&mut self, index: usize, entries: &[Entry<Body, Body>]) {
+        for entry in entries {
+            let attempt = Attempt::new(self.history_len, entry);
+            if attempt.is_answered() {
+                self.live_nodes.insert(entry.node);
+            }
+            self.types[index].attempts.push(attempt);
+            self.history_len += 1;
+        }
+    }
+
+    /// Returns a working node and a request that it has served, if it is not known yet how the system treats a duplicate.
+    pub(super) fn find_control(&self, requests: &RequestType) -> Option<(NodeId, Body)> {
+        if requests.is_repeatable {
+            return None;
+        }
+        let attempt = requests
+            .attempts
+            .iter()
+            .rfind(|attempt| attempt.is_served() && self.has_answered(requests, attempt.entry.node))?;
+        Some((attempt.entry.node, attempt.entry.request.clone()))
+    }
+
+    /// Adds the outcome of that request. It says nothing against its node.
+    pub(super) fn add_control(&mut self, index: usize, entry: &Entry<Body, Body>) {
+        self.types[index].is_repeatable = Attempt::new(self.history_len, entry).is_answered();
+        self.history_len += 1;
+    }
+
+    /// Returns whether a node's latest request of this type was sent after the faults, and was served or refused.
+    pub(super) fn has_answered(&self, requests: &RequestType, node: NodeId) -> bool {
+        requests
+            .latest_on(node)
+            .next()
+            .is_some_and(|last| last.is_answered() && last.entry.invoked.at >= self.healed)
+    }
+
+    /// Returns whether a type that was served until the faults has been unavailable on all nodes since.
+    pub(super) fn is_refused_since_faults(&self, requests: &RequestType) -> bool {
+        let failures = requests.attempts.iter().rev().take_while(|attempt| !attempt.is_served());
+        let was_refused_before =
+            failures.filter(|attempt| attempt.entry.completed.at < self.first_fault).count() >= MIN_SERIES;
+        let is_served_since = requests
+            .attempts
+            .iter()
+            .any(|attempt| attempt.is_served() && attempt.entry.invoked.at >= self.healed);
+        let is_unavailable = |node: &NodeId| {
+            requests
+                .latest_on(*node)
+                .next()
+                .is_some_and(|last| last.reply == Reply::Refused(ErrorCode::TemporarilyUnavailable))
+        };
+        self.first_fault < Time::MAX
+            && !was_refused_before
+            && !is_served_since
+            && !self.nodes.is_empty()
+            && self.nodes.iter().all(is_unavailable)
+    }
+
+    /// Returns the nodes that have yet to show that they answer this type.
+    pub(super) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
+        if self.is_refused_since_faults(requests) {
+            return self.nodes.clone();
+        }
+        let is_open = |requests: &RequestType, node| {
+            let is_expected = self.first_fault < Time::MAX || requests.latest_on(node).next().is_some();
+            is_expected && !self.has_answered(requests, node)
+        };
+        let is_in_load = requests.attempts[0].is_of_load();
+        let is_unproven = |node: &NodeId| {
+            if self.live_nodes.contains(node) {
+                return is_in_load && is_open(requests, *node);
+            }
+            // Without a reason for doubt, only a request that is known to be harmless is sent again.
+            requests.is_repeatable || self.types.iter().any(|any| is_open(any, *node))
+        };
+        self.nodes.iter().copied().filter(is_unproven).collect()
+    }
+}

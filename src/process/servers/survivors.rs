@@ -1,0 +1,246 @@
+//! Keeps track of the client processes that have lived through faults, so that probes can ask whether they have recovered.
+//!
+//! Final requests come from a new process with the same name, address and disk. A survivor that may be broken is frozen meanwhile: it gets
+//! no time and no packets, so it cannot change what the checks see.
+
+use rumormill_core::internal::{WarningKind, WarningTopic, describes_state};
+
+use super::client_processes::ClientProcess;
+use super::clients::QUICK_RETRIES;
+use super::probes::{MIN_WAIT, ProbeTarget};
+use super::{Event, Servers};
+use crate::base::id::ClientId;
+use crate::base::time::{Span, Time};
+use crate::node::ErrorCode;
+use crate::sim::fault::{Fault, FaultKind};
+
+/// Virtual time without faults that a process with `must_recover` has for a response after its timeout.
+const LATE_RESPONSE_TIME: Span = Span::from_secs(20);
+
+/// Virtual time after which a check or a `ready` that has not ended may be waiting for a frozen process.
+pub(super) const MAX_WAIT_BESIDE_FROZEN: Span = Span::from_secs(5);
+
+/// What a client process has done with its latest request.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Activity {
+    /// The name under which the process has last taken part in the load.
+    name_in_load: Option<ClientId>,
+    asked_at: Time,
+    pub(super) has_sent_packets: bool,
+    error: Option<ErrorCode>,
+}
+
+/// What a client keeps about processes that may not have recovered.
+#[derive(Default)]
+pub(super) struct Survivor {
+    frozen: Option<ClientProcess>,
+    /// If the process owes the response to a request that has timed out: until when it may print that. It gets no request meanwhile.
+    pub(super) late_until: Option<Time>,
+    /// A process that was killed for its silence, until the next one shows whether the server is to blame.
+    suspect: Option<HungProcess>,
+    /// The first such process whose successor has worked.
+    pub(super) hung: Option<HungProcess>,
+    failed_final_count: u32,
+}
+
+/// A process that has never answered a request.
+#[derive(Clone, Copy)]
+pub(super) struct HungProcess {
+    pub(super) name: ClientId,
+    pub(super) asked_at: Time,
+}
+
+impl Activity {
+    /// Notes that the process gets a request. Only one of the load comes with a name.
+    pub(super) fn note_request(&mut self, name: Option<ClientId>, now: Time) {
+        let name_in_load = name.or(self.name_in_load);
+        *self = Activity {
+            name_in_load,
+            asked_at: now,
+            has_sent_packets: false,
+            error: Some(ErrorCode::Timeout),
+        };
+    }
+
+    fn is_unanswered(self) -> bool {
+        self.error.is_some_and(|code| !code.is_definite())
+    }
+}
+
+impl Servers {
+    fn activity_of(&self, index: usize) -> Option<Activity> {
+        self.clients[index].process.as_ref().map(|process| process.activity)
+    }
+
+    /// Returns the faults that were in effect at some time between these two.
+    fn list_faults_between(&self, from: Time, until: Time) -> impl Iterator<Item = &Fault> {
+        self.faults.iter().filter(move |fault| fault.at <= until && from < fault.period(self.storm_end).1)
+    }
+
+    /// Returns whether a process of the load has yet to show that it works.
+    fn is_unproven(&self, activity: Activity, now: Time) -> bool {
+        let since = if activity.error.is_some() { Time::ZERO } else { activity.asked_at };
+        activity.name_in_load.is_some()
+            && (activity.is_unanswered() || self.list_faults_between(since, now).next().is_some())
+    }
+
+    /// Returns whether a client's process from the load still exists, and has yet to show that it works.
+    pub(super) fn has_unproven_survivor(&self, index: usize, now: Time) -> bool {
+        let client = &self.clients[index];
+        client
+            .survivor
+            .frozen
+            .as_ref()
+            .or(client.process.as_ref())
+            .is_some_and(|process| self.is_unproven(process.activity, now))
+    }
+
+    /// Records the response of a client, which is a success or an error with this code.
+    pub(super) fn note_response(&mut self, index: usize, error: Option<ErrorCode>, now: Time) {
+        let client = &mut self.clients[index];
+        let suspect = client.survivor.suspect.take();
+        let Some(ClientProcess { activity, .. }) = &mut client.process else { return };
+        activity.error = error.filter(|code| !describes_state(*code));
+        let is_prompt = now.since(activity.asked_at).as_nanos() < self.timeout.as_nanos() / 2;
+        if activity.error.is_none() && is_prompt {
+            client.survivor.hung = client.survivor.hung.or(suspect);
+        }
+    }
+
+    /// Makes room for a new process. The present one is frozen if it may be broken, and is otherwise killed.
+    pub(super) fn replace_process(&mut self, index: usize, now: Time) {
+        let Some(activity) = self.activity_of(index) else { return };
+        if self.clients[index].survivor.late_until.is_some() {
+            return;
+        }
+        // A frozen process keeps its connections, which a server may be short of. So without `must_recover` there must be a reason.
+        let node = self.clients[index].node;
+        let has_lost_server = self.list_faults_between(activity.asked_at, now).any(|fault| {
+            matches!(&fault.fault, FaultKind::Kill(nodes) | FaultKind::Crash(nodes) if nodes.contains(node))
+        });
+        let has_reason = self.deployment.clients.must_recover || activity.error.is_some() || has_lost_server;
+        if has_reason && self.is_unproven(activity, now) && self.clients[index].survivor.frozen.is_none() {
+            let client = &mut self.clients[index];
+            client.survivor.frozen = client.process.take();
+        } else {
+            self.kill_client(index, now);
+        }
+    }
+
+    /// Replaces the processes whose latest request has failed, so that a broken client is not taken for a broken server.
+    pub(super) fn replace_failed_processes(&mut self, now: Time) {
+        for index in 0..self.clients.len() {
+            let Some(activity) = self.activity_of(index) else { continue };
+            let is_refused_survivor = activity.error.is_some() && self.is_unproven(activity, now);
+            if !self.has_clients_on_nodes() && (activity.is_unanswered() || is_refused_survivor) {
+                self.replace_process(index, now);
+            }
+        }
+    }
+
+    /// Lets the frozen process of a client, if it has one, run again in place of the present one.
+    pub(super) fn thaw(&mut self, index: usize, now: Time) {
+        if let Some(process) = self.clients[index].survivor.frozen.take() {
+            self.kill_client(index, now);
+            self.clients[index].process = Some(process);
+        }
+    }
+
+    /// Kills the frozen processes if a client's final request has waited in vain, or keeps failing. They may hold a lock that it needs.
+    pub(super) fn release_frozen_if_in_the_way(&mut self, index: usize, now: Time) {
+        let activity = self.activity_of(index);
+        if matches!(self.probe_target, Some(ProbeTarget::Client(_)))
+            || activity.is_some_and(|activity| activity.name_in_load.is_some())
+        {
+            return;
+        }
+        let has_waited = activity.is_some_and(|activity| now.since(activity.asked_at) >= MIN_WAIT);
+        let survivor = &mut self.clients[index].survivor;
+        survivor.failed_final_count += 1;
+        if has_waited || survivor.failed_final_count > 2 * QUICK_RETRIES {
+            self.release_frozen(now);
+        }
+    }
+
+    pub(super) fn has_frozen_clients(&self) -> bool {
+        self.clients.iter().any(|client| client.survivor.frozen.is_some())
+    }
+
+    /// Kills the frozen processes, which closes their connections.
+    pub(super) fn release_frozen(&mut self, now: Time) {
+        for index in 0..self.clients.len() {
+            let Some(process) = self.clients[index].survivor.frozen.take() else { continue };
+            if self.deployment.clients.must_recover {
+                let name = ClientId(self.clients[index].number);
+                let text = format!(
+                    "not checked: whether the client {name} recovers. It was killed, because a request or a command may have waited for it; try a longer `settle`"
+                );
+                self.run
+                    .check_warnings
+                    .push((text, WarningKind::about(WarningTopic::LeftOut, &"must_recover")));
+            }
+            self.kill_process_of(index, process, now);
+        }
+    }
+
+    /// Kills a process whose request has timed out, or gives it more time if it must recover.
+    pub(super) fn handle_silent_process(&mut self, index: usize, now: Time) {
+        let Some(activity) = self.activity_of(index) else { return };
+        let is_survivor = activity.name_in_load.is_some()
+            && !self.has_clients_on_nodes()
+            && self.list_faults_between(Time::ZERO, now).next().is_some();
+        // A successor may have got its request just before that timed out.
+        if now.since(activity.asked_at).as_nanos() >= self.timeout.as_nanos() / 2 {
+            self.clients[index].survivor.suspect = None;
+        }
+        if is_survivor && self.deployment.clients.must_recover {
+            return self.await_late_response(index, now + LATE_RESPONSE_TIME);
+        }
+        // A process that has sent packets may only have been waiting for the server.
+        let was_paused = self
+            .list_faults_between(activity.asked_at, now)
+            .any(|fault| matches!(fault.fault, FaultKind::PauseClients(_)));
+        if is_survivor && !activity.has_sent_packets && !was_paused {
+            self.suspect_process(index);
+        }
+        self.kill_client(index, now);
+    }
+
+    fn suspect_process(&mut self, index: usize) {
+        if let Some(Activity { name_in_load: Some(name), asked_at, .. }) = self.activity_of(index) {
+            self.clients[index].survivor.suspect = Some(HungProcess { name, asked_at });
+        }
+    }
+
+    fn await_late_response(&mut self, index: usize, deadline: Time) {
+        self.clients[index].survivor.late_until = Some(deadline);
+        self.agenda.add(deadline, Event::LateResponseDue(index));
+    }
+
+    /// Lets a client that owed a response take requests again. Returns whether it owed one.
+    pub(super) fn stop_awaiting_late_response(&mut self, index: usize, now: Time) -> bool {
+        let was_late = self.clients[index].survivor.late_until.take().is_some();
+        if was_late {
+            self.agenda.add(now, Event::Client(index));
+        }
+        was_late
+    }
+
+    /// Kills a process that still owes its response, unless a recent fault excuses that.
+    pub(super) fn miss_late_response(&mut self, index: usize, now: Time) {
+        if self.clients[index].survivor.late_until.is_none_or(|deadline| now < deadline) {
+            return;
+        }
+        let healed =
+            self.list_faults_between(Time::ZERO, now).map(|fault| fault.period(self.storm_end).1).max();
+        match healed {
+            Some(Time::MAX) => {}
+            Some(healed) if now < healed + LATE_RESPONSE_TIME => {
+                return self.await_late_response(index, healed + LATE_RESPONSE_TIME);
+            }
+            Some(_) | None => self.suspect_process(index),
+        }
+        self.kill_client(index, now);
+        self.stop_awaiting_late_response(index, now);
+    }
+}

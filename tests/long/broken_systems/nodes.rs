@@ -1,0 +1,68 @@
+//! The exact verdicts and sentences of the rule of recovery.
+
+use super::{LOAD_WITHOUT_FINAL_WRITE, LOADS, OWN_LOAD, is_clean_pass, run_with_kill, system};
+use crate::program::assert_says;
+use crate::support::few_or_many;
+
+#[test]
+fn four_silent_servers_of_five_fail_the_run_although_the_first_one_serves() {
+    let Some(workspace) = system("hanging", "1 2 3 4", 5, OWN_LOAD) else { return };
+    assert_says(
+        &run_with_kill(&workspace, "2.5s", ""),
+        1,
+        &["no final answer", "app1", "answered no request"],
+    );
+}
+
+#[test]
+fn one_silent_server_of_two_fails_every_workload() {
+    for load in LOADS {
+        let Some(workspace) = system("hanging", "1", 2, load) else { return };
+        assert_says(&run_with_kill(&workspace, "2.5s", ""), 1, &["no final answer", "app1"]);
+    }
+}
+
+#[test]
+fn final_requests_move_on_from_a_follower_and_checks_see_each_once_with_its_node() {
+    let check = r#"finals = '''test "$(grep '"final":true' | grep -o 'app[0-9]' | xargs)" = 'app2 app2' '''"#;
+    let Some(workspace) = system("refusing-writes", "0 1", 3, &format!("{OWN_LOAD}\n{check}")) else {
+        return;
+    };
+    let output = run_with_kill(&workspace, "2.5s", "");
+    assert!(is_clean_pass(&output) && output.contains("The cluster recovered"), "{output:?}");
+}
+
+#[test]
+fn writes_that_hang_for_good_fail_the_run_without_a_final_write() {
+    for affected in ["0 1", "1"] {
+        let Some(workspace) = system("hanging-writes", affected, 2, LOAD_WITHOUT_FINAL_WRITE) else { return };
+        assert_says(&run_with_kill(&workspace, "2s", ""), 1, &["answered other requests, but no `add`"]);
+    }
+}
+
+#[test]
+fn a_pass_does_not_claim_a_recovery_if_all_nodes_refuse_writes() {
+    let Some(workspace) = system("refusing-writes", "0", 1, LOAD_WITHOUT_FINAL_WRITE) else { return };
+    let output = run_with_kill(&workspace, "2.5s", "");
+    assert_says(&output, 0, &["not checked: whether `add` works again on app0"]);
+    assert!(!output.contains("recovered"), "{output:?}");
+}
+
+#[test]
+fn healthy_servers_get_a_clean_pass_that_names_their_role() {
+    for load in LOADS {
+        let Some(workspace) = system("healthy", "", 2, load) else { return };
+        let output = run_with_kill(&workspace, "2.5s", "");
+        assert!(is_clean_pass(&output) && output.contains("The cluster recovered"), "{output:?}");
+        assert_eq!(output.contains("both nodes of the role app"), load.contains("g-set"), "{output:?}");
+    }
+}
+
+/// The limit for one input is 30 s of CPU time, so this runs only with RUMORMILL_THOROUGH=1.
+#[test]
+fn an_endless_loop_is_not_called_an_exit() {
+    for _ in 0..few_or_many(0, 1) {
+        let Some(workspace) = system("looping", "0", 1, OWN_LOAD) else { return };
+        assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["endless loop, after a kill of app0"]);
+    }
+}
