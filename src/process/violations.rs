@@ -66,6 +66,8 @@ rumormill_core::identifiers! {
         StuckClient = "client did not recover",
         /// Requests of one type get no answer, but that may be what the system intends.
         Unanswered = "requests get no answer",
+        /// A check has failed beside a frozen client, and has passed without it.
+        UnsteadyCheck = "check failed once",
         /// Threads of a server stay busy. They may wait for a timer, which cannot expire meanwhile.
         Spins = "threads spin",
         /// A process of a system has died of a signal such as SIGSEGV.
@@ -145,6 +147,7 @@ impl ViolationKind {
             | Self::ServerStopped
             | Self::StuckClient
             | Self::Unanswered
+            | Self::UnsteadyCheck
             | Self::FatalSignal
             | Self::ForbiddenLine
             | Self::BadClient
@@ -190,6 +193,7 @@ pub(super) fn is_caused_by_node(problem: &Problem) -> bool {
                 | ViolationKind::NoSuccess
                 | ViolationKind::Spins
                 | ViolationKind::Unanswered
+                | ViolationKind::UnsteadyCheck
         )
     )
 }

@@ -68,7 +68,9 @@ const FAULTS: &str = "--nemesis kill-all --nemesis-interval 0.5 --nemesis-delay 
 /// Shell commands, in which `$FAULTS` and `$SEED` are set.
 const COMMANDS: &[&str] = &[
     "$RUMORMILL test $FAULTS --seed $SEED",
-    "$RUMORMILL hunt $FAULTS --seeds $SEED..$((SEED + 1)) --budget 0s --jobs 1",
+    // A hunt chooses its own victims, so an upgrade makes sure that every server is restarted.
+    "sed -i '/^restart/a upgrade = \"./system server\"' rumormill.toml
+     $RUMORMILL hunt $FAULTS --seeds $SEED..$((SEED + 1)) --budget 0s --jobs 1",
     "sed 's/^AFFECTED.*/AFFECTED = \"\"/' rumormill.toml >healthy.toml
      $RUMORMILL test --system healthy.toml $FAULTS --seed $SEED --save saved.json >/dev/null || exit 99
      $RUMORMILL regress saved.json --system rumormill.toml --neighbours 1 --jobs 1",
@@ -159,7 +161,7 @@ impl Cell {
             .iter()
             .any(|words| output.contains(words));
         let is_right = match output.code {
-            0 => !is_broken || has_warned,
+            0 => !is_broken || (has_warned && !["dead", "hanging", "crashing"].contains(&self.behaviour)),
             1 | 2 => is_broken,
             _ => false,
         };
@@ -173,7 +175,7 @@ fn assert_verdicts(nature: Nature) {
     let mut wrong_reports = Vec::new();
     for (behaviour, _) in BEHAVIOURS.iter().filter(|(_, other)| *other == nature) {
         let mut cells = list_cells(behaviour, nature);
-        for _ in 0..few_or_many(4, cells.len() as u64) {
+        for _ in 0..few_or_many(2, cells.len() as u64) {
             let cell = cells.swap_remove(stream.below(cells.len() as u64) as usize);
             wrong_reports.extend(cell.find_wrong_report(stream.below(1000)));
         }

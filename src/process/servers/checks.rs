@@ -20,10 +20,11 @@ use crate::process::external_node::{Body, NodeContext};
 use crate::process::history_lines::to_history_lines;
 use crate::process::line::shorten_line;
 use crate::process::system::Task;
+use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::node_clock::ClockReading;
 use crate::process::virtual_time::nodes::{CheckFailure, CheckProgress};
 use crate::process::virtual_time::stepped_process::StepInput;
-use crate::report::error_lines::{exit_cause, find_error};
+use crate::report::error_lines::{exit_cause, find_error, is_frame};
 use crate::workload::{Entry, Phase, Problem};
 
 /// Virtual time between two looks at whether a check has ended.
@@ -107,7 +108,9 @@ impl Servers {
             self.checks.results.drain(..).filter_map(|(host, end)| Some((host, end?))).collect();
         let first_failure = self.checks.first_failure.take();
         if let Some(failure) = results.iter().find(|(_, end)| end.status != 0) {
-            if self.has_frozen_clients() {
+            // A check that cites operations has reached the servers, or does not need them.
+            if self.has_frozen_clients() && parse_findings(check, &failure.1, history.len()).cited.is_empty()
+            {
                 self.release_frozen(now);
                 self.checks.first_failure = Some(failure.clone());
                 return CheckProgress::Waits(now + POLL_INTERVAL);
@@ -126,7 +129,13 @@ impl Servers {
                 "the check {} passed only in a second attempt, after old clients were killed. First it said: {sentence}",
                 printable(name)
             );
-            self.run.check_warnings.push((text, WarningKind::of(name)));
+            let problem = Problem::new(ViolationKind::UnsteadyCheck, text);
+            return CheckProgress::Failed(CheckFailure {
+                problem,
+                identity: printable(name),
+                cited: Vec::new(),
+                nodes: Vec::new(),
+            });
         }
         if let Some((text, hosts)) = find_difference(&results).filter(|_| check.equal) {
             // A replica may only be behind.
@@ -267,7 +276,7 @@ impl Servers {
 /// What a check that fails has said.
 struct Findings {
     sentence: String,
-    /// The whole sentence, after the error on stderr if there is one: a check may print a line, and then crash.
+    /// The whole sentence, and the error of a stack trace on stderr: a check may print a line, and then crash.
     cause: String,
     /// The positions of the cited operations in the history.
     cited: Vec<usize>,
@@ -294,8 +303,13 @@ fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findi
     };
     let sentence = printable(&truncate_chars(words.trim(), MAX_SENTENCE_CHARS));
     let cause = match find_error(&end.stderr) {
-        Some(index) => format!("{} {}", end.stderr[index], clean_log_line(&words)),
-        None => clean_log_line(&words),
+        Some(index)
+            if cited.is_empty()
+                && end.stderr.iter().any(|line| is_frame(line) || line.starts_with("Traceback")) =>
+        {
+            format!("{} {}", clean_log_line(&words), end.stderr[index])
+        }
+        Some(_) | None => clean_log_line(&words),
     };
     Findings {
         sentence,

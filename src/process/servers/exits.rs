@@ -25,6 +25,9 @@ use crate::sim::fault::Fault;
 /// The signals with which a program crashes. Programs also send the others to each other on purpose.
 const FATAL_SIGNALS: [i32; 7] = [SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS];
 
+/// The signals with which no program rejects a request on purpose, not even a duplicate.
+const MEMORY_SIGNALS: [i32; 3] = [SIGSEGV, SIGBUS, SIGILL];
+
 /// Virtual time after which a supervisor starts a server again.
 const RESTART_DELAY: Span = Span::from_secs(1);
 
@@ -127,6 +130,10 @@ impl Servers {
     /// Fails the run if a process of a node has crashed.
     pub(super) fn report_crashed_child(&mut self, exits: &[ChildExit], node: NodeId, now: Time) {
         let Some(words) = self.find_crashed_child(exits, node) else { return };
+        if exits.iter().filter_map(|exit| exit.status.signal()).any(|signal| MEMORY_SIGNALS.contains(&signal))
+        {
+            self.outcomes.may_have_duplicates = false;
+        }
         let text = format!("at {}, a process of {node} {words}", format_time(self.run.to_scenario_time(now)));
         let logs = vec![(
             format!("The log of {node} ends with"),
@@ -212,6 +219,9 @@ impl Servers {
     /// Reports a server that has ended, or has broken a limit.
     pub(super) fn report_server_failure(&mut self, node: NodeId, now: Time, failure: ProcessFailure) {
         let end = self.find_end_of_server(node).filter(|_| failure == ProcessFailure::Ended);
+        if matches!(end, Some(ProcessEnd::Signaled(signal)) if MEMORY_SIGNALS.contains(&signal)) {
+            self.outcomes.may_have_duplicates = false;
+        }
         let shell = &mut self.machines.processes[&node];
         let spins = failure == ProcessFailure::Hangs && shell.tracer.may_poll_for_thread();
         let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);

@@ -160,7 +160,7 @@ impl Prober<'_> {
         let text = format!("at the end of the run, {words}{advice}");
         let identity =
             format!("{} is not ready", self.deployment.role_name(self.deployment.role_of(nodes[0])));
-        if self.is_excused {
+        if self.is_excused || nodes.iter().all(|node| servers.role_of(*node).may_exit) {
             self.warnings.push((text, WarningKind::of(&identity)));
             return Ok(());
         }
@@ -181,6 +181,13 @@ impl Prober<'_> {
             patterns.close();
         }
         drop(servers);
+        if answers.omitted_count > 0 {
+            let text = format!(
+                "not checked: whether {} more types of requests work in the end; use fewer types",
+                answers.omitted_count
+            );
+            self.warnings.push((text, WarningKind::of(&"too many types")));
+        }
 
         let warning_deadline = self.cluster.now() + MIN_PROBE_TIME;
         let failure_deadline = self.find_deadline();

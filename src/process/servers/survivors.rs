@@ -9,13 +9,16 @@ use super::client_processes::ClientProcess;
 use super::clients::QUICK_RETRIES;
 use super::probes::{MIN_WAIT, ProbeTarget};
 use super::{Event, Servers};
+use crate::base::hash::stable_hash;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
 use crate::node::ErrorCode;
+use crate::process::line::type_tag;
 use crate::sim::fault::{Fault, FaultKind};
 
-/// Virtual time without faults that a process with `must_recover` has for a response after its timeout.
-const LATE_RESPONSE_TIME: Span = Span::from_secs(20);
+/// Virtual time without faults that a process with `must_recover` has for a response after its timeout. Final requests may wait
+/// for it, so it is shorter than their time.
+const LATE_RESPONSE_TIME: Span = Span::from_secs(45);
 
 /// Virtual time after which a check or a `ready` that has not ended may be waiting for a frozen process.
 pub(super) const MAX_WAIT_BESIDE_FROZEN: Span = Span::from_secs(5);
@@ -28,6 +31,8 @@ pub(super) struct Activity {
     asked_at: Time,
     pub(super) has_sent_packets: bool,
     error: Option<ErrorCode>,
+    /// The hash of a type of request that has had no answer since it failed. A library may have one connection for each type.
+    failed_type: Option<u64>,
 }
 
 /// What a client keeps about processes that may not have recovered.
@@ -59,6 +64,7 @@ impl Activity {
             asked_at: now,
             has_sent_packets: false,
             error: Some(ErrorCode::Timeout),
+            failed_type: self.failed_type,
         };
     }
 
@@ -81,7 +87,9 @@ impl Servers {
     fn is_unproven(&self, activity: Activity, now: Time) -> bool {
         let since = if activity.error.is_some() { Time::ZERO } else { activity.asked_at };
         activity.name_in_load.is_some()
-            && (activity.is_unanswered() || self.list_faults_between(since, now).next().is_some())
+            && (activity.is_unanswered()
+                || activity.failed_type.is_some()
+                || self.list_faults_between(since, now).next().is_some())
     }
 
     /// Returns whether a client's process from the load still exists, and has yet to show that it works.
@@ -95,12 +103,25 @@ impl Servers {
             .is_some_and(|process| self.is_unproven(process.activity, now))
     }
 
+    /// Returns whether the oldest process of a client has failed this type of request, and has had no answer to it since.
+    pub(super) fn has_survivor_failed(&self, index: usize, request_type: &str) -> bool {
+        let client = &self.clients[index];
+        let process = client.survivor.frozen.as_ref().or(client.process.as_ref());
+        process.is_some_and(|process| process.activity.failed_type == Some(stable_hash(&request_type)))
+    }
+
     /// Records the response of a client, which is a success or an error with this code.
     pub(super) fn note_response(&mut self, index: usize, error: Option<ErrorCode>, now: Time) {
         let client = &mut self.clients[index];
         let suspect = client.survivor.suspect.take();
         let Some(ClientProcess { activity, .. }) = &mut client.process else { return };
         activity.error = error.filter(|code| !describes_state(*code));
+        let request_type = client.request.as_ref().map(|request| stable_hash(&type_tag(&request.body.text)));
+        if activity.is_unanswered() {
+            activity.failed_type = activity.failed_type.or(request_type);
+        } else if activity.failed_type == request_type {
+            activity.failed_type = None;
+        }
         let is_prompt = now.since(activity.asked_at).as_nanos() < self.timeout.as_nanos() / 2;
         if activity.error.is_none() && is_prompt {
             client.survivor.hung = client.survivor.hung.or(suspect);
@@ -118,7 +139,10 @@ impl Servers {
         let has_lost_server = self.list_faults_between(activity.asked_at, now).any(|fault| {
             matches!(&fault.fault, FaultKind::Kill(nodes) | FaultKind::Crash(nodes) if nodes.contains(node))
         });
-        let has_reason = self.deployment.clients.must_recover || activity.error.is_some() || has_lost_server;
+        let has_reason = self.deployment.clients.must_recover
+            || activity.error.is_some()
+            || activity.failed_type.is_some()
+            || has_lost_server;
         if has_reason && self.is_unproven(activity, now) && self.clients[index].survivor.frozen.is_none() {
             let client = &mut self.clients[index];
             client.survivor.frozen = client.process.take();

@@ -34,7 +34,7 @@ fn a_check_that_fails_beside_a_frozen_client_runs_once_more() {
     let Some(workspace) = system("healthy", "", 1, &format!("{OWN_LOAD}\n{check}")) else { return };
     assert_says(
         &run_with_kill(&workspace, "1s", "--env CLIENT=errors --verbose"),
-        0,
+        2,
         &["only in a second attempt"],
     );
     assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["no connection is left"]);

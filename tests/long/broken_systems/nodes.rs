@@ -66,3 +66,14 @@ fn an_endless_loop_is_not_called_an_exit() {
         assert_says(&run_with_kill(&workspace, "1s", ""), 1, &["endless loop, after a kill of app0"]);
     }
 }
+
+#[test]
+fn an_early_fault_does_not_make_dead_nodes_look_like_followers() {
+    let Some(workspace) = system("hanging", "1 2", 3, OWN_LOAD) else { return };
+    let faults = serde_json::json!([
+        {"at": "0s", "for": "500ms", "fault": {"pause": ["app"]}},
+        {"at": "2.5s", "fault": {"kill": ["app"]}},
+    ]);
+    workspace.write("early.json", serde_json::json!({"name": "early", "faults": faults}).to_string());
+    assert_says(&workspace.shell("$RUMORMILL run early.json"), 1, &["answered no request"]);
+}

@@ -23,6 +23,12 @@ fn a_type_of_request_that_hangs_for_good_without_a_fault_leaves_no_verdict() {
         return;
     };
     assert_says(&run(&workspace, "test"), 2, &["answered other requests, but no `put`"]);
+    // It may be waiting for a job, so a fault that ends before its last success changes nothing.
+    assert_says(
+        &run_faults(&workspace, r#"{"at": "0s", "for": "1ms", "fault": {"pause": ["node"]}}"#),
+        2,
+        &["but no `put`"],
+    );
 }
 
 #[test]
@@ -87,11 +93,12 @@ fn too_many_requests_are_refused_before_the_load_runs() {
 
 #[test]
 fn a_hunt_tells_forbidden_patterns_apart() {
-    let role = "[roles.db]\nrun = 'test -e started && echo $LINE; touch started; sleep 1000'\nready = 'true'";
-    let rest = "[vary]\nLINE = ['corrupt', 'negative']\n[logs]\nnever = ['corrupt', 'negative']";
+    let role =
+        "[roles.db]\nrun = 'test -e started && echo $ENGINE; touch started; sleep 1000'\nready = 'true'";
+    let rest = "[vary]\nENGINE = ['corrupt', 'negative']\n[logs]\nnever = ['corrupt', 'negative']";
     let Some(workspace) = system(&format!("{role}\n{rest}")) else { return };
     let output = run(&workspace, "hunt --nemesis kill-all --seeds 0..6 --budget 20runs");
-    assert_says(&output, 1, &["2 failures", "corrupt", "negative"]);
+    assert_says(&output, 1, &["2 different failures", "corrupt", "negative"]);
 }
 
 #[test]

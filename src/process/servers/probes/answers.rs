@@ -51,7 +51,7 @@ pub(super) struct RequestType {
     hang_time: Span,
 }
 
-/// The requests of a run by type. Those that can be repeated come first.
+/// The requests of a run by type. Those that can be repeated come first, and then those that are only final.
 pub(super) struct Answers {
     pub(super) types: Vec<RequestType>,
     /// The nodes that should answer.
@@ -62,6 +62,10 @@ pub(super) struct Answers {
     pub(super) healed: Time,
     /// The nodes that have answered a final request or a probe.
     pub(super) live_nodes: IndexSet<NodeId>,
+    /// Number of types beyond [`MAX_TYPES`].
+    pub(super) omitted_count: usize,
+    /// The start and the end of each fault.
+    periods: Vec<(Time, Time)>,
     history_len: usize,
 }
 
@@ -166,7 +170,10 @@ impl Answers {
         }
         let mut types =
             Vec::from_iter(by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts)));
-        types.sort_by_key(|requests| !requests.is_repeatable);
+        types.sort_by_cached_key(|requests| {
+            (!requests.is_repeatable, requests.attempts[0].is_of_load(), requests.name.clone())
+        });
+        let omitted_count = types.len().saturating_sub(MAX_TYPES);
         types.truncate(MAX_TYPES);
 
         let mut periods = Vec::from_iter(ordeal.faults.iter().map(|fault| fault.period(ordeal.storm_end)));
@@ -179,6 +186,8 @@ impl Answers {
             first_fault: periods.iter().map(|(start, _)| *start).min().unwrap_or(Time::MAX),
             healed: periods.iter().map(|(_, end)| *end).max().unwrap_or(Time::ZERO).min(ordeal.storm_end),
             live_nodes,
+            omitted_count,
+            periods,
             history_len: history.len(),
         }
     }
@@ -221,31 +230,43 @@ impl Answers {
             .is_some_and(|last| last.is_answered() && last.entry.invoked.at >= self.healed)
     }
 
-    /// Returns whether a type that was served until the faults has been unavailable on all nodes since.
-    pub(super) fn is_refused_since_faults(&self, requests: &RequestType) -> bool {
-        let failures = requests.attempts.iter().rev().take_while(|attempt| !attempt.is_served());
-        let was_refused_before =
-            failures.filter(|attempt| attempt.entry.completed.at < self.first_fault).count() >= MIN_SERIES;
-        let is_served_since = requests
-            .attempts
+    /// Returns whether a fault was in effect at some time from the start of one attempt to the end of another.
+    pub(super) fn has_fault_between(&self, first: &Attempt, last: &Attempt) -> bool {
+        self.periods
             .iter()
-            .any(|attempt| attempt.is_served() && attempt.entry.invoked.at >= self.healed);
-        let is_unavailable = |node: &NodeId| {
-            requests
-                .latest_on(*node)
-                .next()
-                .is_some_and(|last| last.reply == Reply::Refused(ErrorCode::TemporarilyUnavailable))
+            .any(|(start, end)| *start <= last.entry.completed.at && first.entry.invoked.at < *end)
+    }
+
+    /// Returns whether all nodes refuse a type in the end: since the faults, or for a series of requests after its last success.
+    pub(super) fn is_refused_for_good(&self, requests: &RequestType) -> bool {
+        let is_refusing = |node: &NodeId| {
+            requests.latest_on(*node).next().is_some_and(|last| matches!(last.reply, Reply::Refused(_)))
         };
-        self.first_fault < Time::MAX
-            && !was_refused_before
-            && !is_served_since
-            && !self.nodes.is_empty()
-            && self.nodes.iter().all(is_unavailable)
+        if self.nodes.is_empty() || !self.nodes.iter().all(is_refusing) {
+            return false;
+        }
+        let failures = requests.attempts.iter().rev().take_while(|attempt| !attempt.is_served());
+        let is_series = failures.filter(|attempt| attempt.is_of_load()).count() >= MIN_SERIES;
+        match requests.attempts.iter().rfind(|attempt| attempt.is_served()) {
+            Some(success) => is_series || success.entry.invoked.at < self.healed,
+            // A series without any success has a warning of its own.
+            None => !is_series && self.first_fault < Time::MAX,
+        }
     }
 
     /// Returns the nodes that have yet to show that they answer this type.
     pub(super) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
-        if self.is_refused_since_faults(requests) {
+        // If a type hangs on a node that may be well, the others must keep showing that there is nothing to wait for, such as a job.
+        let may_be_waiting = |node: &NodeId| {
+            (self.live_nodes.contains(node) || self.types.len() == 1)
+                && requests
+                    .latest_on(*node)
+                    .next()
+                    .is_some_and(|last| !last.is_of_load() && !last.is_answered() && requests.has_hung(last))
+        };
+        if self.is_refused_for_good(requests)
+            || (requests.attempts[0].is_of_load() && self.nodes.iter().any(may_be_waiting))
+        {
             return self.nodes.clone();
         }
         let is_open = |requests: &RequestType, node| {
@@ -257,8 +278,9 @@ impl Answers {
             if self.live_nodes.contains(node) {
                 return is_in_load && is_open(requests, *node);
             }
+            let is_unasked = self.types.iter().all(|any| any.latest_on(*node).next().is_none());
             // Without a reason for doubt, only a request that is known to be harmless is sent again.
-            requests.is_repeatable || self.types.iter().any(|any| is_open(any, *node))
+            requests.is_repeatable || is_unasked || self.types.iter().any(|any| is_open(any, *node))
         };
         self.nodes.iter().copied().filter(is_unproven).collect()
     }

@@ -32,18 +32,25 @@ impl Prober<'_> {
     /// Warns of the first client that is stuck, or fails if clients must recover.
     pub(super) fn probe_clients(&mut self, answers: &Answers) -> Result<(), CheckError> {
         if self.is_excused || self.deployment.has_clients_on_nodes() {
+            self.warn_of_unchecked_clients(
+                "lasting faults or lost disks may keep the servers from answering",
+            );
             return Ok(());
         }
         let nodes = Vec::from_iter(lock(self.servers).clients.iter().map(|client| client.node));
         for (index, node) in nodes.into_iter().enumerate() {
             lock(self.servers).probe_target = Some(ProbeTarget::Client(index));
-            let failing = match choose_request(answers, node) {
-                Some((requests, request)) => {
+            let mut failing = None;
+            for (rank, (requests, request)) in list_requests(answers, node).enumerate() {
+                let servers = lock(self.servers);
+                let is_needed = servers.has_unproven_survivor(index, self.cluster.now())
+                    && (rank == 0 || servers.has_survivor_failed(index, &requests.name));
+                drop(servers);
+                if is_needed && failing.is_none() {
                     self.announce(requests);
-                    self.ask_survivor(index, node, request)?
+                    failing = self.ask_survivor(index, node, request)?;
                 }
-                None => None,
-            };
+            }
             let Some(StuckClient { words, cited }) = self.find_hung_process(index).or(failing) else {
                 continue;
             };
@@ -63,6 +70,16 @@ impl Prober<'_> {
             break;
         }
         Ok(())
+    }
+
+    /// Says why `must_recover`, if it is set, could not be checked.
+    fn warn_of_unchecked_clients(&mut self, reason: &str) {
+        if self.deployment.clients.must_recover {
+            self.warnings.push((
+                format!("not checked: whether all clients recover, because {reason}"),
+                WarningKind::of(&reason),
+            ));
+        }
     }
 
     /// Describes a process of this client that was killed for its silence, and whose successor has worked.
@@ -102,6 +119,9 @@ impl Prober<'_> {
                 lock(self.servers).stop_awaiting_late_response(index, self.cluster.now());
                 lock(self.servers).replace_process(index, self.cluster.now());
                 if Reply::of(&self.ask(request, &[node], timeout)?[0]) != Reply::Served {
+                    self.warn_of_unchecked_clients(
+                        "a new process fails a repeated request, too; add a read to the load",
+                    );
                     break;
                 }
             }
@@ -115,9 +135,9 @@ impl Prober<'_> {
     }
 }
 
-/// Returns a request that a node has served since the faults, if possible of a type that can be repeated.
-fn choose_request(answers: &Answers, node: NodeId) -> Option<(&RequestType, &Body)> {
-    answers.types.iter().find_map(|requests| {
+/// Returns a request of each type that a node has served since the faults. Those that can be repeated come first.
+fn list_requests(answers: &Answers, node: NodeId) -> impl Iterator<Item = (&RequestType, &Body)> {
+    answers.types.iter().filter_map(move |requests| {
         let entry = &requests.latest_on(node).find(|attempt| attempt.is_served())?.entry;
         (answers.nodes.contains(&node) && entry.invoked.at >= answers.healed)
             .then_some((requests, &entry.request))

@@ -59,7 +59,7 @@ pub(super) fn list(answers: &Answers) -> Vec<Doubt> {
 }
 
 fn grade(answers: &Answers, requests: &RequestType, node: NodeId) -> Option<(Symptom, Severity)> {
-    if answers.is_refused_since_faults(requests) {
+    if answers.is_refused_for_good(requests) {
         return Some((Symptom::Unproven, Severity::Warning));
     }
     // The failures since the node's last answer, the latest first.
@@ -85,8 +85,11 @@ fn grade(answers: &Answers, requests: &RequestType, node: NodeId) -> Option<(Sym
         return Some((Symptom::Unproven, Severity::Warning));
     }
 
-    let severity = if !answers.types.iter().any(has_served) {
-        // It may be a standby.
+    let may_be_standby = !answers.types.iter().any(has_served);
+    let is_dead = !is_live && (does_peer_answer || answers.types.len() > 1);
+    let severity = if may_be_standby
+        || (!is_dead && has_failed_and_healed_without_faults(answers, requests, node))
+    {
         Severity::Warning
     } else if does_peer_answer {
         let is_certain = if is_live {
@@ -96,18 +99,20 @@ fn grade(answers: &Answers, requests: &RequestType, node: NodeId) -> Option<(Sym
                 || (has_hung && !has_had_silent_followers(answers, node))
         };
         if is_certain { Severity::Failure } else { Severity::Warning }
-    } else if has_failed_and_healed_without_faults(answers, requests, node) {
-        Severity::Warning
     } else {
         let has_failed_in_load = has_served(requests) && failures.iter().any(|attempt| attempt.is_of_load());
-        let has_several_types = answers.types.len() > 1;
-        let is_certain = has_failed_in_load || (!is_live && has_several_types);
+        let last_success = requests.attempts.iter().rfind(|attempt| attempt.is_served());
+        let began_with_fault = last_success
+            .zip(failures.last())
+            .is_some_and(|(success, failure)| answers.has_fault_between(success, failure));
+        let is_certain = is_dead || (has_failed_in_load && began_with_fault);
         if is_certain && !began_before_faults { Severity::Failure } else { Severity::Unknown }
     };
     Some((if is_live { Symptom::SilentType } else { Symptom::SilentNode }, severity))
 }
 
-/// Returns whether several nodes have answered a type before the faults, or do so now. Otherwise only a leader may answer it.
+/// Returns whether several nodes have answered a type before the faults, have taken turns between faults, or answer now.
+/// Otherwise only a leader may answer it.
 fn do_followers_answer(answers: &Answers, requests: &RequestType) -> bool {
     let early = requests
         .attempts
@@ -117,16 +122,32 @@ fn do_followers_answer(answers: &Answers, requests: &RequestType) -> bool {
     let answers_now = |node: &&NodeId| {
         requests.latest_on(**node).next().is_some_and(|last| last.is_answered() && !last.is_of_load())
     };
-    early_nodes.len() > 1 || answers.nodes.iter().filter(answers_now).count() > 1
+    has_concurrent_servers(answers, requests)
+        || early_nodes.len() > 1
+        || answers.nodes.iter().filter(answers_now).count() > 1
 }
 
-/// Returns whether other nodes gave no answer while this one still served.
+/// Returns whether a node has answered, then another, and then the first again, without a fault that could have changed the leader.
+fn has_concurrent_servers(answers: &Answers, requests: &RequestType) -> bool {
+    let mut latest: IndexMap<NodeId, (usize, &Attempt)> = IndexMap::default();
+    requests.attempts.iter().filter(|attempt| attempt.is_answered()).enumerate().any(|(index, attempt)| {
+        let previous = latest.insert(attempt.entry.node, (index, attempt));
+        previous.is_some_and(|(earlier_index, earlier)| {
+            earlier_index + 1 < index && !answers.has_fault_between(earlier, attempt)
+        })
+    })
+}
+
+/// Returns whether other nodes gave no answer while this one still served, and no fault explains that.
 fn has_had_silent_followers(answers: &Answers, node: NodeId) -> bool {
     let attempts = || answers.types.iter().flat_map(|requests| &requests.attempts);
     let successes = attempts().filter(|attempt| attempt.entry.node == node && attempt.is_served());
     let last_success = successes.map(|attempt| attempt.position).max();
     attempts().any(|attempt| {
-        attempt.entry.node != node && !attempt.is_answered() && Some(attempt.position) < last_success
+        attempt.entry.node != node
+            && !attempt.is_answered()
+            && Some(attempt.position) < last_success
+            && !answers.has_fault_between(attempt, attempt)
     })
 }
 
