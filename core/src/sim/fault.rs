@@ -151,7 +151,6 @@ impl Fault {
     }
 
     /// Returns the fault with its nodes renumbered. Its random choices must already be resolved.
-    #[cfg(feature = "cli")]
     pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
         let map_set = |nodes: NodeSet| NodeSet::from_nodes(nodes.iter().map(&map));
         let fault = match self.fault {
