@@ -60,6 +60,8 @@ pub(crate) struct Deployment {
     pub(crate) disk: Option<DiskModel>,
     /// The size of each disk. The default is "1GiB".
     pub(crate) disk_size: Option<String>,
+    /// Number of processors that the programs of each node see, from 1 to 64. The default is 1.
+    pub(crate) processors: Option<u32>,
     /// The files and folders of the machine that programs really change. At all other paths they change a copy of their own.
     pub(crate) real_paths: Vec<String>,
     /// Variables for all commands.

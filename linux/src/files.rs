@@ -6,19 +6,25 @@ use std::ops::RangeInclusive;
 
 use nix::libc::{self, EPERM};
 
+use crate::machine::kernel_files::Reader;
+use crate::machine::proc_files::ProcFile;
 use crate::machine::random;
 use crate::network::SocketTable;
 use crate::ptrace::arguments::Message;
 use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, fail};
+use crate::system::lock;
 use crate::table::{CallPath, FileCall, FileCopy, ObjectCall, Owner, PathCall, StatLayout, Transfer};
 use crate::{Caveat, Gap};
 
+pub(crate) mod abstract_sockets;
 mod disk_calls;
 pub(crate) mod disks;
 pub(crate) mod fence;
 pub(crate) mod host;
 mod host_calls;
+pub(crate) mod host_name;
+mod machine_paths;
 mod objects;
 mod proc_calls;
 pub(crate) mod unix_sockets;
@@ -26,6 +32,7 @@ pub(crate) mod unix_sockets;
 pub use disk_calls::Mount;
 
 use disk_calls::{DiskCall, Handled};
+use disks::StandIns;
 use host::SharedHost;
 use host_calls::HostCall;
 use proc_calls::{ProcRead, ProcSnapshot};
@@ -39,6 +46,14 @@ pub(crate) struct NodeFiles {
     /// Whether the process is to become a template. It then belongs to no run, and stops before it changes a file or looks at a changed one.
     pub(crate) is_template: bool,
     proc_snapshot: ProcSnapshot,
+    /// `None` if the disk has them, or no path has been used yet.
+    stand_ins: Option<StandIns>,
+}
+
+/// Returns whether the tracer answers the reads of the open file with this name.
+pub(crate) fn has_emulated_content(name: &str) -> bool {
+    matches!(name, "/dev/urandom" | "/dev/random" | "/dev/hwrng" | "/proc/sys/kernel/random/uuid")
+        || ProcFile::from_path(name).is_some()
 }
 
 impl NodeFiles {
@@ -83,8 +98,9 @@ impl NodeFiles {
         self.ask_disk(caller, |disk| {
             let (row, arguments) = (disk.caller.call.row(), disk.caller.call.arguments);
             if let Some(errno) = row.errno_with_disk {
-                if let Some(name) = row.gap.filter(|_| errno == EPERM) {
-                    disk.caller.notes().add_gap(Gap::Named(name));
+                // Programs do without the other calls, as on an old kernel.
+                if errno == EPERM || row.gap.is_some() {
+                    disk.caller.notes().add_gap(Gap::Refused(row.name));
                 }
                 return Ok(Some(fail(errno)));
             }
@@ -108,6 +124,18 @@ impl NodeFiles {
         let paths = caller.call.paths(usage);
         if let Some(action) = self.ask_disk(caller, |disk| disk.handle_path_call(usage, &paths)) {
             return action;
+        }
+        if self.mount.is_none() {
+            let process = caller.process();
+            let stand_ins = self
+                .stand_ins
+                .get_or_insert_with(|| StandIns::new(process.incarnation.node, &process.machine));
+            if let Some(action) = machine_paths::redirect_by_name(caller, stand_ins, usage, paths[0]) {
+                return action;
+            }
+            if usage == PathCall::ChangeRoot {
+                caller.notes().add_gap(Gap::Named("chroot without a disk"));
+            }
         }
         let action = match usage {
             PathCall::Space(address) => host_calls::fix_disk_space(caller, address),
@@ -137,7 +165,7 @@ impl NodeFiles {
             FileCall::List { fd, address, capacity } => {
                 self.ask_host(caller, |host| host.list_folder(fd, address)).or_else(|| {
                     let path = caller.process().file_name(fd)?;
-                    self.proc_snapshot.read(caller, &path, fd, ProcRead::Entries { address, capacity })
+                    self.read_in_proc(caller, &path, fd, ProcRead::Entries { address, capacity })
                 })
             }
             // The tracer must see where the code of a library lies.
@@ -147,10 +175,15 @@ impl NodeFiles {
         action.unwrap_or_else(|| caller.leave_to_kernel())
     }
 
-    pub(crate) fn get_object(&mut self, caller: &mut Caller<'_>, request: ObjectCall) -> Action {
-        match &self.mount {
-            Some(mount) => objects::get_private(caller, &mount.disk, request),
-            None => objects::get_shared(caller, &self.host, request),
+    pub(crate) fn handle_object_call(&mut self, caller: &mut Caller<'_>, request: ObjectCall) -> Action {
+        match (request, &self.mount) {
+            (ObjectCall::Get(lookup), Some(mount)) => objects::get_private(caller, &mount.disk, lookup),
+            (ObjectCall::Get(lookup), None) => objects::get_shared(caller, &self.host, lookup),
+            (ObjectCall::Change(kind, id), Some(mount)) => objects::change_private(&mount.disk, kind, id),
+            (ObjectCall::NameQueue(address), Some(_)) => {
+                objects::name_private_queue(caller, &self.host, address)
+            }
+            (ObjectCall::Change(..) | ObjectCall::NameQueue(_), None) => Action::Continue,
         }
     }
 
@@ -207,8 +240,19 @@ impl NodeFiles {
                 caller.notes().add_caveat(Caveat::KernelRandom);
                 None
             }
-            path => self.proc_snapshot.read(caller, path, transfer.fd, ProcRead::Content(transfer)),
+            path => self.read_in_proc(caller, path, transfer.fd, ProcRead::Content(transfer)),
         }
+    }
+
+    fn read_in_proc(&mut self, caller: &Caller<'_>, path: &str, fd: u64, read: ProcRead) -> Option<Action> {
+        if !path.starts_with("/proc") {
+            return None;
+        }
+        let process = caller.process();
+        let is_all_private = self.mount.as_ref().is_some_and(|mount| lock(&mount.disk).is_all_private());
+        let mut host = self.host.lock();
+        let reader = Reader { process, kernel: host.kernel(process.incarnation.node), is_all_private };
+        self.proc_snapshot.read(caller, reader, path, fd, read)
     }
 
     /// Notes that a process is about to close these descriptors.

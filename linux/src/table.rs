@@ -92,6 +92,7 @@ static ROWS: &[Row] = &[
     call(28, "madvise").in_template(KEEPS_MEMORY_FOR_FORKS),
     call(29, "shmget").trap(Objects(|[key, _, flags, ..]| get_object(IpcKind::Segment, key, flags))),
     call(30, "shmat"),
+    call(31, "shmctl").case(OneOf(1, &[IPC_RMID, IPC_SET])).disk(Objects(|[id, ..]| ObjectCall::Change(IpcKind::Segment, id as i32))),
     call(31, "shmctl").trap(Kernel).only_if(Equals(1, IPC_STAT)).returns(&[Field(2, 80), Field(2, 84)]), // the creator and the last user
     call(32, "dup").in_template(Harmless),
     call(33, "dup2").trap(REPLACE).in_template(Harmless),
@@ -102,7 +103,7 @@ static ROWS: &[Row] = &[
     call(38, "setitimer")
         .trap(Timers(|[id, new_spec, old_spec, ..]| Some(TimerCall::Set { timer: itimer(id)?, is_absolute: false, new_spec, old_spec, unit_nanos: 1_000 }))),
     call(39, "getpid").trap(Threads(|_| ThreadCall::ProcessId)).in_template(Harmless),
-    call(40, "sendfile").disk(Copies(|[target, source, from, length, ..]| copy(CopyKind::SendFile, [source, from], [target, 0], length))).waits(Copy),
+    call(40, "sendfile").trap(Copies(|[target, source, from, length, ..]| copy(CopyKind::SendFile, [source, from], [target, 0], length))).waits(Copy),
     call(41, "socket")
         .sockets(Sockets(|[family, kind, protocol, ..]| SocketCall::Create { family: family as i32, kind: kind as i32, protocol: protocol as i32 })),
     call(42, "connect").sockets(Sockets(|[_, address, length, ..]| SocketCall::Connect([address, length])))
@@ -134,14 +135,16 @@ static ROWS: &[Row] = &[
     call(61, "wait4").trap(Threads(|_| ThreadCall::WaitForChild(WaitStyle::Wait4)))
         .waits(Signal).takes(&[Argument(0, Children)]).returns(&[Result, WaitStatus(1), Usage(3)]),
     call(62, "kill").trap(Signals(|_| SignalCall::Send(Addressing::Signed))).takes(&[Argument(0, Signed)]).stalls("kill"),
-    call(63, "uname").sockets(Sockets(|[address, ..]| SocketCall::HostName(address))).in_template(Harmless),
+    call(63, "uname").trap(Names(|[address, ..]| NameCall::Get(address))).in_template(Harmless),
     call(64, "semget").trap(Objects(|[key, _, flags, ..]| get_object(IpcKind::Semaphores, key, flags))),
     call(65, "semop").waits(Object).stalls("semop"),
+    call(66, "semctl").case(OneOf(2, &[IPC_RMID, IPC_SET])).disk(Objects(|[id, ..]| ObjectCall::Change(IpcKind::Semaphores, id as i32))),
     call(66, "semctl").trap(Kernel).only_if(Equals(2, GETPID)).returns(&[Result]),
     call(67, "shmdt"),
     call(68, "msgget").trap(Objects(|[key, flags, ..]| get_object(IpcKind::Queue, key, flags))),
     call(69, "msgsnd").waits(Object),
     call(70, "msgrcv").waits(Object),
+    call(71, "msgctl").case(OneOf(1, &[IPC_RMID, IPC_SET])).disk(Objects(|[id, ..]| ObjectCall::Change(IpcKind::Queue, id as i32))),
     call(71, "msgctl").trap(Kernel).only_if(Equals(1, IPC_STAT)).returns(&[Field(2, 96), Field(2, 100)]), // the last sender and receiver
     FCNTL.case(Equals(1, F_SETOWN)).trap(FILE_SIGNALS).takes(&[Argument(2, Signed)]),
     FCNTL.case(Equals(1, F_SETOWN_EX)).trap(FILE_SIGNALS).takes(&[FileOwner(2)]),
@@ -181,7 +184,7 @@ static ROWS: &[Row] = &[
     call(100, "times").trap(Machine(|[address, ..]| Query::CpuTime(address))).in_template(Harmless),
     call(101, "ptrace").trap(Kernel).takes(&[Argument(1, Task)]),
     call(102, "getuid").in_template(Harmless),
-    call(103, "syslog"),
+    call(103, "syslog").trap(Refused(EPERM)),
     call(104, "getgid").in_template(Harmless),
     call(105, "setuid").trap(Users(|[user, ..]| Some(user as u32))),
     call(106, "setgid").trap(Users(|_| None)),
@@ -219,6 +222,7 @@ static ROWS: &[Row] = &[
     call(138, "fstatfs").trap(Files(|[fd, address, ..]| FileCall::Space { fd, address })).in_template(Harmless),
     call(139, "sysfs"),
     call(140, "getpriority").trap(Kernel).only_if(Differs(1, 0)).takes(&[Chosen(0)]),
+    call(141, "setpriority").case(Equals(0, PRIO_USER as i32)).trap(Refused(EPERM)),
     call(141, "setpriority").trap(Kernel).only_if(Differs(1, 0)).takes(&[Chosen(0)]),
     call(142, "sched_setparam").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
     call(143, "sched_getparam").trap(Kernel).only_if(OTHER_TASK).takes(TASK).in_template(Harmless),
@@ -231,7 +235,7 @@ static ROWS: &[Row] = &[
     call(150, "munlock"),
     call(151, "mlockall"),
     call(152, "munlockall"),
-    call(153, "vhangup"),
+    call(153, "vhangup").trap(Refused(EPERM)),
     call(154, "modify_ldt"),
     call(155, "pivot_root").refused_with_disk(EPERM),
     call(156, "_sysctl"),
@@ -241,25 +245,25 @@ static ROWS: &[Row] = &[
     call(158, "arch_prctl").in_template(Harmless),
     call(159, "adjtimex").trap(Machine(|[address, ..]| Query::AdjustClock(address))),
     call(160, "setrlimit").in_template(Harmless),
-    call(161, "chroot").trap(Kernel).gap("chroot").refused_with_disk(EPERM),
+    call(161, "chroot").trap(Paths(|_| PathCall::ChangeRoot)).paths(PLAIN, Yes),
     call(162, "sync").disk(Files(|_| FileCall::SyncAll)),
-    call(163, "acct").refused_with_disk(EPERM),
-    call(164, "settimeofday").trap(Refused(EPERM)).gap("settimeofday"),
+    call(163, "acct").trap(Refused(EPERM)),
+    call(164, "settimeofday").trap(Refused(EPERM)),
     call(165, "mount").refused_with_disk(EPERM),
     call(166, "umount2").refused_with_disk(EPERM),
-    call(167, "swapon").refused_with_disk(EPERM),
-    call(168, "swapoff").refused_with_disk(EPERM),
-    call(169, "reboot").trap(Refused(EPERM)).gap("reboot"),
-    call(170, "sethostname"),
-    call(171, "setdomainname"),
-    call(172, "iopl"),
-    call(173, "ioperm"),
+    call(167, "swapon").trap(Refused(EPERM)),
+    call(168, "swapoff").trap(Refused(EPERM)),
+    call(169, "reboot").trap(Refused(EPERM)),
+    call(170, "sethostname").trap(Names(|[address, length, ..]| NameCall::Set { kind: NameKind::Host, address, length: length as u32 })),
+    call(171, "setdomainname").trap(Names(|[address, length, ..]| NameCall::Set { kind: NameKind::Domain, address, length: length as u32 })),
+    call(172, "iopl").trap(Refused(EPERM)),
+    call(173, "ioperm").trap(Refused(EPERM)),
     call(174, "create_module"),
-    call(175, "init_module").trap(Refused(EPERM)).gap("init_module"),
-    call(176, "delete_module").trap(Refused(EPERM)).gap("delete_module"),
+    call(175, "init_module").trap(Refused(EPERM)),
+    call(176, "delete_module").trap(Refused(EPERM)),
     call(177, "get_kernel_syms"),
     call(178, "query_module"),
-    call(179, "quotactl").refused_with_disk(EPERM),
+    call(179, "quotactl").trap(Refused(EPERM)),
     call(180, "nfsservctl"),
     call(181, "getpmsg"),
     call(182, "putpmsg"),
@@ -312,7 +316,7 @@ static ROWS: &[Row] = &[
     call(224, "timer_gettime").trap(Timers(|[id, address, ..]| Some(TimerCall::Get { timer: KernelTimer::Posix(id as i32), address, unit_nanos: 1 }))),
     call(225, "timer_getoverrun").trap(Timers(|[id, ..]| Some(TimerCall::GetOverrun(id as i32)))),
     call(226, "timer_delete").trap(Timers(|[id, ..]| Some(TimerCall::Delete(id as i32)))).in_template(Harmless),
-    call(227, "clock_settime").trap(Refused(EPERM)).gap("clock_settime"),
+    call(227, "clock_settime").trap(Refused(EPERM)),
     call(228, "clock_gettime").trap(Machine(|[id, address, ..]| Query::Time { clock_id: id as i32, address, unit_nanos: 1 })),
     call(229, "clock_getres").trap(Kernel).only_if(HasBits(0, i32::MIN, i32::MIN)).takes(&[Argument(0, CpuClock)]).in_template(Harmless),
     CLOCK_NANOSLEEP.case(HasBits(1, TIMER_ABSTIME, TIMER_ABSTIME)).timeout(Deadline(2, Clock::InArgument(0))),
@@ -326,18 +330,19 @@ static ROWS: &[Row] = &[
     call(237, "mbind"),
     call(238, "set_mempolicy"),
     call(239, "get_mempolicy").in_template(Harmless),
-    call(240, "mq_open"),
-    call(241, "mq_unlink"),
+    call(240, "mq_open").disk(Objects(|[name, ..]| ObjectCall::NameQueue(name))),
+    call(241, "mq_unlink").disk(Objects(|[name, ..]| ObjectCall::NameQueue(name))),
     call(242, "mq_timedsend").trap(Kernel).waits(Queue).timeout(Deadline(4, Clock::Wall)),
     call(243, "mq_timedreceive").trap(Kernel).waits(Queue).timeout(Deadline(4, Clock::Wall)),
     call(244, "mq_notify").trap(Kernel).gap("mq_notify"),
     call(245, "mq_getsetattr"),
-    call(246, "kexec_load").trap(Refused(EPERM)).gap("kexec_load"),
+    call(246, "kexec_load").trap(Refused(EPERM)),
     call(247, "waitid").trap(Threads(|_| ThreadCall::WaitForChild(WaitStyle::Waitid)))
         .waits(Signal).takes(&[Chosen(1)]).returns(&[SignalInfo(2), Usage(4)]),
-    call(248, "add_key"),
-    call(249, "request_key"),
-    call(250, "keyctl"),
+    call(248, "add_key").trap(Refused(EPERM)),
+    call(249, "request_key").trap(Refused(EPERM)),
+    call(250, "keyctl").trap(Refused(EPERM)),
+    call(251, "ioprio_set").case(Equals(0, IOPRIO_WHO_USER)).trap(Refused(EPERM)),
     call(251, "ioprio_set").trap(Kernel).only_if(Differs(1, 0)).takes(&[Chosen(1)]),
     call(252, "ioprio_get").trap(Kernel).only_if(Differs(1, 0)).takes(&[Chosen(1)]),
     call(253, "inotify_init").trap(Kernel).gap("inotify"),
@@ -362,7 +367,7 @@ static ROWS: &[Row] = &[
     call(272, "unshare").trap(Kernel).gap("unshare"),
     call(273, "set_robust_list").trap(Threads(|[address, ..]| ThreadCall::SetRobustList(address))).in_template(Harmless),
     call(274, "get_robust_list").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
-    call(275, "splice").disk(Copies(|[source, from, target, to, length, _]| copy(CopyKind::Splice, [source, from], [target, to], length))),
+    call(275, "splice").trap(Copies(|[source, from, target, to, length, _]| copy(CopyKind::Splice, [source, from], [target, to], length))),
     call(276, "tee").owned_by(Copies(|[source, target, ..]| copy(CopyKind::Pipes, [source, 0], [target, 0], 0))),
     call(277, "sync_file_range").disk(Files(|[fd, start, length, flags, ..]| FileCall::SyncRange { fd, start, length, flags: flags as u32 })),
     call(278, "vmsplice").owned_by(Copies(|[pipe, ..]| copy(CopyKind::Pipes, [pipe, 0], [pipe, 0], 0))),
@@ -406,20 +411,20 @@ static ROWS: &[Row] = &[
     call(310, "process_vm_readv").trap(Kernel).takes(TASK),
     call(311, "process_vm_writev").trap(Kernel).takes(TASK),
     call(312, "kcmp").trap(Kernel).takes(TWO_TASKS),
-    call(313, "finit_module").trap(Refused(EPERM)).gap("finit_module"),
+    call(313, "finit_module").trap(Refused(EPERM)),
     call(314, "sched_setattr").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
     call(315, "sched_getattr").trap(Kernel).only_if(OTHER_TASK).takes(TASK),
     call(316, "renameat2").disk(Paths(|_| PathCall::Rename)).paths(TWO_AT, No).stalls_write("rename"),
     call(317, "seccomp"),
     call(318, "getrandom").trap(Machine(|[address, length, ..]| Query::Random { address, length })).in_template(Harmless),
     call(319, "memfd_create"),
-    call(320, "kexec_file_load").trap(Refused(EPERM)).gap("kexec_file_load"),
-    call(321, "bpf"),
+    call(320, "kexec_file_load").trap(Refused(EPERM)),
+    call(321, "bpf").trap(Refused(EPERM)),
     call(322, "execveat").trap(Paths(|_| PathCall::Execute)).looks_up(AT, ByFlags(4)),
     call(323, "userfaultfd").trap(Kernel).gap("userfaultfd"),
     call(324, "membarrier"),
     call(325, "mlock2"),
-    call(326, "copy_file_range").disk(Copies(|[source, from, target, to, length, _]| copy(CopyKind::Range, [source, from], [target, to], length))),
+    call(326, "copy_file_range").trap(Copies(|[source, from, target, to, length, _]| copy(CopyKind::Range, [source, from], [target, to], length))),
     call(327, "preadv2").trap(Transfers(|[fd, address, count, offset, _, flags]| read(fd, Vector(address, count)).at(offset).with_flags(flags)))
         .waits(Waits::Data).in_template(NOT_STDIN),
     call(328, "pwritev2").disk(Transfers(|[fd, address, count, offset, _, flags]| write(fd, Vector(address, count)).at(offset).with_flags(flags)))
@@ -454,7 +459,7 @@ static ROWS: &[Row] = &[
     call(440, "process_madvise"),
     call(441, "epoll_pwait2").trap(Kernel).waits(Epoll).timeout(Span(3)).mask(Mask::At(4)),
     call(442, "mount_setattr").refused_with_disk(EPERM),
-    call(443, "quotactl_fd").refused_with_disk(EPERM),
+    call(443, "quotactl_fd").trap(Refused(EPERM)),
     call(444, "landlock_create_ruleset"),
     call(445, "landlock_add_rule"),
     call(446, "landlock_restrict_self"),
@@ -548,6 +553,7 @@ pub(crate) const MAX_WATCHED_FD: u32 = 4_095;
 pub(crate) const INTERFACE_IOCTLS: RangeInclusive<u32> = 0x8906..=0x89ff;
 
 // Requests that the C library has no name for.
+const IOPRIO_WHO_USER: i32 = 3;
 const F_SETOWN_EX: i32 = 15;
 const F_GETOWN_EX: i32 = 16;
 const FIOSETOWN: i32 = 0x8901;
@@ -586,6 +592,8 @@ pub(crate) enum Owner {
     Files(Decode<FileCall>),
     /// `files/objects.rs`
     Objects(Decode<ObjectCall>),
+    /// `files/host_name.rs`
+    Names(Decode<NameCall>),
     /// `files.rs`, with the new effective user, if the call sets one.
     Users(Decode<Option<u32>>),
     /// `tracer/descriptors.rs`, which passes the call to the disk, the network or the kernel, by the file of its descriptor.
@@ -784,6 +792,7 @@ pub(crate) enum PathCall {
     SetTimes(NewTimes),
     SetAttributes,
     Execute,
+    ChangeRoot,
     /// Any other use, which changes no file.
     Look,
 }
@@ -795,6 +804,18 @@ fn open(flags: u64, flags_index: Option<usize>) -> PathCall {
 }
 
 impl PathCall {
+    /// Returns whether the call is known to change a file or a name, or to open a file for that.
+    pub(crate) fn is_change(self) -> bool {
+        use PathCall::*;
+        match self {
+            Open { flags, .. } => is_for_change(flags),
+            Create(_) | Link | Remove | Rename | Truncate(_) | SetTimes(_) | SetAttributes => true,
+            OpenHow(_) | PathCall::Stat(..) | Space(_) | ReadLink { .. } | Execute | ChangeRoot | Look => {
+                false
+            }
+        }
+    }
+
     /// Returns the flags of a call that opens a file, and 0 for any other.
     pub(crate) fn open_flags(self) -> i32 {
         if let PathCall::Open { flags, .. } = self { flags } else { 0 }
@@ -905,16 +926,44 @@ pub(crate) enum SyncScope {
     FileSystem,
 }
 
+/// A call that reads or sets the names of the machine.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum NameCall {
+    /// uname(2).
+    Get(u64),
+    Set {
+        kind: NameKind,
+        address: u64,
+        length: u32,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NameKind {
+    Host,
+    Domain,
+}
+
+/// A call on an object that the kernel keeps after its process has ended.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ObjectCall {
+    Get(ObjectLookup),
+    /// Removes the System V object with this id, or changes its owner.
+    Change(IpcKind, i32),
+    /// Opens or removes the POSIX message queue with this name.
+    NameQueue(u64),
+}
+
 /// A call that finds or creates a System V object (sysvipc(7)).
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ObjectCall {
+pub(crate) struct ObjectLookup {
     pub(crate) kind: IpcKind,
     pub(crate) key: i32,
     pub(crate) flags: i32,
 }
 
 fn get_object(kind: IpcKind, key: u64, flags: u64) -> ObjectCall {
-    ObjectCall { kind, key: key as i32, flags: flags as i32 }
+    ObjectCall::Get(ObjectLookup { kind, key: key as i32, flags: flags as i32 })
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -1020,7 +1069,7 @@ pub(crate) enum CopyKind {
     Pipes,
 }
 
-/// A call that concerns the network. All but the first three act on the socket in their first argument.
+/// A call that concerns the network. All but the first two act on the socket in their first argument.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum SocketCall {
     Create {
@@ -1028,8 +1077,7 @@ pub(crate) enum SocketCall {
         kind: i32,
         protocol: i32,
     },
-    /// uname(2).
-    HostName(u64),
+
     /// io_uring_setup(2), which could open real sockets without a trapped call.
     IoUring,
     Bind(SocketAddress),

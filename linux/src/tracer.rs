@@ -8,6 +8,7 @@ use std::process::ExitStatus;
 use std::sync::Arc;
 
 use rumormill_core::base::id::NodeId;
+use rumormill_core::base::time::Time;
 use rumormill_core::internal::ThreadStall;
 use rumormill_core::node::wire::JsonBody as Body;
 use rustix::process::Pid;
@@ -183,6 +184,14 @@ impl Tracer {
     pub fn update_file_time(&self) {
         if let Some(root) = self.node.processes.get(&self.node.root_pid) {
             self.files.host.lock().files.set_time(root.clock.read_at(ClockKind::Wall, self.now()));
+        }
+    }
+
+    /// Lets the monotonic clock of a new process with a disk show the uptime of its node. `origin` is the node's time at this tracer's time 0.
+    pub fn align_uptime(&mut self, origin: Time) {
+        if self.files.mount.is_some() {
+            let uptime = self.files.host.lock().kernel(self.incarnation().node).uptime_at(origin);
+            self.node.root_mut().clock.set_uptime_at_zero(uptime);
         }
     }
 

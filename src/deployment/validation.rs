@@ -40,6 +40,7 @@ impl Deployment {
         ] {
             require(span != Some(Span::ZERO), path, "write a longer duration than 0s")?;
         }
+        require(matches!(self.processors, None | Some(1..=64)), "processors", "write a number from 1 to 64")?;
         self.validate_sizes()?;
         self.validate_roles()?;
         self.validate_clients()?;

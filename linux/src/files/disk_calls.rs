@@ -7,20 +7,20 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::MutexGuard;
+use std::sync::{Arc, MutexGuard};
 
 use nix::libc;
 use rumormill_core::base::hash::{IndexMap, IndexSet};
 use rumormill_core::internal::SyncOutcome;
 
-use super::disks::{Disk, Disks, Inode, SharedDisk, SyncTarget, WHOLE_FILE};
+use super::disks::{Disk, Disks, Inode, SharedDisk, SyncTarget, WHOLE_FILE, with_rights};
 use super::host::SharedHost;
-use crate::Incarnation;
 use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, Scheduler, ThreadId, fail};
 use crate::system::lock;
 use crate::system::proc::{find_field, read_proc};
 use crate::table::{ClockKind, FileCall, StatLayout, SyncScope, Syscall};
+use crate::{Incarnation, MachineOptions};
 
 mod descriptors;
 mod open_files;
@@ -59,9 +59,9 @@ impl Mount {
     ///
     /// # Errors
     /// If the node has no disk yet, and none can be created.
-    pub fn new(disks: &Disks, incarnation: Incarnation) -> io::Result<Mount> {
+    pub fn new(disks: &Disks, incarnation: Incarnation, machine: &Arc<MachineOptions>) -> io::Result<Mount> {
         Ok(Mount {
-            disk: disks.mount(incarnation)?,
+            disk: disks.mount(incarnation, machine)?,
             syncs: Vec::new(),
             read_only_maps: IndexSet::default(),
             last_executed: None,
@@ -205,7 +205,11 @@ impl DiskCall<'_, '_> {
     fn answer_working_folder(&mut self, address: u64, capacity: u64) -> Option<Action> {
         let link = descriptor_link(self.caller.tracee.0, libc::AT_FDCWD);
         let folder = fs::read_link(&link).ok().filter(|folder| folder.exists())?;
-        let mut text = self.disk().to_virtual(&folder)?;
+        let mut text =
+            match self.caller.process().root.as_ref().and_then(|root| folder.strip_prefix(root).ok()) {
+                Some(rest) => [b"/", rest.as_os_str().as_encoded_bytes()].concat(),
+                None => self.disk().to_virtual(&folder)?,
+            };
         text.push(0);
         Some(if text.len() as u64 <= capacity {
             self.caller.answer(address, &text)
@@ -218,7 +222,10 @@ impl DiskCall<'_, '_> {
         let folder = self.find_open_file(fd)?.filter(|folder| folder.real.is_dir() && folder.path.exists());
         let Some(folder) = folder else { return Ok(None) };
         let position = Cursor::read(self.caller.tracee.0, fd).position;
-        let listing = self.disk().list(&folder.path, position, capacity as u32 as usize)?;
+        // The program needs no right to search the folder, but the disk looks at each entry.
+        let listing = with_rights(&folder.path, 0o500, || {
+            self.disk().list(&folder.path, position, capacity as u32 as usize)
+        })?;
         let Some((records, next)) = listing else { return Ok(Some(fail(libc::EINVAL))) };
         let moved = if next == position {
             Ok(next)

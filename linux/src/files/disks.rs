@@ -16,7 +16,7 @@ use rumormill_core::sim::FileOperation;
 use rumormill_core::watch::descriptions::format_seconds;
 
 use crate::system::lock;
-use crate::{DiskOptions, Incarnation, PrivatePaths};
+use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};
 
 mod answers;
 mod content;
@@ -31,6 +31,7 @@ mod paths;
 mod power_loss;
 mod real_folder;
 mod resolver;
+mod stand_ins;
 mod survival;
 mod syncs;
 mod write_back;
@@ -41,6 +42,7 @@ pub(crate) use disk::{Disk, Inode};
 pub(crate) use journal::NameChange;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
+pub(crate) use stand_ins::{CONTROL_GROUPS, StandIns};
 pub(crate) use syncs::SyncTarget;
 pub(crate) use write_back::SizeChange;
 
@@ -62,6 +64,7 @@ struct RunDisks {
     by_node: IndexMap<NodeId, SharedDisk>,
     /// The disks whose data some nodes begin with.
     prepared: IndexMap<NodeId, SharedDisk>,
+    power_loss_counts: IndexMap<NodeId, u32>,
     /// What each crash has lost.
     losses: Vec<(Time, NodeId, String)>,
     /// The first error of a disk that has been wiped, or could not be created.
@@ -74,6 +77,7 @@ impl Disks {
             options: options.clone(),
             by_node: IndexMap::default(),
             prepared: IndexMap::default(),
+            power_loss_counts: IndexMap::default(),
             losses: Vec::new(),
             error: None,
         };
@@ -81,7 +85,11 @@ impl Disks {
     }
 
     /// Returns the disk of a node. Creates it if there is none.
-    pub(crate) fn mount(&self, incarnation: Incarnation) -> io::Result<SharedDisk> {
+    pub(crate) fn mount(
+        &self,
+        incarnation: Incarnation,
+        machine: &Arc<MachineOptions>,
+    ) -> io::Result<SharedDisk> {
         if let Some(disk) = self.find(incarnation.node) {
             return Ok(disk);
         }
@@ -90,7 +98,7 @@ impl Disks {
         if let Some(prepared) = disks.prepared.get(&incarnation.node) {
             options.initial_content = Some(lock(prepared).root().join(paths::DATA));
         }
-        let disk = Disk::create(&options, incarnation).map_err(|error| {
+        let disk = Disk::create(&options, incarnation, machine).map_err(|error| {
             disks.error.get_or_insert(explain(incarnation.node, &error));
             explain(incarnation.node, &error)
         })?;
@@ -143,6 +151,10 @@ impl Disks {
                 disk.end_sync(SyncOutcome::Durable);
             }
         }
+    }
+
+    pub fn count_power_losses(&self, node: NodeId) -> u32 {
+        lock(&self.0).power_loss_counts.get(&node).copied().unwrap_or(0)
     }
 
     /// Returns whether a sync of this node has failed since its last start.
@@ -201,6 +213,9 @@ impl ProgramDisks for Disks {
     }
 
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
+        if !matches!(loss, DataLoss::Nothing) {
+            *lock(&self.0).power_loss_counts.entry(node).or_default() += 1;
+        }
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
         disk.abandon_syncs(loss);

@@ -3,12 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rumormill_core::base::hash::IndexSet;
+use rumormill_core::base::hash::{IndexMap, IndexSet};
 use rumormill_core::base::id::NodeId;
 use rumormill_core::base::text::printable;
+use rumormill_core::base::time::Time;
 
 use super::disks::Disks;
 use crate::Subnet;
+use crate::machine::kernel::Kernel;
 use crate::system::lock;
 
 mod files;
@@ -26,21 +28,36 @@ pub(crate) struct Host {
     pub(crate) files: Files,
     pub(crate) leftovers: Leftovers,
     subnet: Subnet,
+    kernels: IndexMap<NodeId, Kernel>,
     /// The Unix sockets that processes of the run have bound outside their disks.
-    pub(crate) own_sockets: IndexSet<UnixSocket>,
+    pub(crate) own_sockets: IndexSet<FileId>,
     /// The first path of the machine that a process with a disk has changed, or opened for writing.
     pub(crate) first_change_outside_disk: Option<(NodeId, PathBuf)>,
 }
 
-#[derive(Debug, PartialEq, Eq, Hash)]
-pub(crate) enum UnixSocket {
-    File(FileId),
-    Abstract(Vec<u8>),
+impl Host {
+    pub(crate) fn kernel(&mut self, node: NodeId) -> &mut Kernel {
+        self.kernels.entry(node).or_default()
+    }
 }
 
 impl SharedHost {
     pub(crate) fn lock(&self) -> MutexGuard<'_, Host> {
         lock(&self.0)
+    }
+
+    /// Boots a node that has lost power since its last start. `now` is the time of its own clock.
+    pub fn start_kernel(&self, node: NodeId, power_loss_count: u32, now: Time) {
+        let mut host = self.lock();
+        let kernel = host.kernel(node);
+        if kernel.power_loss_count != power_loss_count {
+            kernel.reboot(power_loss_count, now);
+        }
+    }
+
+    /// Returns whether a program has set the host name or the domain name of a node since its boot.
+    pub fn is_renamed(&self, node: NodeId) -> bool {
+        self.lock().kernel(node).is_renamed()
     }
 
     pub fn subnet(&self) -> Subnet {

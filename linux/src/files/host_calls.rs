@@ -10,6 +10,7 @@ use nix::libc;
 
 use super::disk_calls::descriptor_link;
 use super::host::{FileId, FileRecord, Files, Leftovers, Origin, SharedHost};
+use super::machine_paths::guard_setting;
 use super::proc_calls::{read_path, with_real_path};
 use crate::Gap;
 use crate::machine::proc_files::to_real_path;
@@ -217,6 +218,10 @@ impl HostCall<'_, '_> {
             Some(metadata) if metadata.is_file() && Files::is_stored(&file.path, &metadata) => {
                 self.watch_written_file(&file.path, &metadata, Origin::Existing);
                 return None;
+            }
+            Some(metadata) if metadata.is_file() => {
+                let usage = PathCall::Open { flags, flags_index: None };
+                return guard_setting(self.caller, usage, name, &file.path.canonicalize().ok()?);
             }
             _ => return None,
         };

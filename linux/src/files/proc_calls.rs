@@ -5,7 +5,9 @@ use std::io::{Seek as _, SeekFrom};
 use std::os::fd::OwnedFd;
 
 use nix::libc::{EFAULT, EINVAL};
+use rumormill_core::base::time::Time;
 
+use crate::machine::kernel_files::Reader;
 use crate::machine::proc_files::{ProcFile, count_whole_entries, to_real_path};
 use crate::machine::resources::Times;
 use crate::ptrace::arguments::Message;
@@ -73,6 +75,7 @@ impl ProcSnapshot {
     pub(super) fn read(
         &mut self,
         caller: &Caller<'_>,
+        reader: Reader<'_>,
         path: &str,
         fd: u64,
         read: ProcRead,
@@ -95,10 +98,11 @@ impl ProcSnapshot {
             let described = caller.processes().find(|process| Some(process.pid) == described);
             let times = Times {
                 start_date: caller.process().incarnation.start_date,
+                first_uptime_nanos: reader.kernel.uptime_at(Time::ZERO),
                 uptime_nanos: caller.process().clock.read(ClockKind::Monotonic),
                 cpu_nanos: described.map_or(0, |process| process.clock.read(ClockKind::Cpu)),
             };
-            let content = kind.read(path, caller.ids(), times, |thread| caller.state_of(thread))?;
+            let content = kind.read(path, caller.ids(), times, reader, |thread| caller.state_of(thread))?;
             *self = ProcSnapshot { path: path.to_owned(), content };
         }
         let mut rest = self.content.get(position as usize..).unwrap_or_default();

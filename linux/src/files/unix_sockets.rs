@@ -1,24 +1,22 @@
 //! Decides which Unix sockets a node with a disk or with simulated sockets may reach: only those that a process of its run has bound.
 //!
-//! All others belong to services of the machine, such as its database, or nscd, which would query real DNS. The rule is the same for paths
-//! and abstract names, and for each call that takes an address.
+//! All others belong to services of the machine, such as its database, or nscd, which would query real DNS. The rule is the same for each
+//! call that takes an address. An abstract name must have been bound by the same node.
 
 use std::fs::{self, Metadata};
 use std::io;
-use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use nix::libc::{self, mmsghdr};
 
-use super::NodeFiles;
 use super::disk_calls::{DiskCall, to_path};
 use super::disks::{Errno, to_errno};
-use super::host::{FileId, SharedHost, UnixSocket};
+use super::host::{FileId, SharedHost};
 use super::host_calls::to_own_path;
+use super::{NodeFiles, abstract_sockets};
 use crate::Gap;
 use crate::ptrace::memory::encode_words;
-use crate::ptrace::tracee::duplicate_file;
 use crate::scheduler::caller::Caller;
 use crate::scheduler::notes::Notes;
 use crate::scheduler::queues::{Action, fail};
@@ -80,12 +78,12 @@ pub(super) fn check_socket_of_machine(
     file: io::Result<Metadata>,
 ) -> Result<(), Errno> {
     let file = file.map_err(to_errno)?;
-    if host.lock().own_sockets.contains(&UnixSocket::File(FileId::of(&file))) {
+    if host.lock().own_sockets.contains(&FileId::of(&file)) {
         return Ok(());
     }
     // The C library tries the services in /run, and does not need them.
     if file.file_type().is_socket() && path.canonicalize().is_ok_and(|path| !path.starts_with("/run")) {
-        notes.add_gap(Gap::Named("a Unix socket that the run has not bound (refused)"));
+        notes.add_gap(Gap::Refused("a Unix socket that the run has not bound"));
     }
     Err(libc::ECONNREFUSED)
 }
@@ -117,25 +115,19 @@ impl<'b> SocketGuard<'_, 'b> {
 
     fn bind_unix_socket(&mut self, name: Name) -> Action {
         let call = self.caller.call;
-        let bound = match &name {
-            Name::Path(text) => match self.on_disk() {
-                Some(mut disk) => disk.bind_with_disk(text),
-                None => self.caller.execute(call).map(|_| fs::metadata(self.locate_without_disk(text)).ok()),
-            },
-            Name::Abstract(_) | Name::Empty => self.caller.execute(call).map(|_| None),
+        let text = match name {
+            Name::Path(text) => text,
+            Name::Abstract(name) => return abstract_sockets::bind(&self.files.host, self.caller, Some(name)),
+            Name::Empty => return abstract_sockets::bind(&self.files.host, self.caller, None),
         };
-        let socket = match (bound, name) {
-            (Err(action), _) => return action,
-            (Ok(file), Name::Path(_)) => file.map(|file| UnixSocket::File(FileId::of(&file))),
-            (Ok(_), Name::Abstract(name)) => Some(UnixSocket::Abstract(name)),
-            (Ok(_), Name::Empty) => {
-                let chosen =
-                    duplicate_file(self.caller.pid, call.arguments[0]).and_then(|socket| socket.local_addr());
-                chosen.ok().and_then(|chosen| Some(UnixSocket::Abstract(chosen.as_abstract_name()?.to_vec())))
-            }
+        let bound = match self.on_disk() {
+            Some(mut disk) => disk.bind_with_disk(&text),
+            None => self.caller.execute(call).map(|_| fs::metadata(self.locate_without_disk(&text)).ok()),
         };
-        self.files.host.lock().own_sockets.extend(socket);
-        Action::Continue
+        if let Ok(Some(file)) = &bound {
+            self.files.host.lock().own_sockets.insert(FileId::of(file));
+        }
+        bound.err().unwrap_or(Action::Continue)
     }
 
     /// Checks the address to which a call connects or sends.
@@ -150,8 +142,7 @@ impl<'b> SocketGuard<'_, 'b> {
                     .map(|()| None)
             }
             Some(Name::Abstract(name)) => {
-                let is_own = self.files.host.lock().own_sockets.contains(&UnixSocket::Abstract(name));
-                if is_own { Ok(None) } else { Err(libc::ECONNREFUSED) }
+                abstract_sockets::find_destination(&self.files.host, self.caller, &name).map(Some)
             }
             Some(Name::Empty) | None => Ok(None),
         }

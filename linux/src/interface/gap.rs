@@ -1,4 +1,4 @@
-//! Features of Linux that a traced program may use without an error, but that have no effect in virtual time.
+//! Features of Linux that a traced program has used, but that are refused or have no effect in virtual time.
 //!
 //! Most programs use some and do not depend on them. So only the report of a failing run names them.
 
@@ -9,19 +9,21 @@ use rumormill_core::base::id::NodeId;
 /// Number of gaps that a warning names.
 const MAX_NAMED_GAPS: usize = 8;
 
-/// A call, option or flag that is accepted, but not simulated.
+/// A call, option or flag that is not simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gap {
     /// A feature by its name in Linux's manual, such as `SO_SNDBUF` or `inotify_init`.
     Named(&'static str),
     /// A feature that has only a number, after its kind: "TCP option" and 99.
     Numbered(&'static str, u32),
+    /// A feature whose use has failed with an error, such as `mount`.
+    Refused(&'static str),
 }
 
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Gap::Named(name) => f.write_str(name),
+            Gap::Named(name) | Gap::Refused(name) => f.write_str(name),
             Gap::Numbered(kind, number) => write!(f, "{kind} {number}"),
         }
     }
@@ -38,13 +40,25 @@ pub fn describe_gaps(gaps: &[(NodeId, Gap)]) -> Option<String> {
 
 /// Names gaps in words that follow a subject. Returns `None` if there are none.
 pub fn list_gaps(gaps: &[Gap]) -> Option<String> {
+    let (refused, accepted): (Vec<Gap>, Vec<Gap>) =
+        gaps.iter().partition(|gap| matches!(gap, Gap::Refused(_)));
+    let mut parts = Vec::new();
+    if !refused.is_empty() {
+        parts.push(format!("tried what rumormill refuses: {}", join_names(&refused)));
+    }
+    if !accepted.is_empty() {
+        parts
+            .push(format!("used what virtual time accepts but does not simulate: {}", join_names(&accepted)));
+    }
+    (!parts.is_empty()).then(|| parts.join("; and "))
+}
+
+fn join_names(gaps: &[Gap]) -> String {
     let names: Vec<String> = gaps.iter().take(MAX_NAMED_GAPS).map(Gap::to_string).collect();
-    let rest = match gaps.len() - names.len() {
-        0 => String::new(),
-        count => format!(" and {count} more"),
-    };
-    (!gaps.is_empty())
-        .then(|| format!("used what virtual time accepts but does not simulate: {}{rest}", names.join(", ")))
+    match gaps.len() - names.len() {
+        0 => names.join(", "),
+        count => format!("{} and {count} more", names.join(", ")),
+    }
 }
 
 #[cfg(test)]

@@ -19,9 +19,8 @@ mod vdso;
 /// Unit of times(2) and of the times in /proc, in nanoseconds.
 pub(crate) const NANOS_PER_TICK: u64 = 10_000_000;
 
-/// CLOCK_MONOTONIC at virtual time 0, in nanoseconds: about three years. This exceeds the uptime of most machines, so the kernel
-/// sees a deadline that a program computes from this clock as far in the future.
-pub(crate) const MONOTONIC_START: u64 = 100_000_000 * NANOS_PER_SECOND;
+/// CLOCK_MONOTONIC at the start of a run, in nanoseconds: about three years. After a power loss it begins at zero.
+pub(super) const FIRST_UPTIME_NANOS: i64 = 100_000_000 * NANOS_PER_SECOND.cast_signed();
 
 /// Virtual nanoseconds that each clock read takes. This must exceed 1 us, because .NET repeats a calibration loop until it measures 1 us.
 const NANOS_PER_CLOCK_READ: u32 = 2_000;
@@ -40,6 +39,8 @@ pub(crate) struct VdsoClock {
     start_date: Date,
     /// Offset of this node's clocks in nanoseconds. It differs between nodes, because some programs seed their random numbers with the time.
     skew_nanos: u64,
+    /// What the monotonic clock shows at virtual time 0, without that offset.
+    uptime_at_zero: i64,
     /// How far the wall clock has moved against the monotonic clock. While this is unknown, each read of it is a system call.
     wall_offset_nanos: Option<i64>,
     /// The virtual time of the last `advance_to`, in nanoseconds.
@@ -78,6 +79,7 @@ impl VdsoClock {
             read_counter_address,
             start_date,
             skew_nanos,
+            uptime_at_zero: FIRST_UPTIME_NANOS,
             wall_offset_nanos: None,
             set_at: 0,
             cpu_nanos_at_set: 0,
@@ -92,6 +94,7 @@ impl VdsoClock {
     pub(crate) fn reinstall(&self, pid: i32, memory: &Memory) -> io::Result<VdsoClock> {
         Ok(VdsoClock {
             wall_offset_nanos: self.wall_offset_nanos,
+            uptime_at_zero: self.uptime_at_zero,
             set_at: self.now(),
             cpu_nanos_at_set: self.read(ClockKind::Cpu),
             ..VdsoClock::install(pid, memory, self.start_date, self.skew_nanos)?
@@ -111,6 +114,12 @@ impl VdsoClock {
         self.prepare_run(memory);
         self.advance_to(memory, now);
         self.prepare_run(memory);
+    }
+
+    /// Moves the monotonic clock, and no other. The program must not have read it yet.
+    pub(crate) fn set_uptime_at_zero(&mut self, nanos: i64) {
+        self.uptime_at_zero = nanos;
+        self.is_table_outdated = true;
     }
 
     /// Moves the wall clock, and no other.
@@ -182,7 +191,7 @@ impl VdsoClock {
                 let start = self.start_date.as_unix_seconds() * NANOS_PER_SECOND + self.skew_nanos;
                 start.cast_signed().saturating_add(self.wall_offset_nanos.unwrap_or(0))
             }
-            ClockKind::Monotonic => (MONOTONIC_START + self.skew_nanos).cast_signed(),
+            ClockKind::Monotonic => self.uptime_at_zero.saturating_add_unsigned(self.skew_nanos),
             ClockKind::Cpu => self.cpu_nanos_at_set.cast_signed().saturating_sub_unsigned(self.set_at),
         }
     }

@@ -5,7 +5,9 @@
 
 use std::fmt::Write as _;
 
+use crate::MachineOptions;
 use crate::machine::ids::{INIT, Ids};
+use crate::machine::kernel_files::{KernelFile, Reader};
 use crate::machine::resources::{self, Times, UsageFile};
 
 /// Returns `path` with real ids in place of virtual ones, or `None` if it has none. `folder` returns where a relative path begins.
@@ -41,6 +43,7 @@ pub(crate) enum ProcFile {
     Status(i32),
     Children,
     Usage(UsageFile),
+    Kernel(KernelFile),
 }
 
 impl ProcFile {
@@ -58,6 +61,7 @@ impl ProcFile {
             ["", "stat"] => Some(ProcFile::Usage(UsageFile::Processors)),
             ["", _, "statm"] | ["", _, "task", _, "statm"] => Some(ProcFile::Usage(UsageFile::ProcessMemory)),
             ["", _, "io"] | ["", _, "task", _, "io"] => Some(ProcFile::Usage(UsageFile::ProcessIo)),
+            ["", ref rest @ ..] => KernelFile::from_names(rest).map(ProcFile::Kernel),
             _ => None,
         }
     }
@@ -68,14 +72,18 @@ impl ProcFile {
         path: &str,
         ids: &Ids,
         times: Times,
+        reader: Reader<'_>,
         state_of: impl Fn(i32) -> Option<ThreadState>,
     ) -> Option<Vec<u8>> {
         let read_text = || Some(String::from_utf8_lossy(&std::fs::read(path).ok()?).into_owned());
         let text = match self {
             ProcFile::Folder => return list_folder(path, ids),
             ProcFile::Stat(thread) => translate_stat(&read_text()?, thread, state_of(thread), ids, times)?,
-            ProcFile::Usage(file) => file.format(&read_text()?, times),
-            ProcFile::Status(thread) => translate_status(&read_text()?, thread, state_of(thread), ids),
+            ProcFile::Usage(file) => file.format(&read_text()?, times, &reader.process.machine),
+            ProcFile::Kernel(file) => file.format(path, reader)?,
+            ProcFile::Status(thread) => {
+                translate_status(&read_text()?, thread, state_of(thread), ids, &reader.process.machine)
+            }
             ProcFile::Children => {
                 let real_ids = read_text()?;
                 let children = real_ids.split_whitespace().filter_map(|id| id.parse().ok());
@@ -131,7 +139,13 @@ fn translate_stat(
 }
 
 /// Translates the lines of proc_pid_status(5).
-fn translate_status(text: &str, thread: i32, state: Option<ThreadState>, ids: &Ids) -> String {
+fn translate_status(
+    text: &str,
+    thread: i32,
+    state: Option<ThreadState>,
+    ids: &Ids,
+    machine: &MachineOptions,
+) -> String {
     let mut status = String::new();
     for (key, value) in text.lines().filter_map(|line| line.split_once(":\t")) {
         let id = value.split('\t').next().and_then(|id| id.parse().ok()).unwrap_or(0);
@@ -142,7 +156,7 @@ fn translate_status(text: &str, thread: i32, state: Option<ThreadState>, ids: &I
             "NSsid" => ids.to_virtual_session(id).to_string(),
             // Programs use it to tell runs apart that are made side by side. Its width is fixed, so that it changes no other program's run.
             "TracerPid" => format!("{value:>7}"),
-            _ => resources::status_field(key).unwrap_or_else(|| value.to_owned()),
+            _ => resources::status_field(key, machine).unwrap_or_else(|| value.to_owned()),
         };
         _ = writeln!(status, "{key}:\t{value}");
     }

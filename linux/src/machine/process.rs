@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use nix::libc;
@@ -16,7 +17,7 @@ use super::python_random::{Generators, random_bytes};
 use super::timers::KernelTimers;
 use crate::ptrace::arguments::SyscallTimeout;
 use crate::ptrace::memory::{Memory, read_mappings};
-use crate::ptrace::tracee::Tracee;
+use crate::ptrace::tracee::{Injection, Tracee};
 use crate::system::proc::read_proc;
 use crate::table::{ClockKind, Syscall, TimerCall};
 use crate::{FIRST_CLIENT_HOST, Incarnation, MachineOptions};
@@ -37,6 +38,8 @@ pub(crate) struct Process {
     pub(crate) machine: Arc<MachineOptions>,
     pub(crate) memory: Memory,
     pub(crate) file_names: FileNames,
+    /// The real folder that chroot(2) has made the root of a process with a disk. The kernel does not know of it.
+    pub(crate) root: Option<PathBuf>,
     pub(crate) clock: VdsoClock,
     pub(crate) timers: KernelTimers,
     pub(super) rng: Stream,
@@ -92,6 +95,7 @@ impl Process {
             name: String::new(),
             exec_count: 0,
             rdtsc_count: 0,
+            root: None,
             incarnation,
             machine,
             memory,
@@ -134,6 +138,7 @@ impl Process {
             libc_rng: self.libc_rng.clone(),
             generators: None,
             name: self.name.clone(),
+            root: self.root.clone(),
             ..*self
         })
     }
@@ -155,6 +160,19 @@ impl Process {
         self.libc_image = (0, 0);
         self.generators.iter_mut().for_each(Generators::on_exec);
         self.init_program()
+    }
+
+    /// Changes the name of a process that is stopped after exec. Only the process itself may do that.
+    pub(crate) fn rename_after_exec(&mut self, name: &[u8]) -> io::Result<()> {
+        let tracee = Tracee(self.pid);
+        tracee.resume_until_call(0);
+        tracee.wait();
+
+        let mut injection = Injection::begin(tracee, self.find_syscall_instruction()?)?;
+        let set_name = |address| Syscall::new(libc::SYS_prctl, &[libc::PR_SET_NAME as u64, address]);
+        let result = injection.call_with_data(&self.memory, &[name, &[0]].concat(), set_name).map(drop);
+        self.name = read_proc(&format!("{}/comm", self.pid)).trim_end().to_owned();
+        injection.finish().and(result)
     }
 
     /// Prepares a newly loaded executable: detects Go and Ruby, and makes the AT_RANDOM bytes deterministic.

@@ -70,7 +70,7 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
                 let state = resources::clock_state(clock.read(ClockKind::Wall));
                 return Answer::Returns(to_result(memory.write_words(address, &state), 0));
             }
-            Some(_) => return Answer::Refused(Gap::Named("adjtimex")),
+            Some(_) => return Answer::Refused(Gap::Refused("adjtimex")),
             None => return Answer::LeftToKernel,
         },
         Query::Processor(addresses) => {

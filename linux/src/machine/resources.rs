@@ -3,10 +3,11 @@
 
 use rumormill_core::scenario::Date;
 
-use super::clocks::{MONOTONIC_START, NANOS_PER_TICK};
+use super::clocks::NANOS_PER_TICK;
+use crate::MachineOptions;
 use crate::ptrace::memory::{Memory, NANOS_PER_SECOND};
 
-const MEMORY_BYTES: u64 = 8 << 30;
+pub(crate) const MEMORY_BYTES: u64 = 8 << 30;
 const DISK_BYTES: u64 = 256 << 30;
 const INODE_COUNT: u64 = 1 << 24;
 const PAGE_BYTES: u64 = 4_096;
@@ -14,7 +15,7 @@ const PAGE_BYTES: u64 = 4_096;
 /// Size of the address space of every process.
 const PROCESS_BYTES: u64 = 1 << 30;
 /// Resident memory of every process.
-const RESIDENT_BYTES: u64 = 32 << 20;
+pub(crate) const RESIDENT_BYTES: u64 = 32 << 20;
 
 /// Returns the words of a `struct sysinfo`.
 pub(crate) fn system_info(uptime_nanos: u64) -> [u64; 14] {
@@ -45,6 +46,8 @@ pub(crate) fn fix_disk_space(memory: &Memory, address: u64) -> Option<()> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Times {
     pub(crate) start_date: Date,
+    /// The uptime at that date. It is negative if the node has booted since.
+    pub(crate) first_uptime_nanos: i64,
     pub(crate) uptime_nanos: u64,
     /// CPU time of the process that a file describes.
     pub(crate) cpu_nanos: u64,
@@ -63,7 +66,7 @@ pub(crate) enum UsageFile {
 
 impl UsageFile {
     /// Returns the content as the program sees it. `real_text` is the real content.
-    pub(crate) fn format(self, real_text: &str, times: Times) -> String {
+    pub(crate) fn format(self, real_text: &str, times: Times, machine: &MachineOptions) -> String {
         let uptime_ticks = times.uptime_nanos / NANOS_PER_TICK;
         match self {
             UsageFile::Memory => {
@@ -84,13 +87,15 @@ impl UsageFile {
             UsageFile::Load => "0.00 0.00 0.00 1/1 1\n".to_owned(),
             UsageFile::Uptime => format!("{0}.{1:02} {0}.{1:02}\n", uptime_ticks / 100, uptime_ticks % 100),
             UsageFile::Processors => {
-                let count = count_processors(real_text);
+                let count = u64::from(machine.processor_count);
                 // The first line has the sums. The fourth number is the idle time.
                 let mut lines = vec![format!("cpu  0 0 0 {} 0 0 0 0 0 0\n", uptime_ticks * count)];
                 lines
                     .extend((0..count).map(|index| format!("cpu{index} 0 0 0 {uptime_ticks} 0 0 0 0 0 0\n")));
-                let boot =
-                    times.start_date.as_unix_seconds().saturating_sub(MONOTONIC_START / NANOS_PER_SECOND);
+                let boot = times
+                    .start_date
+                    .as_unix_seconds()
+                    .saturating_add_signed(-times.first_uptime_nanos / NANOS_PER_SECOND.cast_signed());
                 let counters = "processes 1\nprocs_running 1\nprocs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0";
                 format!("{}intr 0\nctxt 0\nbtime {boot}\n{counters}\n", lines.concat())
             }
@@ -105,9 +110,10 @@ impl UsageFile {
     }
 }
 
-/// Returns the number of processors in the text of /proc/stat.
-pub(crate) fn count_processors(stat: &str) -> u64 {
-    stat.lines().filter(|line| matches!(line.as_bytes(), [b'c', b'p', b'u', b'0'..=b'9', ..])).count() as u64
+/// Returns the mask of all processors as Linux prints it, with a comma between words of 32 bits.
+pub(crate) fn format_processor_mask(machine: &MachineOptions) -> String {
+    let mask = machine.processor_mask();
+    if mask >> 32 == 0 { format!("{mask:x}") } else { format!("{:x},ffffffff", mask >> 32) }
 }
 
 /// Returns the value of a field of proc_pid_stat(5), numbered from 1, if it is a measurement.
@@ -116,7 +122,7 @@ pub(crate) fn stat_field(number: usize, times: Times) -> Option<u64> {
         // The terminal, page faults, times in the kernel and of children, the processor, and delays.
         7 | 8 | 10..=13 | 15..=17 | 39 | 42..=44 => Some(0),
         14 => Some(times.cpu_nanos / NANOS_PER_TICK),
-        22 => Some(MONOTONIC_START / NANOS_PER_TICK),
+        22 => Some(times.first_uptime_nanos.max(0).cast_unsigned() / NANOS_PER_TICK),
         23 => Some(PROCESS_BYTES),
         24 => Some(RESIDENT_BYTES / PAGE_BYTES),
         _ => None,
@@ -124,14 +130,16 @@ pub(crate) fn stat_field(number: usize, times: Times) -> Option<u64> {
 }
 
 /// Returns the value of a line of proc_pid_status(5), if it is a measurement.
-pub(crate) fn status_field(key: &str) -> Option<String> {
+pub(crate) fn status_field(key: &str, machine: &MachineOptions) -> Option<String> {
     let bytes = match key {
         "VmPeak" | "VmSize" => PROCESS_BYTES,
         "VmHWM" | "VmRSS" | "VmData" | "RssAnon" => RESIDENT_BYTES,
         "RssFile" | "RssShmem" | "VmPTE" | "VmSwap" => 0,
         "voluntary_ctxt_switches" | "nonvoluntary_ctxt_switches" => return Some("0".to_owned()),
-        "Cpus_allowed" => return Some("1".to_owned()),
-        "Cpus_allowed_list" => return Some("0".to_owned()),
+        "Cpus_allowed" => return Some(format_processor_mask(machine)),
+        "Cpus_allowed_list" => return Some(machine.processor_list()),
+        "Mems_allowed" => return Some("1".to_owned()),
+        "Mems_allowed_list" => return Some("0".to_owned()),
         "SigQ" => return Some("0/32768".to_owned()),
         _ => return None,
     };

@@ -49,7 +49,7 @@ impl SocketTable {
             SocketCall::Create { family, kind, protocol } => {
                 return self.create_socket(caller, family, kind, protocol);
             }
-            SocketCall::HostName(address) => return self.uname(caller, address),
+
             SocketCall::IoUring => return fail(libc::ENOSYS),
             _ => {}
         }
@@ -104,7 +104,7 @@ impl SocketTable {
             (SocketCall::ShutDown(how), _) => self.shut_down_stream(id, caller, to_shutdown(how)?)?,
             (SocketCall::Listen(backlog), _) => self.listen(id, caller, backlog)?,
             (SocketCall::Accept { peer, flags }, _) => return self.accept(id, caller, peer, flags),
-            (SocketCall::Create { .. } | SocketCall::HostName(_) | SocketCall::IoUring, _) => {
+            (SocketCall::Create { .. } | SocketCall::IoUring, _) => {
                 unreachable!("calls without a socket have returned")
             }
         }
@@ -208,15 +208,6 @@ impl SocketTable {
         let file_name = caller.process.file_name(fd).ok_or(io::ErrorKind::NotFound)?;
         self.ids_by_name.insert(file_name.clone(), id);
         Ok(Descriptor { pid: caller.process.pid, fd, file_name })
-    }
-
-    /// Emulates uname(2): runs the real call, then overwrites `nodename` with the node's name, padded with NULs to the field's 65 bytes.
-    fn uname(&self, caller: &SocketCaller<'_>, address: u64) -> io::Result<SocketOutcome> {
-        caller.tracee.inject(&caller.call)?;
-        let address = address + std::mem::offset_of!(libc::utsname, nodename) as u64;
-        caller
-            .write(address, format!("{:\0<65}", self.machine.host_names.name_of(self.node)).as_bytes())
-            .map(|()| Returns(0))
     }
 
     fn ioctl(

@@ -19,8 +19,6 @@ pub(super) fn is_answer(data: &[u8]) -> bool {
 }
 
 /// Answers a query for the address or the name of a node. `None` if the query is malformed.
-///
-/// Only the first label of a name counts, so `n3` and `n3.example.com` both resolve to n3.
 pub(super) fn answer_query(query: &[u8], names: &HostNames) -> Option<Vec<u8>> {
     const HEADER_BYTES: usize = 12;
     const TYPE_A: &[u8] = &[0, 1];
@@ -38,7 +36,7 @@ pub(super) fn answer_query(query: &[u8], names: &HostNames) -> Option<Vec<u8>> {
             (node, name.map(|name| [&[name.len() as u8], name.as_bytes(), &[0]].concat()))
         }
         labels => {
-            let node = labels.first().and_then(|label| names.find_node(label));
+            let node = names.find_node(&labels.join("."));
             (node, node.filter(|_| kind == TYPE_A).map(|node| node_address(node).octets().to_vec()))
         }
     };

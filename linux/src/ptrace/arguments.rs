@@ -5,7 +5,7 @@ use std::mem::offset_of;
 
 use nix::libc::{self, mmsghdr, msghdr};
 
-use super::memory::Memory;
+use super::memory::{BorrowedBytes, Memory};
 use crate::table::{Awaited, Clock, ClockKind, Data, Mask, PathCall, Syscall, Timeout, Transfer};
 
 /// Maximum number of buffers in one call.
@@ -130,6 +130,17 @@ impl Syscall {
             Clock::OfFutex => ClockKind::Monotonic,
         };
         SyscallTimeout::At(clock, nanos)
+    }
+
+    /// Moves the call's deadline far into the future until the result is dropped. The kernel compares it with the real clock, which may
+    /// be ahead of the node's.
+    pub(crate) fn hide_deadline(&self, memory: &Memory) -> Option<BorrowedBytes> {
+        const FAR_SECONDS: u64 = 1 << 33;
+        if !matches!(self.row().timeout, Timeout::Deadline(..)) || self.timeout_error(memory).is_some() {
+            return None;
+        }
+        let (address, _) = self.timeout_address()?;
+        memory.borrow_bytes(address, &FAR_SECONDS.to_le_bytes()).ok()
     }
 
     /// Returns the errno with which the kernel refuses the call's timeout.

@@ -36,11 +36,13 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
     let thread = node.scheduler.thread(id);
     let (tracee, pending) = (thread.tracee, thread.pending.expect("the thread has begun a call"));
     let fifo_partner = stand_in_for_fifo_partner(node, id);
+    let far_deadline = pending.call.hide_deadline(&node.process(id).memory);
     // With an interrupt pending, the call completes or returns at once instead of blocking.
     tracee.interrupt();
     tracee.resume(0);
     let stop = node.watchdog.wait(tracee);
     drop(fifo_partner);
+    drop(far_deadline);
     let (TraceStop::Interrupted, Some(registers)) = (stop, tracee.registers()) else {
         return Action::Stopped(stop);
     };

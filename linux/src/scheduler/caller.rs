@@ -15,6 +15,7 @@ use crate::machine::process::Process;
 use crate::ptrace::arguments::SyscallTimeout;
 use crate::ptrace::memory::{BorrowedBytes, Memory};
 use crate::ptrace::tracee::{TraceStop, Tracee};
+use crate::system::proc::{find_field, read_proc};
 use crate::table::{Awaited, Syscall};
 
 /// The thread whose call is being handled. Outside the scheduler it gives no access to other threads.
@@ -79,6 +80,12 @@ impl<'a> Caller<'a> {
         })
     }
 
+    /// Returns whether the effective user of the thread is root.
+    pub(crate) fn is_root(&self) -> bool {
+        let status = read_proc(&format!("{}/status", self.tracee.0));
+        find_field(&status, "Uid:").and_then(|users| users.split_whitespace().nth(1)) == Some("0")
+    }
+
     /// Returns whether earlier attempts of the call have transferred data.
     pub(crate) fn has_partial_result(&self) -> bool {
         self.node.scheduler.threads[&self.id].pending.is_some_and(|pending| pending.bytes_done > 0)
@@ -92,7 +99,7 @@ impl<'a> Caller<'a> {
             // A call that has slept in the kernel once, such as the opening of a FIFO, must not do so again.
             return self.begin_attempt();
         }
-        if !self.call.is_trapped() || (row.awaited == Awaited::Unknown && !has_ids) {
+        if !self.call.is_trapped() || (matches!(row.awaited, Awaited::Unknown | Awaited::Copy) && !has_ids) {
             return Action::Continue;
         }
         if self.call.timeout(self.memory()) == SyscallTimeout::After(0) {
@@ -112,6 +119,12 @@ impl<'a> Caller<'a> {
     pub(crate) fn attempt_now(&mut self) -> Action {
         begin_call(self.node, self.id, self.call);
         attempt_with_real_ids(self.node, self.id)
+    }
+
+    /// Like `attempt_now`, but without a forecast, so a call that completes has written its results when this returns.
+    pub(crate) fn attempt_in_kernel(&mut self) -> Action {
+        self.node.scheduler.thread(self.id).has_blocked_in_kernel = true;
+        self.attempt_now()
     }
 
     /// Attempts `call`, which has real ids, in place of the thread's own.

@@ -14,10 +14,10 @@ use super::futex_calls::wake_changed_futexes;
 use super::jobs::report_job_change;
 use super::locks::{release_robust_mutexes, release_robust_mutexes_of_process};
 use super::queues::{Action, ThreadId, WaitKind, fail};
-use crate::machine::resources;
+
 use crate::ptrace::memory::Memory;
 use crate::ptrace::tracee::{TraceStop, Tracee};
-use crate::system::proc::{list_threads, read_proc};
+use crate::system::proc::list_threads;
 use crate::system::shortage;
 use crate::table::{Syscall, ThreadCall};
 use crate::{Caveat, ChildExit};
@@ -52,10 +52,12 @@ pub(crate) fn handle_thread_call(caller: &mut Caller<'_>, request: ThreadCall) -
         ThreadCall::GetAffinity { length, .. } if length == 0 || !length.is_multiple_of(8) => {
             return fail(libc::EINVAL);
         }
-        // Every thread sees itself on processor 0, and stays on the real one that the run has chosen.
-        ThreadCall::GetAffinity { address, .. } => return caller.answer(address, &1_u64.to_le_bytes()),
+        // Every thread may use all processors of the node, and stays on the real one that the run has chosen.
+        ThreadCall::GetAffinity { address, .. } => {
+            return caller.answer(address, &caller.process().machine.processor_mask().to_le_bytes());
+        }
         ThreadCall::SetAffinity { length, address, .. } => {
-            let count = resources::count_processors(&read_proc("stat")) as usize;
+            let count = caller.process().machine.processor_count as usize;
             let Ok(mask) = caller.memory().read(address, count.div_ceil(8).min(length as usize)) else {
                 return fail(libc::EFAULT);
             };

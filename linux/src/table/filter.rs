@@ -153,7 +153,7 @@ const fn instruction(code: u32, k: u32) -> sock_filter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::table::Syscall;
+    use crate::table::{Owner, Syscall};
 
     /// Runs a filter as the kernel does.
     fn is_trapped_by(filter: &[sock_filter], call: &Syscall) -> bool {
@@ -177,6 +177,20 @@ mod tests {
                 0x06 => return k == libc::SECCOMP_RET_TRACE,
                 _ => panic!("unknown instruction {code:#x}"),
             }
+        }
+    }
+
+    #[test]
+    fn no_call_that_changes_the_machine_reaches_the_kernel() {
+        let filter = compile(ROWS, |row| &row.trap_in_any_run, TRAP);
+        let names = "sethostname setdomainname reboot kexec_load kexec_file_load init_module finit_module delete_module settimeofday \
+                     clock_settime syslog vhangup iopl ioperm add_key request_key keyctl bpf acct swapon swapoff quotactl quotactl_fd";
+        let to_call = |name| Syscall::new(ROWS.iter().find(|row| row.name == name).unwrap().number, &[]);
+        let for_all_of_user =
+            [Syscall::new(libc::SYS_setpriority, &[2]), Syscall::new(libc::SYS_ioprio_set, &[3])];
+        for call in names.split(' ').map(to_call).chain(for_all_of_user) {
+            assert!(is_trapped_by(&filter, &call), "{call:?}");
+            assert!(matches!(call.row().owner, Owner::Refused(_) | Owner::Names(_)), "{call:?}");
         }
     }
 

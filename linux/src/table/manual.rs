@@ -35,7 +35,7 @@ fn describe(row: &Row) -> Option<String> {
         Owner::Kernel if row.gap.is_some() => "are real, and a failing run names them",
         Owner::Kernel if row.awaited == super::Awaited::Unknown => "take and return virtual ids",
         Owner::Kernel | Owner::Sleeps(_) | Owner::Futexes(_) => "wait in virtual time",
-        Owner::Machine(_) => "are answered by the simulator",
+        Owner::Machine(_) | Owner::Names(_) => "are answered by the simulator",
         Owner::Timers(_) | Owner::Timerfds(_) => "are timers in virtual time",
         Owner::Threads(_) | Owner::Signals(_) => "see only the node's processes, with virtual ids",
         Owner::Closing(_) | Owner::Users(_) => "are real, and the tracer follows them",
@@ -52,7 +52,10 @@ fn the_manual_lists_each_trapped_call() {
     for row in ROWS {
         let Some(text) = describe(row) else { continue };
         let is_partial = row.case != Condition::Always
-            && ROWS.iter().any(|other| other.number == row.number && describe(other).is_none());
+            && ROWS.iter().any(|other| {
+                other.number == row.number
+                    && (describe(other).is_none() || matches!(row.owner, Owner::Refused(_)))
+            });
         let names = names_by_text.entry(text).or_default();
         names.push(format!("`{}`{}", row.name, if is_partial { " (some requests)" } else { "" }));
         names.dedup();

@@ -8,8 +8,7 @@ use super::Owner;
 #[derive(Clone, Debug)]
 pub(crate) struct Row {
     pub(super) number: i64,
-    #[cfg_attr(not(test), expect(dead_code, reason = "it is for readers and for the manual"))]
-    pub(super) name: &'static str,
+    pub(crate) name: &'static str,
     /// The arguments for which this row applies.
     pub(super) case: Condition,
     pub(super) trap_in_any_run: Condition,

@@ -4,14 +4,14 @@
 
 use std::io;
 
-use nix::libc::{EFAULT, EPIPE};
+use nix::libc::{EFAULT, EINVAL, EPIPE};
 
-use crate::files::{NodeFiles, unix_sockets};
+use crate::files::{NodeFiles, abstract_sockets, has_emulated_content, unix_sockets};
 use crate::network::{SocketCaller, SocketOutcome, SocketTable};
 use crate::scheduler::Node;
 use crate::scheduler::caller::Caller;
 use crate::scheduler::long_calls;
-use crate::scheduler::queues::{Action, ThreadId};
+use crate::scheduler::queues::{Action, ThreadId, fail};
 use crate::table::{CopyKind, Direction, FileCopy, SocketCall, Syscall, Transfer};
 
 /// The sockets of a node, if they are simulated.
@@ -49,7 +49,9 @@ pub(super) fn handle_socket_call(
     {
         return action;
     }
-    pass_to_network(caller, sockets, request).unwrap_or_else(|| caller.leave_to_kernel())
+    pass_to_network(caller, sockets, request)
+        .or_else(|| abstract_sockets::attempt_with_given_names(&files.host, caller, request))
+        .unwrap_or_else(|| caller.leave_to_kernel())
 }
 
 /// Handles a call that copies from file to file.
@@ -59,6 +61,14 @@ pub(super) fn copy(
     sockets: &mut Sockets,
     copy: FileCopy,
 ) -> Action {
+    // The kernel would copy the real content. Linux refuses to splice many such files, so programs then read them.
+    let is_emulated = |name: String| {
+        has_emulated_content(&name)
+            || (sockets.is_some() && name.starts_with("/proc/") && name.contains("/net/"))
+    };
+    if caller.process().file_name(copy.source[0]).is_some_and(is_emulated) {
+        return fail(EINVAL);
+    }
     let action = match files.copy(caller, copy) {
         None if copy.kind == CopyKind::SendFile => pass_to_network(caller, sockets, SocketCall::SendFile),
         action => action,

@@ -4,6 +4,7 @@ use nix::libc::EPERM;
 
 use super::{Tracer, descriptors};
 use crate::Gap;
+use crate::files::host_name;
 use crate::machine::queries::{self, Answer};
 use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, ThreadId, fail};
@@ -21,11 +22,14 @@ impl Tracer {
         if let Some(action) = files.prepare_call(caller) {
             return action;
         }
-        if let Some(gap) = row
-            .gap
-            .map(Gap::Named)
-            .or(call.find_row().is_none().then_some(Gap::Numbered("system call", call.number as u32)))
-        {
+        let gap = match row.owner {
+            Owner::Refused(_) if call.find_row().is_none() => {
+                Some(Gap::Numbered("system call", call.number as u32))
+            }
+            Owner::Refused(_) => Some(Gap::Refused(row.name)),
+            _ => row.gap.map(Gap::Named),
+        };
+        if let Some(gap) = gap {
             caller.notes().add_gap(gap);
         }
         match row.owner {
@@ -55,7 +59,8 @@ impl Tracer {
             }),
             Owner::Paths(decode) => files.handle_path_call(caller, sockets.as_ref(), decode(arguments)),
             Owner::Files(decode) => files.handle_file_call(caller, sockets.as_ref(), decode(arguments)),
-            Owner::Objects(decode) => files.get_object(caller, decode(arguments)),
+            Owner::Objects(decode) => files.handle_object_call(caller, decode(arguments)),
+            Owner::Names(decode) => host_name::handle_name_call(caller, &files.host, decode(arguments)),
             Owner::Users(decode) => files.change_user(caller, decode(arguments)),
             Owner::Transfers(decode) => descriptors::transfer(caller, files, sockets, decode(arguments)),
             Owner::Copies(decode) => descriptors::copy(caller, files, sockets, decode(arguments)),

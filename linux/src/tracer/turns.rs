@@ -186,7 +186,7 @@ impl Tracer {
             TraceStop::Exec => {
                 processes::on_exec(node, id);
                 if let Some(mount) = &mut self.files.mount {
-                    mount.hide_script_path(&node.processes[&pid]);
+                    mount.hide_executed_path(&mut node.processes[&pid]);
                 }
                 if pid == node.root_pid {
                     self.check_sandbox();

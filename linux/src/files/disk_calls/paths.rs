@@ -17,6 +17,7 @@ use crate::files::disks::{
     Disk, Errno, Found, Lookup, NameChange, Resolved, SizeChange, is_of_kernel, to_errno,
 };
 use crate::files::host_calls::{HostCall, NewTime, read_new_times};
+use crate::files::machine_paths::{guard_setting, use_stand_in};
 use crate::machine::process::Process;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::ptrace::tracee::{RESTART_ALWAYS, Tracee};
@@ -63,9 +64,14 @@ fn list_replacements(targets: &[Target]) -> Vec<Replacement> {
 }
 
 impl Mount {
-    /// After an exec, replaces the real path that the interpreter of a script on the disk has among its first arguments.
-    pub(crate) fn hide_script_path(&mut self, process: &Process) -> Option<()> {
+    /// After an exec, removes the real path from the name of the process, and from the first arguments of a script's interpreter.
+    pub(crate) fn hide_executed_path(&mut self, process: &mut Process) -> Option<()> {
         let ExecutedPath { real, given } = self.last_executed.take()?;
+        if let Some(name) = to_path(&given).file_name()
+            && Some(name) != to_path(&real).file_name()
+        {
+            process.rename_after_exec(name.as_bytes()).ok()?;
+        }
         let mut hidden =
             if given.len() <= real.len() { given } else { lock(&self.disk).to_virtual(to_path(&real))? };
         hidden.resize(real.len(), 0);
@@ -91,6 +97,7 @@ impl DiskCall<'_, '_> {
             thread,
             pid,
             ids: self.caller.ids(),
+            root: self.caller.process().root.as_deref(),
             start,
             text,
             follows_link,
@@ -155,6 +162,12 @@ impl DiskCall<'_, '_> {
             }
             targets.push(target);
         }
+        if usage == PathCall::ChangeRoot {
+            return Ok(Some(self.change_root(&targets[0].place)));
+        }
+        if let Some(action) = targets.iter().find_map(|target| self.guard_configuration(usage, target)) {
+            return Ok(Some(action));
+        }
         if let Some(action) = self.replace_stub(usage, &mut targets) {
             return Ok(Some(action));
         }
@@ -178,6 +191,7 @@ impl DiskCall<'_, '_> {
                 self.answer_status(target, address, |disk, real| disk.stat(real, layout))
             }
             PathCall::Space(address) => self.answer_status(target, address, |disk, _| disk.statfs()),
+            PathCall::ChangeRoot => unreachable!("chroot has returned"),
             PathCall::OpenHow(_) => unreachable!("the table refuses openat2 to a node with a disk"),
             PathCall::Open { flags, flags_index } => self.open_on_disk(flags, flags_index, &targets),
             PathCall::Truncate(_) | PathCall::SetTimes(_) | PathCall::SetAttributes => {
@@ -186,6 +200,35 @@ impl DiskCall<'_, '_> {
             PathCall::Create(_) | PathCall::Link | PathCall::Remove | PathCall::Rename => {
                 self.change_names(usage, &targets)
             }
+        }
+    }
+
+    /// Emulates chroot(2).
+    fn change_root(&mut self, place: &Resolved) -> Action {
+        match place.found {
+            Found::Nothing => fail(libc::ENOENT),
+            Found::Stub(_) | Found::Link | Found::Other => fail(libc::ENOTDIR),
+            Found::Folder if !self.caller.is_root() => fail(libc::EPERM),
+            Found::Folder => {
+                let is_top = self.disk().is_top(&place.real);
+                self.caller.process_mut().root = (!is_top).then(|| place.real.clone());
+                Action::Return(0)
+            }
+        }
+    }
+
+    /// Handles a call that reaches a stand-in without a private form, or would change a setting of the real kernel.
+    fn guard_configuration(&mut self, usage: PathCall, target: &Target) -> Option<Action> {
+        if target.place.is_on_disk || matches!(target.place.found, Found::Stub(_)) {
+            return None;
+        }
+        let replaced = self.disk().stand_ins.to_machine_path(&target.place.real);
+        match replaced {
+            Some(path) => {
+                let real = [target.place.real.as_os_str().as_bytes(), target.ending.as_bytes()].concat();
+                Some(use_stand_in(self.caller, usage, target.argument, &path, real))
+            }
+            None => guard_setting(self.caller, usage, target.argument, &target.place.real),
         }
     }
 
@@ -199,7 +242,9 @@ impl DiskCall<'_, '_> {
         let (flags, exclusive) = (usage.open_flags(), O_CREAT | libc::O_EXCL);
         let is_device = || fs::metadata(&original).is_ok_and(|real| !real.is_file());
         let needs_copy = match usage {
-            PathCall::Create(_) | PathCall::Space(_) | PathCall::OpenHow(_) => return None,
+            PathCall::Create(_) | PathCall::Space(_) | PathCall::OpenHow(_) | PathCall::ChangeRoot => {
+                return None;
+            }
             PathCall::Open { .. } if flags & exclusive == exclusive => return None,
             PathCall::Remove | PathCall::Rename => {
                 // Without room for a copy, the other names keep their count of links.
@@ -266,6 +311,7 @@ impl DiskCall<'_, '_> {
             | PathCall::ReadLink { .. }
             | PathCall::Execute
             | PathCall::Look
+            | PathCall::ChangeRoot
             | PathCall::OpenHow(_) => None,
         };
         let Some(changed) = changed.filter(|changed| !is_of_kernel(changed) && !self.disk().is_exempt(path))
@@ -317,6 +363,8 @@ impl DiskCall<'_, '_> {
     }
 
     fn execute_program(&mut self, target: &Target) -> Option<Action> {
+        // An earlier exec may have failed.
+        self.mount.last_executed = None;
         if !target.place.is_redirected {
             return None;
         }

@@ -9,6 +9,7 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use rumormill_core::base::hash::IndexMap;
 use rumormill_core::base::id::NodeId;
@@ -23,12 +24,13 @@ use super::lower_layer::{FIRST_REVEALED_INODE, LowerLayer};
 use super::operations::Operation;
 use super::paths::{DATA, HOST, SHARED_MEMORY, TEMPORARY};
 use super::real_folder::RealFolder;
+use super::stand_ins::StandIns;
 use super::syncs::Syncs;
 use crate::files::host::Leftovers;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 use crate::system::shortage;
 use crate::table::IpcKind;
-use crate::{DiskOptions, Incarnation, PrivatePaths};
+use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};
 
 /// The number of a file or folder as the program sees it. Numbers are given in order of creation, and never reused.
 pub(crate) type Inode = u64;
@@ -67,6 +69,7 @@ pub(crate) struct Disk {
     pub(super) folders: IndexMap<Inode, Metadata>,
     pub(super) times: IndexMap<Inode, Times>,
     pub(super) lower: LowerLayer,
+    pub(crate) stand_ins: StandIns,
     pub(super) journal: Journal,
     pub(super) syncs: Syncs,
     /// The operations of which the simulator has not been told.
@@ -95,7 +98,11 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    pub(super) fn create(options: &DiskOptions, incarnation: Incarnation) -> io::Result<Disk> {
+    pub(super) fn create(
+        options: &DiskOptions,
+        incarnation: Incarnation,
+        machine: &Arc<MachineOptions>,
+    ) -> io::Result<Disk> {
         let start_time = incarnation.start_date.as_unix_seconds() * NANOS_PER_SECOND;
         let mut disk = Disk {
             node: incarnation.node,
@@ -113,6 +120,7 @@ impl Disk {
             folders: IndexMap::default(),
             times: IndexMap::default(),
             lower: LowerLayer::default(),
+            stand_ins: StandIns::new(incarnation.node, machine),
             journal: Journal::default(),
             syncs: Syncs::default(),
             operations: Vec::new(),

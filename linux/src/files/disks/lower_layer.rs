@@ -40,7 +40,7 @@ pub(super) struct LowerLayer {
     held_count: usize,
     /// Absolute paths of the machine that are private, because a private link leads there.
     claimed: IndexSet<PathBuf>,
-    /// The revealed entries that the node has renamed or linked.
+    /// The revealed entries that the node has renamed or linked, and the stand-ins. Their paths lead the kernel elsewhere.
     moved: IndexSet<Inode>,
     /// The highest number of a file or link from `--disk-from`.
     last_initial_file: Inode,
@@ -134,7 +134,9 @@ impl Disk {
         if !lower.decided.insert(name.to_owned()) {
             return Ok(());
         }
-        let (original, path) = (lower.original.join(name), folder.join(name));
+        let path = folder.join(name);
+        let original = lower.original.join(name);
+        let original = self.stand_ins.find(&original)?.unwrap_or(original);
         let Ok(metadata) = fs::symlink_metadata(&original) else { return Ok(()) };
         // Sockets belong to the machine's services. The node may bind its own in their place.
         if metadata.file_type().is_socket() {
@@ -147,8 +149,12 @@ impl Disk {
 
     /// Creates what stands for a file or folder of the machine at this real path, and returns its number.
     fn create_entry(&mut self, path: &Path, original: PathBuf, metadata: &Metadata) -> io::Result<Inode> {
-        let hash = hash_of(&original.as_os_str().as_encoded_bytes()) >> 2;
+        let replaced = self.stand_ins.to_machine_path(&original);
+        let hash = hash_of(&replaced.as_ref().unwrap_or(&original).as_os_str().as_encoded_bytes()) >> 2;
         let mut inode = FIRST_REVEALED_INODE | (hash ^ self.lower.boot_count);
+        if replaced.is_some() {
+            self.lower.moved.insert(inode);
+        }
         if metadata.is_dir() {
             fs::create_dir(path)?;
             copy_attributes(metadata, path)?;
@@ -271,7 +277,9 @@ impl Disk {
             Err(_) => self.find_lent(link, &fs::metadata(link).ok()?),
         };
         match shared.and_then(|inode| self.lower.shared.get(&inode)) {
-            Some(file) => Some(self.to_private(&file.original).into_os_string().into_vec()),
+            Some(file) => self
+                .to_virtual(&file.original)
+                .or_else(|| Some(self.to_private(&file.original).into_os_string().into_vec())),
             None => self.to_virtual(&target),
         }
     }

@@ -58,13 +58,21 @@ impl Disk {
         UNLISTED.iter().chain([&TEMPORARY]).any(|name| real == self.root().join(name))
     }
 
-    /// If a real path lies on the disk, returns it as the program sees it.
+    /// If a real path lies on the disk or is a stand-in, returns it as the program sees it.
     pub(crate) fn to_virtual(&self, real: &Path) -> Option<Vec<u8>> {
+        if let Some(path) = self.stand_ins.to_machine_path(real) {
+            return Some(path.into_os_string().into_vec());
+        }
         if let Ok(rest) = real.strip_prefix(self.root().join(HOST)) {
             return Some(self.to_private(&Path::new("/").join(rest)).into_os_string().into_vec());
         }
         let rest = real.as_os_str().as_bytes().strip_prefix(self.root().as_os_str().as_bytes())?;
         Some([MOUNT_POINT.as_bytes(), rest].concat())
+    }
+
+    /// Returns whether a real folder is the machine's root, or its private form.
+    pub(crate) fn is_top(&self, real: &Path) -> bool {
+        real == Path::new("/") || real == self.root().join(HOST)
     }
 
     /// Returns the folder in which the node's processes start, as they see it.

@@ -16,6 +16,7 @@ use rustix::process::geteuid;
 
 use super::disk::Inode;
 use super::paths::SHARED_MEMORY_PATH;
+use crate::machine::private_names::random_word;
 use crate::system::shortage;
 
 /// The beginning of the name of every real folder.
@@ -59,10 +60,6 @@ impl Place {
         let cleaner = cleaner.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok();
         Place { prefix, folder_count: AtomicU64::new(0), _cleaner: cleaner }
     }
-}
-
-fn random_word() -> u64 {
-    getrandom::u64().unwrap_or_else(|_| std::process::id().into())
 }
 
 pub(super) fn is_name_of_disk(name: &OsStr) -> bool {

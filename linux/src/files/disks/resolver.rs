@@ -45,6 +45,8 @@ pub(crate) struct Lookup<'a> {
     pub(crate) ids: &'a Ids,
     /// The link of /proc for the descriptor or the working directory at which a relative path begins.
     pub(crate) start: &'a Path,
+    /// The real folder at which an absolute path begins, if chroot(2) has set one.
+    pub(crate) root: Option<&'a Path>,
     pub(crate) text: &'a [u8],
     /// Whether a symbolic link at the end of the path is followed.
     pub(crate) follows_link: bool,
@@ -167,7 +169,11 @@ struct Walk<'a> {
 impl Walk<'_> {
     fn walk(&mut self, text: &[u8], position: Position) -> Result<(), Errno> {
         let mut rest = text;
-        if text.starts_with(b"/") {
+        if let Some(root) = self.lookup.root
+            && text.starts_with(b"/")
+        {
+            self.divert(root.to_owned());
+        } else if text.starts_with(b"/") {
             // A program may have learnt a real path, for example from /proc/self/maps.
             let root = self.disk.root();
             let on_disk = text.strip_prefix(root.as_os_str().as_bytes());
@@ -198,6 +204,7 @@ impl Walk<'_> {
     /// Returns whether the walk must continue in the lower layer if it gets to this path of the machine.
     fn has_private_form(&self, path: &Path) -> bool {
         !is_of_kernel(path)
+            && self.disk.stand_ins.to_machine_path(path).is_none()
             && if self.disk.is_all_private() { !self.disk.is_exempt(path) } else { self.is_private }
     }
 
@@ -212,6 +219,12 @@ impl Walk<'_> {
         self.place.is_redirected = true;
     }
 
+    /// Continues in a folder to which the program's path would not lead the kernel.
+    fn divert(&mut self, folder: PathBuf) {
+        self.redirect(folder);
+        self.has_diverged = true;
+    }
+
     fn step(&mut self, name: &OsStr, position: Position) -> Result<(), Errno> {
         match self.place.found {
             Found::Folder => self.place.has_slash = false,
@@ -222,7 +235,15 @@ impl Walk<'_> {
             return Ok(());
         }
         self.place.descriptor = None;
+        if name == ".."
+            && let Some(mut path) = self.disk.stand_ins.to_machine_path(&self.place.real)
+        {
+            path.pop();
+            self.divert(PathBuf::from("/"));
+            return self.walk(&path.as_os_str().as_bytes()[1..], position);
+        }
         match name.as_bytes() {
+            b".." if Some(&*self.place.real) == self.lookup.root => self.divert(self.place.real.clone()),
             b".." if self.place.real == self.host => self.place.is_redirected = true,
             b".." if self.place.real == self.disk.root() => self.redirect(PathBuf::from("/")),
             b".." => _ = self.place.real.pop(),
@@ -304,12 +325,17 @@ impl Walk<'_> {
         let becomes_private =
             path.as_os_str() == "/var" || path.as_os_str() == "/run" || self.disk.lower.is_claimed(&path);
         if path.as_os_str() == MOUNT_POINT || path == self.disk.root() {
-            self.redirect(self.disk.root().to_owned());
-            self.has_diverged = true;
+            self.divert(self.disk.root().to_owned());
         } else if is_usual && is_junction(&path) {
             self.place.real = path;
         } else if self.has_private_form(&path) || (is_usual && becomes_private && !is_of_kernel(&path)) {
             return self.walk_in_lower_layer(&path, position);
+        } else if !self.disk.is_exempt(&path)
+            && let Some(real) =
+                self.disk.stand_ins.find(&path).map_err(|error| self.disk.break_down(error))?
+        {
+            self.divert(real);
+            self.place.found = Found::of(look_up(&self.place.real)?.as_ref());
         } else {
             self.place.found = Found::of(look_up(&path)?.as_ref());
             if self.place.found == Found::Link && self.is_followed(position) {
@@ -434,7 +460,7 @@ mod tests {
             keep_in: None,
             private_paths: PrivatePaths::AllExcept(vec![top.join("real")]),
         };
-        (folder, top, Disk::create(&options, Incarnation::first(NodeId(0))).unwrap())
+        (folder, top, Disk::create(&options, Incarnation::first(NodeId(0)), &Default::default()).unwrap())
     }
 
     fn resolve(disk: &mut Disk, path: &Path) -> Resolved {
@@ -444,6 +470,7 @@ mod tests {
             pid,
             ids: &Ids::new(Incarnation::first(NodeId(0)), pid),
             start: Path::new(""),
+            root: None,
             text: path.as_os_str().as_bytes(),
             follows_link: true,
             follows_link_before_slash: true,

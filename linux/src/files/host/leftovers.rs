@@ -53,6 +53,10 @@ impl Leftovers {
         self.objects.insert((kind, key, id));
     }
 
+    pub(crate) fn has_object(&self, kind: IpcKind, key: i32, id: i32) -> bool {
+        self.objects.contains(&(kind, key, id))
+    }
+
     /// Returns whether a file is a POSIX object. Files in folders below /dev/shm are a user's data.
     pub(crate) fn is_shared_memory(path: &std::path::Path) -> bool {
         path.parent().is_some_and(|folder| folder == std::path::Path::new(SHARED_MEMORY_FOLDER))

@@ -191,12 +191,17 @@ impl Machines for TracedMachines {
         self.inspect_alone_before(run, ctx.host_time());
         let (me, log) = (ctx.me(), run.stderr_destination(ctx));
         let incarnation = self.incarnation(me, run.count_start(me)?);
-        let fork_server = self.pool.fork_server.as_ref().filter(|_| run.spawn_mode == SpawnMode::Fork);
+        // A template has read the host name with which the node began.
+        let may_fork = run.spawn_mode == SpawnMode::Fork && !self.host.is_renamed(me);
+        let fork_server = if may_fork { self.pool.fork_server.as_ref() } else { None };
         let mut traced = match fork_server.and_then(|server| server.fork(incarnation)) {
             Some(fork) => fork,
             None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
         };
         let clocks = run.read_clocks(me, log.now);
+        if let Some(disks) = &self.disks {
+            self.host.start_kernel(me, disks.count_power_losses(me), clocks.monotonic);
+        }
         traced.started_at = log.now;
         traced.join_run(self.host.clone(), clocks);
         traced.process.stderr_log.assign_to(log);

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rumormill_core::internal::format_stderr_tail;
-use rumormill_linux::system::proc::read_thread_state;
+use rumormill_linux::system::proc::{read_proc, read_thread_state};
 use rumormill_linux::{
-    Disks, HostNames, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps, node_address,
+    Disks, Incarnation, MachineOptions, Mount, SharedHost, Tracer, list_gaps, node_address,
 };
 use rustix::thread::sched_getcpu;
 
@@ -59,6 +59,10 @@ const DISK_ENV: [(&str, &str); 3] = [
 const PTRACE_DENIED: &str = "cannot run in virtual time: the system denies rumormill the right to trace it; set \
                           /proc/sys/kernel/yama/ptrace_scope to 0 or 1, and use no sandbox that forbids ptrace";
 
+/// Error message if the system has no ptrace, or a processor of another kind.
+const EMULATED: &str = "cannot run in virtual time: this system seems to emulate x86-64, as Rosetta and QEMU's user mode do, and \
+                        these give no program the right to trace another; use an x86-64 machine, or a virtual machine with an x86-64 kernel";
+
 /// Error message if the system does not permit pidfd_getfd(2).
 const SOCKETS_DENIED: &str = "cannot have simulated sockets: they need Linux 5.6 or later, and the right to trace a process and copy its files; \
                               in Docker use --security-opt seccomp=unconfined";
@@ -83,18 +87,25 @@ pub(super) enum Launch {
     WithSockets,
 }
 
+/// Returns whether the kernel is known to run on another kind of processor than this program.
+fn is_emulated() -> bool {
+    !matches!(read_proc("sys/kernel/arch").trim(), "" | "x86_64")
+        || read_proc("cpuinfo").contains("VirtualApple")
+}
+
 /// Returns the machine that each node of a system gets. The name of a role leads to its first node.
 fn describe_machine(system: &System) -> MachineOptions {
-    let mut host_names = HostNames::default();
+    let mut machine = MachineOptions { has_sockets: system.has_sockets, ..MachineOptions::default() };
     if let Some(file) = system.file() {
+        machine.processor_count = file.processors.unwrap_or(machine.processor_count);
         for (id, name) in (0..).zip(file.node_names()) {
-            host_names.add(NodeId(id), &name);
+            machine.host_names.add(NodeId(id), &name);
         }
         for role in file.role_ids() {
-            host_names.add(file.first_node(role), file.role_name(role));
+            machine.host_names.add(file.first_node(role), file.role_name(role));
         }
     }
-    MachineOptions { host_names }
+    machine
 }
 
 impl Invocation {
@@ -157,7 +168,10 @@ impl TracedProcess {
         incarnation: Incarnation,
         disks: Option<&Disks>,
     ) -> Result<TracedProcess, StartError> {
-        let disk = disks.map(|disks| Mount::new(disks, incarnation)).transpose().map_err(NotStarted)?;
+        let disk = disks
+            .map(|disks| Mount::new(disks, incarnation, &invocation.machine))
+            .transpose()
+            .map_err(NotStarted)?;
         let folder = disk.as_ref().map(|disk| from_os(disk.start_folder().as_os_str()));
         let mut variables = [&deterministic_env()[..], &RUNTIME_ENV].concat();
         let machine = Arc::clone(&invocation.machine);
@@ -210,6 +224,9 @@ impl TracedProcess {
                 if let Some(error) = process.spawn_error() {
                     return Err(NotStarted(error));
                 }
+                if is_emulated() {
+                    return Err(Unready(EMULATED.to_owned()));
+                }
                 let text = process.describe_failure(ProcessFailure::Ended);
                 return Err(if process.handle.exit_status().is_some() {
                     Exited(text)
@@ -220,7 +237,8 @@ impl TracedProcess {
             std::thread::sleep(POLL_INTERVAL);
         };
         let tracer = attach_tracer(pid).map_err(|error| match error.kind() {
-            io::ErrorKind::PermissionDenied | io::ErrorKind::Unsupported => Unready(PTRACE_DENIED.to_owned()),
+            kind if kind == io::ErrorKind::Unsupported || is_emulated() => Unready(EMULATED.to_owned()),
+            io::ErrorKind::PermissionDenied => Unready(PTRACE_DENIED.to_owned()),
             io::ErrorKind::Other => Unready(format!("cannot run in virtual time: {error}")),
             _ => NotStarted(error),
         })?;
@@ -244,6 +262,7 @@ impl TracedProcess {
     /// Makes the process part of a run whose nodes share `host`. A restarted node sees the current date already while it starts.
     pub(crate) fn join_run(&mut self, host: SharedHost, clocks: ClockReading) {
         self.tracer.share_host(host);
+        self.tracer.align_uptime(clocks.monotonic);
         if self.tracer.incarnation().restart_count > 0 {
             self.tracer.set_wall_offset(
                 clocks.wall_offset_nanos.saturating_add_unsigned(clocks.monotonic.as_nanos()),
@@ -277,6 +296,7 @@ impl TracedProcess {
     /// # Errors
     /// If the program ends, or computes for too long.
     pub(crate) fn boot(&mut self, clocks: ClockReading) -> Result<(), StartError> {
+        self.tracer.align_uptime(Time::ZERO);
         self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(clocks.monotonic.as_nanos());
         self.run_until_idle(&mut ProcessTimeout::start(STARTUP_TIMEOUT))
