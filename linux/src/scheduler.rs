@@ -9,7 +9,7 @@ use rumormill_core::base::hash::IndexMap;
 
 use crate::machine::ids::Ids;
 use crate::machine::process::Process;
-use crate::ptrace::tracee::Tracee;
+use crate::ptrace::tracee::{Injection, Tracee};
 use crate::ptrace::watchdog::Watchdog;
 use crate::table::Syscall;
 
@@ -32,6 +32,7 @@ pub(crate) mod queues;
 mod readiness;
 mod real_ids;
 pub(crate) mod signals;
+pub(crate) mod spins;
 pub(crate) mod stalls;
 pub(crate) mod timerfds;
 mod wait_start;
@@ -58,6 +59,7 @@ pub(crate) struct Node {
     pub(crate) notes: Notes,
     signals: signals::SignalState,
     jobs: jobs::Jobs,
+    spins: spins::Spins,
     timerfds: timerfds::Timerfds,
     /// The watchdog's count of stops when the current turn began, or when its call last made progress.
     stops_at_progress: u64,
@@ -79,6 +81,7 @@ impl Node {
             notes: Notes::default(),
             signals: Default::default(),
             jobs: Default::default(),
+            spins: Default::default(),
             timerfds: Default::default(),
             stops_at_progress: 0,
         })
@@ -106,6 +109,7 @@ impl Node {
     pub(crate) fn take_next_turn(&mut self) -> Option<(ThreadId, Action)> {
         self.stops_at_progress = self.watchdog.wait_count;
         note_signals(self);
+        spins::wake_released(self);
         if self.signals.may_be_pending && !self.scheduler.has_ready() {
             signals::wake_signalled(self);
         }
@@ -118,6 +122,12 @@ impl Node {
     fn inject(&mut self, id: ThreadId, data: &[u8], build_call: &dyn Fn(u64) -> Syscall) -> io::Result<i64> {
         let tracee = self.scheduler.thread(id).tracee;
         let copy = tracee.put_on_stack(&self.process(id).memory, data)?;
-        tracee.inject(&build_call(copy.address))
+        let call = build_call(copy.address);
+        if tracee.is_behind_call(&self.process(id).memory) {
+            return tracee.inject(&call);
+        }
+        let mut injection = Injection::begin(tracee, self.process(id).find_syscall_instruction()?)?;
+        let result = injection.call(&call);
+        injection.finish().and(result)
     }
 }

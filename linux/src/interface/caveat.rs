@@ -8,6 +8,7 @@ pub enum Caveat {
     KernelRandom,
     ProcessorRandom,
     Preempted,
+    Spins,
     Oversleeps,
     InheritedVariables,
 }
@@ -33,7 +34,11 @@ impl Caveat {
             }
             Caveat::Preempted => {
                 "computed for 2 s without a system call while other threads were ready; since then threads take turns by real time, \
-                 so runs may differ; a thread that spins should call sched_yield"
+                 so runs may differ; a thread that counts while it spins should call sched_yield"
+            }
+            Caveat::Spins => {
+                "has a thread that spun for a second without a system call, while nothing changed that it reads; unless it polls for work, \
+                 that is an endless loop"
             }
             Caveat::Oversleeps => {
                 "polls for input, so its short sleeps last up to 20 ms longer while no input arrives; measure time with a clock, not \

@@ -143,8 +143,8 @@ impl Tracee {
         _ = ptrace::syscall(self.pid(), Signal::try_from(signal).ok());
     }
 
-    /// Delivers a standard signal that has a handler. The thread stops with SIGTRAP before the handler's first instruction.
-    pub(crate) fn step_into_handler(self, signal: i32) -> TraceStop {
+    /// Executes one instruction if `signal` is 0, and otherwise enters the handler of that standard signal. The thread stops with SIGTRAP.
+    pub(crate) fn step(self, signal: i32) -> TraceStop {
         _ = ptrace::step(self.pid(), Signal::try_from(signal).ok());
         self.wait()
     }
@@ -161,6 +161,16 @@ impl Tracee {
 
     pub(crate) fn registers(self) -> Option<user_regs_struct> {
         ptrace::getregs(self.pid()).ok()
+    }
+
+    /// Returns the registers of x87 and SSE. `nix` can read them only with glibc.
+    pub(crate) fn vector_registers(self) -> Option<Vec<u32>> {
+        #[cfg(target_env = "gnu")]
+        return ptrace::getregset::<ptrace::regset::NT_PRFPREG>(self.pid())
+            .ok()
+            .map(|all| [&all.st_space[..], &all.xmm_space].concat());
+        #[cfg(not(target_env = "gnu"))]
+        None
     }
 
     pub(crate) fn set_registers(self, registers: user_regs_struct) {
@@ -227,6 +237,14 @@ impl Tracee {
     /// Puts `data` below the thread's stack. What lies there is restored, because the stacks of Go and of coroutines are tiny and adjacent.
     pub(crate) fn put_on_stack(self, memory: &Memory, data: &[u8]) -> io::Result<BorrowedBytes> {
         memory.borrow_bytes(self.scratch_address(data.len()), data)
+    }
+
+    /// Returns whether the thread stands just behind a `syscall` instruction. A thread that spins may stand anywhere.
+    pub(crate) fn is_behind_call(self, memory: &Memory) -> bool {
+        let code = self
+            .registers()
+            .and_then(|registers| memory.read(registers.rip - SYSCALL_INSTRUCTION_BYTES, 2).ok());
+        code.is_some_and(|code| code == [0x0f, 0x05])
     }
 
     /// Injects `call` into a thread that is stopped in a system call. The original call is left as interrupted, ready to restart.

@@ -109,6 +109,8 @@ pub(crate) enum WaitKind {
     Throttled,
     /// A forced sleep that the fault `stall` has drawn.
     Stalled,
+    /// A loop without a system call, whose thread has been [parked](crate::scheduler::spins).
+    Spinning,
     /// A sync of the simulated disk. No signal interrupts it.
     Sync,
     /// A wait for the process with this pid: after vfork(2), until the child execs or exits; in an exiting main thread, until the
@@ -185,6 +187,10 @@ impl Scheduler {
         let mut ids: Vec<ThreadId> = threads.map(|(id, _)| *id).collect();
         ids.sort_unstable();
         ids
+    }
+
+    pub(crate) fn first_throttled(&self) -> Option<ThreadId> {
+        self.throttled.first().copied()
     }
 
     pub(crate) fn has_ready(&self) -> bool {
@@ -317,7 +323,7 @@ impl Scheduler {
             WaitKind::Parked => self.futexes.remove(id),
             WaitKind::Blocked => _ = self.blocked.remove(&id).or_else(|| self.set_aside.remove(&id)),
             WaitKind::Throttled => self.throttled.retain(|other| *other != id),
-            WaitKind::Stalled | WaitKind::Sync | WaitKind::Process(_) => {}
+            WaitKind::Stalled | WaitKind::Spinning | WaitKind::Sync | WaitKind::Process(_) => {}
         }
     }
 

@@ -181,7 +181,7 @@ fn enter_handler(node: &mut Node, id: ThreadId, signal: i32, signals: Signals) -
         return Ok(Action::Deliver(signal));
     }
     let stop = match signal {
-        ..=SIGSYS => tracee.step_into_handler(signal),
+        ..=SIGSYS => tracee.step(signal),
         _ => enter_real_time_handler(node, id, info, signals)?,
     };
     let (TraceStop::Signal(SIGTRAP), Some(registers)) = (stop, tracee.registers()) else {
@@ -223,7 +223,7 @@ fn enter_real_time_handler(
     injection.call_with_data(memory, &carrier_info, queue)?;
     injection.set_mask(memory, !signal_bit(CARRIER))?;
     let stop = match injection.run_until_signal() {
-        TraceStop::Signal(CARRIER) => tracee.step_into_handler(CARRIER),
+        TraceStop::Signal(CARRIER) => tracee.step(CARRIER),
         stop => stop,
     };
     let (TraceStop::Signal(SIGTRAP), Some(mut registers)) = (stop, tracee.registers()) else {
@@ -256,13 +256,15 @@ pub(crate) fn wake_signalled(node: &mut Node) {
         return;
     }
     node.signals.may_be_pending = false;
-    let is_interruptible =
-        |thread: &Thread| matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked, _)));
+    let is_interruptible = |thread: &Thread| {
+        matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked | WaitKind::Spinning, _)))
+    };
     for id in node.scheduler.find_threads(is_interruptible) {
         let tracee = node.scheduler.thread(id).tracee;
         let signals = Signals::read(tracee.0);
         node.signals.may_be_pending |= signals.has_pending();
         if signals.would_interrupt() {
+            super::spins::note_signal(node, id);
             // A signal interrupts a call only after the call has begun.
             let has_begun = tracee.registers().is_none_or(|registers| !is_at_entry(&registers));
             return node.scheduler.wake(id, if has_begun { Action::Continue } else { Action::Attempt });

@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use nix::libc::{SIGPIPE, SIGSEGV, SIGSTOP};
 use nix::sys::personality::Persona;
+use rumormill_core::base::text::printable;
 
 use super::{ForkPoint, Tracer, descriptors};
 use crate::Caveat;
 use crate::ptrace::tracee::{RESTART_ALWAYS, TraceStop, is_at_entry};
 use crate::scheduler::caller::Caller;
 use crate::scheduler::queues::{Action, Thread, ThreadId, WaitKind};
+use crate::scheduler::spins::{self, Computation};
 use crate::scheduler::stalls::Stalls;
 use crate::scheduler::{self, long_calls, processes, signals};
 use crate::system::proc::{find_field, read_cpu_time_and_wait, read_proc};
@@ -43,8 +45,10 @@ pub(super) struct Turns {
     /// The thread whose turn it is.
     current: Option<(ThreadId, Action)>,
     calls: CallCounts,
-    /// CPU time of the current thread when the watchdog first found it computing.
-    compute_started_at: Option<Duration>,
+    /// `None` until the watchdog finds the current thread computing.
+    computation: Option<Computation>,
+    /// The last thread that has used up its time slice since the node was idle.
+    overdue_thread: Option<ThreadId>,
     /// Whether the system has refused the seccomp filter.
     lacks_filter: bool,
     /// Where the process stops if it is to become a template.
@@ -67,9 +71,10 @@ impl Tracer {
                 return Progress::Ended;
             }
             if self.turns.current.is_none() {
-                (self.turns.calls, self.turns.compute_started_at) = (CallCounts::default(), None);
+                (self.turns.calls, self.turns.computation) = (CallCounts::default(), None);
             }
             let Some((id, action)) = self.turns.current.take().or_else(|| self.node.take_next_turn()) else {
+                self.turns.overdue_thread = None;
                 let is_at_fork_point = self.turns.fork_point.as_ref().is_some_and(ForkPoint::is_reached);
                 return if is_at_fork_point { Progress::AtForkPoint } else { Progress::Idle };
             };
@@ -85,7 +90,7 @@ impl Tracer {
             // A signal that the thread has sent may have killed it.
             let goes_on = next_action != Action::Switch && self.node.scheduler.threads.contains_key(&id);
             self.turns.current = goes_on.then_some((id, next_action));
-            if self.turns.compute_started_at.is_some() {
+            if self.turns.computation.is_some() {
                 break;
             }
         }
@@ -99,9 +104,48 @@ impl Tracer {
         let threads = || self.node.scheduler.threads.values();
         let needs_time = |thread: &Thread| matches!(thread.wait, Some((_, Some(_)) | (WaitKind::Sync, _)));
         self.node.notes.has_caveat(Caveat::Preempted)
+            || self.has_throttled_thread()
             || threads()
                 .filter(|busy| busy.wait.is_none())
                 .any(|busy| threads().any(|other| other.pid == busy.pid && needs_time(other)))
+    }
+
+    /// Returns whether a thread sleeps only because the tracer has forced it to.
+    pub fn has_throttled_thread(&self) -> bool {
+        self.node.scheduler.first_throttled().is_some()
+    }
+
+    /// Returns whether a thread has used up its time slice since the node was last idle.
+    pub fn has_overdue_thread(&self) -> bool {
+        self.turns.overdue_thread.is_some()
+    }
+
+    /// Names a thread that does not wait by itself, as in "the thread io_1 of server".
+    pub fn name_busy_thread(&self) -> Option<String> {
+        let id = self.turns.overdue_thread.or(self.node.scheduler.first_throttled())?;
+        let thread = self.node.scheduler.threads.get(&id)?;
+        let program = printable(&self.node.processes.get(&thread.pid)?.name);
+        let name = printable(read_proc(&format!("{}/comm", thread.tracee.0)).trim_end());
+        Some(if name == program {
+            format!("a thread of {program}")
+        } else {
+            format!("the thread {name} of {program}")
+        })
+    }
+
+    /// Returns the real CPU time of all threads that have not ended.
+    pub fn read_cpu_time(&self) -> Duration {
+        self.node
+            .scheduler
+            .threads
+            .values()
+            .map(|thread| read_cpu_time_and_wait(&thread.tracee.0.to_string()).0)
+            .sum()
+    }
+
+    pub fn host_name(&self) -> Option<String> {
+        let (_, process) = self.node.processes.first()?;
+        Some(process.machine.host_names.name_of(process.incarnation.node))
     }
 
     /// Carries out an action, and returns the next one for the same thread.
@@ -230,7 +274,7 @@ impl Tracer {
 
     /// Passes a trapped call to its owner, and ends the turn of a thread that has made many calls.
     fn handle_call(&mut self, id: ThreadId, call: Syscall) -> Action {
-        self.turns.compute_started_at = None;
+        self.turns.computation = None;
         let thread = self.node.scheduler.thread(id);
         let is_first_try = thread.pending.is_none() && !thread.has_blocked_in_kernel;
         if is_first_try && self.turns.calls.passed >= MAX_PASSED_CALLS {
@@ -251,8 +295,8 @@ impl Tracer {
         }
     }
 
-    /// Handles a SIGSTOP from the watchdog: restarts an interrupted system call, or preempts a thread that has used up its time slice.
-    /// These stops occur at random times, so they must have no other effect on the program.
+    /// Handles a SIGSTOP from the watchdog: restarts an interrupted system call, parks a thread that spins, or preempts one that has used
+    /// up its time slice. These stops occur at random times, so they must have no other effect on the program.
     fn handle_watchdog(&mut self, id: ThreadId) -> Action {
         let node = &mut self.node;
         let tracee = node.scheduler.thread(id).tracee;
@@ -263,9 +307,21 @@ impl Tracer {
         let (cpu_used, _) = read_cpu_time_and_wait(&tracee.0.to_string());
         let time_slice =
             if node.notes.has_caveat(Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
-        if cpu_used.saturating_sub(*self.turns.compute_started_at.get_or_insert(cpu_used)) < time_slice {
+        let computation =
+            self.turns.computation.get_or_insert(Computation { started_at: cpu_used, searched_after: None });
+        let length = cpu_used.saturating_sub(computation.started_at);
+        let is_outside_call =
+            registers.orig_rax.cast_signed() < 0 && node.scheduler.thread(id).pending.is_none();
+        if is_outside_call
+            && self.turns.fork_point.is_none()
+            && let Some(action) = spins::park_if_spinning(node, id, computation, length)
+        {
+            return action;
+        }
+        if length < time_slice {
             return Action::Continue;
         }
+        self.turns.overdue_thread = Some(id);
         node.watchdog.note_preemption();
         if node.scheduler.has_ready() {
             node.notes.add_caveat(Caveat::Preempted);

@@ -112,7 +112,7 @@ impl Tracer {
         let (call, deadline) = match thread.wait? {
             (WaitKind::Sync, _) => return Some(Blocker::Sync),
             (WaitKind::Process(_), _) => return Some(Blocker::Child),
-            (WaitKind::Throttled | WaitKind::Stalled, _) => return None,
+            (WaitKind::Throttled | WaitKind::Stalled | WaitKind::Spinning, _) => return None,
             (WaitKind::Parked | WaitKind::Blocked, deadline) => (thread.pending?.moved_call(), deadline),
         };
         // One wait with a timeout is a pause between two rounds of work.

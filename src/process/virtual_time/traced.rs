@@ -20,6 +20,7 @@ use crate::process::process_tree::ProcessTimeout;
 mod buffering;
 mod child_exit;
 mod client_templates;
+mod endless_loops;
 mod fork_server;
 mod hangs;
 mod inspections;
@@ -61,6 +62,7 @@ pub(crate) struct TracedProcess {
     input_count: u64,
     /// Maximum real time for one input.
     step_timeout: Duration,
+    loop_watch: endless_loops::LoopWatch,
     /// See [`retry_waits`](TracedProcess::retry_waits).
     has_waits_to_retry: bool,
     /// Whether `pending_input` has a script that is not the input of a step.
@@ -116,8 +118,13 @@ impl TracedProcess {
             0 => String::new(),
             lines => format!(" (it printed {lines} lines in that time)"),
         };
+        let culprit = self
+            .tracer
+            .name_busy_thread()
+            .map(|thread| format!(": {thread} never waits"))
+            .unwrap_or_default();
         format!(
-            "was still busy after {} s of real time{output_note}, which is the limit for one input; virtual time stands still while a \
+            "was still busy after {} s of real time{output_note}, which is the limit for one input{culprit}; virtual time stands still while a \
              program computes, so wait with a sleep or a timeout, not with an empty loop",
             self.step_timeout.as_secs()
         )
@@ -156,6 +163,9 @@ impl TracedProcess {
             self.run_until_idle(timeout)?;
             // The sleeps of polling threads are extended while there is no input. `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
+        }
+        if self.loop_watch.is_over_limit(&self.tracer, timeout.elapsed(), self.step_timeout) {
+            return Err(ProcessFailure::Hangs);
         }
         // A change of the clocks may bring the deadline nearer, so the node wakes up just after it.
         let next_change = clocks.next_change.map_or(u64::MAX, |delay| delay.as_nanos() + 1);
@@ -197,6 +207,9 @@ impl TracedProcess {
             }
             self.process.check_memory_of(|_| self.tracer.pids())?;
             self.check_packet_bytes()?;
+            if self.tracer.has_overdue_thread() {
+                self.loop_watch.announce(&self.tracer, timeout.elapsed(), self.step_timeout);
+            }
             if timeout.is_expired_for_tracee(&self.process.handle)
                 || self.pending_input.len() > MAX_STEP_BYTES
             {

@@ -251,6 +251,7 @@ impl TracedProcess {
             wakeups_in_window: 0,
             input_count: 0,
             step_timeout: STEP_TIMEOUT,
+            loop_watch: Default::default(),
             has_waits_to_retry: false,
             has_queued_script: false,
             may_stall: false,
