@@ -5,7 +5,7 @@
 //! connections wait in queues here. For each of them, one marker byte is written to the pair, which makes the socket readable.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use nix::libc;
@@ -19,6 +19,7 @@ use crate::{
 };
 
 mod activity;
+mod addresses;
 mod caller;
 mod calls;
 mod connections;
@@ -33,6 +34,7 @@ mod option_names;
 mod options;
 mod orphans;
 mod packet;
+mod packet_info;
 mod peers;
 mod ports;
 mod socket;
@@ -66,13 +68,13 @@ const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// Maximum length of a datagram, and of a segment of a connection, in bytes.
 const MAX_PAYLOAD_BYTES: usize = 65_507;
 
-const UNBOUND: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0);
+const UNBOUND: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// The index of a socket in [`SocketTable::sockets`].
 type SocketId = usize;
 
 /// The local and the remote address of a connection.
-type Endpoints = (SocketAddrV4, SocketAddrV4);
+type Endpoints = (SocketAddr, SocketAddr);
 
 /// The sockets of all processes of a node.
 #[derive(Debug)]
@@ -176,7 +178,7 @@ impl SocketTable {
     }
 
     /// Returns the addresses at which the program waits for connections or for the datagrams of any peer.
-    pub(crate) fn listeners(&self) -> Vec<SocketAddrV4> {
+    pub(crate) fn listeners(&self) -> Vec<SocketAddr> {
         let is_listening = |socket: &&Socket| match socket.state {
             SocketState::Udp => socket.remote.is_none() && socket.bound.port() != 0,
             state => state == SocketState::Listening,
@@ -226,7 +228,7 @@ impl SocketTable {
                 && let Some(Written::Bytes(data)) =
                     self.sockets[id].simulator_end.as_mut().map(|end| end.read())
             {
-                if self.submit_datagram(id, None, data).is_err() {
+                if self.submit_datagram(id, None, None, data).is_err() {
                     self.gaps.push(Gap::Named("the error of a write to an unconnected socket"));
                 }
                 has_changed = true;
@@ -268,11 +270,11 @@ impl SocketTable {
 
     /// Passes a packet to a socket of this node, to the name server, or to the network. Returns whether a socket has become readable.
     fn route(&mut self, packet: Packet, now: u64) -> bool {
-        if packet.kind == PacketType::GroupUdp && self.is_local(*packet.from.ip()) {
+        if packet.kind == PacketType::GroupUdp && self.is_local(packet.from.ip()) {
             self.send_to_hosts(&packet, self.subnet.list_others(self.node));
             return false;
         }
-        if is_group_address(*packet.to.ip()) {
+        if is_group_address(packet.to.ip()) {
             return self.receive_from_group(&packet);
         }
         if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
@@ -280,8 +282,8 @@ impl SocketTable {
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }
-        if !self.is_local(*packet.to.ip()) {
-            self.send_to_hosts(&packet, names::address_to_node(*packet.to.ip()));
+        if !self.is_local(packet.to.ip()) {
+            self.send_to_hosts(&packet, names::address_to_node(packet.to.ip()));
             return false;
         }
         if packet.is_datagram() || packet.kind == PacketType::Unreachable {

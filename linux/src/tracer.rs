@@ -3,7 +3,7 @@
 //! The kernel allows ptrace requests for a process only from the thread that began to trace it. All times are nanoseconds of virtual time.
 
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::process::ExitStatus;
 use std::sync::Arc;
 
@@ -265,7 +265,7 @@ impl Tracer {
     }
 
     /// Returns the addresses at which the program waits for connections or datagrams.
-    pub fn listeners(&self) -> Vec<SocketAddrV4> {
+    pub fn listeners(&self) -> Vec<SocketAddr> {
         self.sockets.as_ref().map_or_else(Vec::new, SocketTable::listeners)
     }
 

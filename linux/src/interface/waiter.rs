@@ -1,6 +1,6 @@
 //! What the threads of a node wait for. Whether a wait is a hang depends on the requests of a run, which this module does not know.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use rumormill_core::base::id::NodeId;
 
@@ -71,7 +71,7 @@ pub enum Blocker {
 /// The other end of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Peer {
-    pub address: SocketAddrV4,
+    pub address: SocketAddr,
     /// The node or the host of a client that has this address.
     pub host: Option<NodeId>,
     /// Whether the peer has accepted the connection, so that its port says what it is.

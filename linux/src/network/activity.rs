@@ -17,6 +17,12 @@ use super::{MAX_PAYLOAD_BYTES, SocketId};
 /// Number of events that one system call returns at most.
 const EVENTS_PER_CALL: usize = 64;
 
+/// Number of writes after which the simulator empties a pair. A pair stops polling as writable after 69, however short they are.
+const WRITES_PER_COLLECTION: u32 = 32;
+
+/// Number of collected bytes beyond which the pair is left to fill up.
+const MAX_COLLECTED_BYTES: usize = 1 << 20;
+
 /// An edge-triggered epoll instance over the simulator's ends. Closing an end removes it.
 #[derive(Debug, Default)]
 pub(super) struct SocketActivity {
@@ -32,7 +38,13 @@ impl SocketActivity {
         };
         let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
         epoll::add(epoll, &stream, EventData::new_u64(id as u64), interest)?;
-        Ok(SimulatorEnd { stream, events: EventFlags::OUT, padding_bytes: 0 })
+        Ok(SimulatorEnd {
+            stream,
+            events: EventFlags::OUT,
+            padding_bytes: 0,
+            collected: Vec::new(),
+            write_count: 0,
+        })
     }
 
     /// Returns the sockets with activity since the last call, ordered by id.
@@ -59,6 +71,10 @@ pub(super) struct SimulatorEnd {
     events: EventFlags,
     /// Number of bytes that [`pad`](SimulatorEnd::pad) has left to discard.
     padding_bytes: usize,
+    /// What [`prepare_write`](SimulatorEnd::prepare_write) has taken out of the pair.
+    collected: Vec<u8>,
+    /// Number of trapped writes since the pair was last read.
+    write_count: u32,
 }
 
 /// The result of [`SimulatorEnd::read`].
@@ -88,6 +104,20 @@ impl SimulatorEnd {
     /// Returns the number of bytes that the program has written, and that have not been read.
     pub(super) fn unread_bytes(&self) -> usize {
         (ioctl_fionread(&self.stream).unwrap_or(0) as usize).saturating_sub(self.padding_bytes)
+            + self.collected.len()
+    }
+
+    /// Makes room for a write of the program to a stream. A pair holds only 278 short writes, whereas TCP joins them.
+    pub(super) fn prepare_write(&mut self) {
+        self.write_count = self.write_count.saturating_add(1);
+        if self.write_count >= WRITES_PER_COLLECTION
+            && self.padding_bytes == 0
+            && self.collected.len() < MAX_COLLECTED_BYTES
+        {
+            self.write_count = 0;
+            // This ends with an error when the pair is empty.
+            _ = self.stream.read_to_end(&mut self.collected);
+        }
     }
 
     /// Returns the user who has created the socket.
@@ -97,6 +127,11 @@ impl SimulatorEnd {
 
     /// Reads the next datagram, or at most [`MAX_PAYLOAD_BYTES`] of a stream.
     pub(super) fn read(&mut self) -> Written {
+        if !self.collected.is_empty() {
+            let length = self.collected.len().min(MAX_PAYLOAD_BYTES);
+            return Written::Bytes(self.collected.drain(..length).collect());
+        }
+        self.write_count = 0;
         while self.events.contains(EventFlags::IN) {
             // A plain buffer would be filled with zeros first, which takes longer than most reads.
             let mut buffer = [MaybeUninit::uninit(); MAX_PAYLOAD_BYTES];
@@ -150,7 +185,8 @@ impl SimulatorEnd {
     }
 
     /// Closes the end with unread data, which makes the kernel report POLLERR at the program's end.
-    pub(super) fn close_with_error(self, program_end: Option<UnixStream>) {
+    pub(super) fn close_with_error(mut self, program_end: Option<UnixStream>) {
+        self.collected.clear();
         // The write cannot block, because the buffer is empty.
         if let Some(mut program_end) = program_end.filter(|_| self.padding_bytes + self.unread_bytes() == 0) {
             _ = program_end.write(&[0]);

@@ -1,11 +1,12 @@
 //! Access to the memory and the file descriptors of a thread that makes a socket call.
 
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::os::unix::net::UnixStream;
 
 use nix::libc;
 
+use super::addresses::Family;
 use crate::machine::process::Process;
 use crate::ptrace::arguments::Message;
 use crate::ptrace::memory::{BorrowedBytes, encode_words};
@@ -22,11 +23,6 @@ pub(crate) struct SocketCaller<'a> {
     pub(crate) now: u64,
     /// Whether earlier attempts of the call have transferred data. It then returns their bytes, and leaves an error for the next call.
     pub(crate) has_partial_result: bool,
-}
-
-/// Returns a `struct sockaddr_in`.
-pub(super) fn encode_address(address: SocketAddrV4) -> Vec<u8> {
-    [&[libc::AF_INET as u8, 0][..], &address.port().to_be_bytes(), &address.ip().octets(), &[0; 8]].concat()
 }
 
 /// Returns the result of a system call that fails.
@@ -63,28 +59,33 @@ impl SocketCaller<'_> {
         self.process.memory.scatter(buffers, data).or(fail(libc::EFAULT))
     }
 
-    /// Reads a `struct sockaddr_in` of `length` bytes. Returns `None` for the family AF_UNSPEC.
-    pub(super) fn read_address(&self, [address, length]: SocketAddress) -> io::Result<Option<SocketAddrV4>> {
-        let bytes = self.read(address, (length as u32 as usize).min(size_of::<libc::sockaddr_in>()))?;
-        match bytes[..] {
-            [0, 0, ..] => Ok(None),
-            [family, 0, high, low, a, b, c, d, _, _, _, _, _, _, _, _] => match family.into() {
-                libc::AF_INET => {
-                    Ok(Some(SocketAddrV4::new([a, b, c, d].into(), u16::from_be_bytes([high, low]))))
-                }
-                _ => fail(libc::EAFNOSUPPORT),
-            },
-            _ => fail(libc::EINVAL),
-        }
+    /// Reads an address of `length` bytes. Returns `None` for the family AF_UNSPEC.
+    pub(super) fn read_address(
+        &self,
+        family: Family,
+        [address, length]: SocketAddress,
+    ) -> io::Result<Option<SocketAddr>> {
+        family.decode(&self.read(address, (length as u32 as usize).min(size_of::<libc::sockaddr_in6>()))?)
     }
 
-    /// Writes a `struct sockaddr_in` with [`write_sized`](SocketCaller::write_sized).
+    /// Reads the peer of a UDP socket. One for IPv6 also takes a `struct sockaddr_in`.
+    pub(super) fn read_datagram_peer(
+        &self,
+        family: Family,
+        address: SocketAddress,
+    ) -> io::Result<Option<SocketAddr>> {
+        self.read_address(family, address)
+            .or_else(|error| self.read_address(Family::Ipv4, address).or(Err(error)))
+    }
+
+    /// Writes an address with [`write_sized`](SocketCaller::write_sized).
     pub(super) fn write_address(
         &self,
+        family: Family,
         [buffer, length_address]: SocketAddress,
-        address: SocketAddrV4,
+        address: SocketAddr,
     ) -> io::Result<()> {
-        self.write_sized(buffer, length_address, &encode_address(address))
+        self.write_sized(buffer, length_address, &family.encode(address))
     }
 
     /// Writes as much of `value` as fits, and reports that size, as getsockopt(2) does.

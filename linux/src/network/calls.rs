@@ -6,15 +6,16 @@ use std::io;
 use std::net::Shutdown;
 use std::ops::RangeInclusive;
 
-use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
+use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 
 use super::activity::SimulatorEnd;
+use super::addresses::Family;
 use super::caller::{SocketCaller, fail};
 use super::groups::GROUP_OPTIONS;
 use super::interfaces::interface_for;
 use super::netlink::NetlinkProtocol;
 use super::socket::{Descriptor, Socket, SocketState};
-use super::{SocketId, SocketTable, UNBOUND};
+use super::{SocketId, SocketTable};
 use crate::Gap;
 use crate::table::{Direction, End, INTERFACE_IOCTLS, SocketCall, SocketOption};
 
@@ -50,7 +51,7 @@ impl SocketTable {
                 return self.create_socket(caller, family, kind, protocol);
             }
 
-            SocketCall::IoUring => return fail(libc::ENOSYS),
+            SocketCall::IoUring => return self.refuse("io_uring_setup", libc::ENOSYS),
             _ => {}
         }
         let fd = caller.call.arguments[0];
@@ -60,6 +61,7 @@ impl SocketTable {
         };
         let socket = &mut self.sockets[id];
         (socket.last_use.pid, socket.last_use.fd) = (caller.process.pid, fd);
+        let family = socket.family;
         match (request, socket.state) {
             (SocketCall::Transfer(transfer), _) => {
                 return match (transfer.direction, socket.has_datagrams()) {
@@ -81,25 +83,27 @@ impl SocketTable {
                 caller.write_sized(address, length, &encode_netlink_address(netlink_port(id)))?;
             }
             (SocketCall::Bind(address), _) => {
-                self.bind(id, caller.read_address(address)?.unwrap_or(UNBOUND), caller.now)?
+                self.bind(id, caller.read_address(family, address)?.unwrap_or(family.unbound()), caller.now)?
             }
-            (SocketCall::Name(End::Own, address), _) => caller.write_address(address, socket.local)?,
+            (SocketCall::Name(End::Own, address), _) => {
+                caller.write_address(family, address, socket.local)?
+            }
             (SocketCall::Name(End::Peer, address), state) => {
                 let is_connected = matches!(state, SocketState::Udp | SocketState::Connected);
                 let Some(remote) = socket.remote.filter(|_| is_connected) else {
                     return fail(libc::ENOTCONN);
                 };
-                caller.write_address(address, remote)?;
+                caller.write_address(family, address, remote)?;
             }
             (SocketCall::Connect(address), SocketState::Udp) => {
-                self.connect_datagrams(id, caller, caller.read_address(address)?)?
+                self.connect_datagrams(id, caller, caller.read_datagram_peer(family, address)?)?
             }
             (SocketCall::ShutDown(how), SocketState::Udp) => {
                 self.shut_down_datagrams(id, caller, to_shutdown(how)?)?
             }
             (_, SocketState::Udp | SocketState::Netlink(_)) => return fail(libc::EOPNOTSUPP),
             (SocketCall::Connect(address), _) => {
-                return self.connect(id, caller, caller.read_address(address)?);
+                return self.connect(id, caller, caller.read_address(family, address)?);
             }
             (SocketCall::ShutDown(how), _) => self.shut_down_stream(id, caller, to_shutdown(how)?)?,
             (SocketCall::Listen(backlog), _) => self.listen(id, caller, backlog)?,
@@ -156,26 +160,46 @@ impl SocketTable {
     ) -> io::Result<SocketOutcome> {
         let state = match (family, type_and_flags & !SOCKET_FLAGS, protocol) {
             (libc::AF_UNIX, ..) => return Ok(PassThrough(None)),
-            (libc::AF_INET, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => SocketState::Unconnected,
-            (libc::AF_INET, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => SocketState::Udp,
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_STREAM, 0 | libc::IPPROTO_TCP) => {
+                SocketState::Unconnected
+            }
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_DGRAM, 0 | libc::IPPROTO_UDP) => SocketState::Udp,
             (libc::AF_NETLINK, libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_ROUTE) => {
                 SocketState::Netlink(NetlinkProtocol::Route)
             }
             (libc::AF_NETLINK, libc::SOCK_RAW | libc::SOCK_DGRAM, libc::NETLINK_SOCK_DIAG) => {
                 SocketState::Netlink(NetlinkProtocol::SocketDiagnosis)
             }
-            (libc::AF_INET, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => return fail(libc::EPERM),
-            (libc::AF_INET | libc::AF_NETLINK, ..) => return fail(libc::EPROTONOSUPPORT),
-            _ => return fail(libc::EAFNOSUPPORT),
+            (libc::AF_INET | libc::AF_INET6, libc::SOCK_RAW, _) | (libc::AF_PACKET, ..) => {
+                return self.refuse("raw sockets", libc::EPERM);
+            }
+            // Programs try these as a matter of course, because many kernels lack them.
+            (libc::AF_INET | libc::AF_INET6, _, libc::IPPROTO_MPTCP)
+            | (libc::AF_NETLINK, _, libc::NETLINK_AUDIT) => return fail(libc::EPROTONOSUPPORT),
+            (libc::AF_INET | libc::AF_INET6, ..) => {
+                return self.refuse("protocols other than TCP and UDP", libc::EPROTONOSUPPORT);
+            }
+            (libc::AF_NETLINK, ..) => {
+                return self.refuse("netlink other than for routes and sockets", libc::EPROTONOSUPPORT);
+            }
+            _ => return self.refuse("sockets other than for IP, Unix and netlink", libc::EAFNOSUPPORT),
         };
-        let (fd, _) = self.add_socket(caller, state, type_and_flags & SOCKET_FLAGS)?;
+        let family = if family == libc::AF_INET6 { Family::Ipv6 } else { Family::Ipv4 };
+        let (fd, _) = self.add_socket(caller, family, state, type_and_flags & SOCKET_FLAGS)?;
         Ok(Returns(fd))
+    }
+
+    /// Fails a call, and keeps what it has asked for for the report.
+    fn refuse(&mut self, feature: &'static str, errno: i32) -> io::Result<SocketOutcome> {
+        self.gaps.push(Gap::Refused(feature));
+        fail(errno)
     }
 
     /// Creates a simulated socket. Returns the program's file descriptor and the socket's id.
     pub(super) fn add_socket(
         &mut self,
         caller: &SocketCaller<'_>,
+        family: Family,
         state: SocketState,
         flags: i32,
     ) -> io::Result<(i64, SocketId)> {
@@ -185,7 +209,7 @@ impl SocketTable {
             caller.open_pair(flags | if has_datagrams { libc::SOCK_SEQPACKET } else { libc::SOCK_STREAM })?;
         let id = self.sockets.len();
         let (simulator_end, descriptor) = (self.activity.watch(id, stream)?, self.register(id, caller, fd)?);
-        self.sockets.push(Socket::new(state, simulator_end, descriptor));
+        self.sockets.push(Socket::new(family, state, simulator_end, descriptor));
         Ok((fd.cast_signed(), id))
     }
 
@@ -248,6 +272,8 @@ impl SocketTable {
         let Ok(length) = usize::try_from(length as i32) else { return fail(libc::EINVAL) };
         match (level, name, socket.state) {
             (libc::SOL_NETLINK, _, SocketState::Netlink(_)) => return Ok(()),
+            (IPPROTO_IPV6, ..) if socket.family == Family::Ipv4 => return fail(libc::ENOPROTOOPT),
+            (IPPROTO_IPV6, libc::IPV6_V6ONLY, _) if socket.local.port() != 0 => return fail(libc::EINVAL),
             (IPPROTO_TCP, _, SocketState::Udp | SocketState::Netlink(_))
             | (SOL_SOCKET, libc::SO_TYPE | libc::SO_ERROR | libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT, _) => {
                 return fail(libc::ENOPROTOOPT);
@@ -279,9 +305,9 @@ impl SocketTable {
     ) -> io::Result<()> {
         let (SocketOption { level, name, address: buffer, length }, socket) = (option, &mut self.sockets[id]);
         let (family, kind, protocol) = match socket.state {
-            SocketState::Udp => (libc::AF_INET, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
+            SocketState::Udp => (socket.family as i32, libc::SOCK_DGRAM, libc::IPPROTO_UDP),
             SocketState::Netlink(protocol) => (libc::AF_NETLINK, libc::SOCK_RAW, protocol as i32),
-            _ => (libc::AF_INET, libc::SOCK_STREAM, IPPROTO_TCP),
+            _ => (socket.family as i32, libc::SOCK_STREAM, IPPROTO_TCP),
         };
         let numbers: &[i32] = match (level, name) {
             (SOL_SOCKET, libc::SO_ERROR) => &[socket.take_error(caller)?.unwrap_or(0)],
@@ -294,11 +320,14 @@ impl SocketTable {
             (SOL_SOCKET, libc::SO_PEERCRED) => &[0, -1, -1],
             (IPPROTO_IP, libc::IP_MTU) => match socket.remote {
                 Some(remote) => {
-                    &[interface_for(self.node, *remote.ip()).mtu.min(u16::MAX.into()).cast_signed()]
+                    &[interface_for(self.node, remote.ip()).mtu.min(u16::MAX.into()).cast_signed()]
                 }
                 None => return fail(libc::ENOTCONN),
             },
-            _ if ![SOL_SOCKET, IPPROTO_IP, protocol].contains(&level) => return fail(libc::EOPNOTSUPP),
+            (IPPROTO_IPV6, _) if socket.family == Family::Ipv4 => return fail(libc::EOPNOTSUPP),
+            _ if ![SOL_SOCKET, IPPROTO_IP, IPPROTO_IPV6, protocol].contains(&level) => {
+                return fail(libc::EOPNOTSUPP);
+            }
             (IPPROTO_TCP, libc::TCP_INFO) => {
                 return caller.write_option(buffer, length, &self.describe_connection(id));
             }

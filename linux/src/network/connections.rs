@@ -3,7 +3,7 @@
 //! The plain version visits every connection whenever the program is idle, which is quadratic in the number of connections.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 
 use super::packet::{Packet, PacketType};
@@ -50,7 +50,7 @@ fn to_key(endpoints: Endpoints) -> Key {
 }
 
 fn keys_of_port(port: u16) -> RangeInclusive<Key> {
-    let highest = SocketAddrV4::new(Ipv4Addr::BROADCAST, u16::MAX);
+    let highest = SocketAddr::new(Ipv6Addr::from_bits(u128::MAX).into(), u16::MAX);
     (port, (UNBOUND, UNBOUND))..=(port, (highest, highest))
 }
 
@@ -90,7 +90,7 @@ impl Connections {
     }
 
     /// Returns the local addresses with this port of all connections, also of those in TIME-WAIT.
-    pub(super) fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddrV4, Reuse)> {
+    pub(super) fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddr, Reuse)> {
         let open =
             self.open.range(keys_of_port(port)).map(|(key, connection)| (key, connection.settings.reuse));
         let time_waits =
@@ -209,7 +209,7 @@ mod tests {
     fn an_exchange_skips_idle_connections_until_their_retransmission() {
         let (mut connections, mut outbox) = (Connections::default(), VecDeque::new());
         for port in 1..=100 {
-            let endpoints = (SocketAddrV4::new(Ipv4Addr::LOCALHOST, port), UNBOUND);
+            let endpoints = (SocketAddr::new(Ipv6Addr::LOCALHOST.into(), port), UNBOUND);
             let settings = Options::default().to_tcp_settings();
             connections.insert(Connection::new(endpoints, settings, 0, None, &mut outbox));
             assert_eq!(connections.active.len(), 1);

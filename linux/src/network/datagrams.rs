@@ -2,16 +2,16 @@
 
 use std::io;
 use std::mem::offset_of;
-use std::net::{Shutdown, SocketAddrV4};
+use std::net::{Shutdown, SocketAddr};
 
 use nix::libc::{self, mmsghdr, msghdr};
 
-use super::caller::{SocketCaller, encode_address, fail};
+use super::caller::{SocketCaller, fail};
 use super::calls::{encode_netlink_address, netlink_port};
 use super::groups::is_group_address;
-use super::interfaces::interface_for;
 use super::names::DNS_PORT;
 use super::packet::{Packet, PacketType};
+use super::packet_info::Origin;
 use super::socket::SocketState;
 use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};
 use crate::Gap;
@@ -21,13 +21,16 @@ use crate::table::Data;
 /// Maximum number of datagrams in one call, as on Linux.
 const MAX_BATCH_DATAGRAMS: u32 = 1_024;
 
+/// Maximum length of the control messages of one datagram, in bytes (`optmem_max`).
+const MAX_CONTROL_BYTES: u64 = 20_480;
+
 impl SocketTable {
     /// Emulates connect(2) on a UDP socket, which only stores the peer.
     pub(super) fn connect_datagrams(
         &mut self,
         id: SocketId,
         caller: &SocketCaller<'_>,
-        remote: Option<SocketAddrV4>,
+        remote: Option<SocketAddr>,
     ) -> io::Result<()> {
         // What the program has written so far goes to the previous peer.
         self.follow_program();
@@ -38,7 +41,7 @@ impl SocketTable {
         };
         self.set_local_address(
             id,
-            SocketAddrV4::new(*self.sockets[id].bound.ip(), self.sockets[id].local.port()),
+            SocketAddr::new(self.sockets[id].bound.ip(), self.sockets[id].local.port()),
         );
         let (local, remote) = self.find_route(id, remote)?;
         (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
@@ -92,13 +95,18 @@ impl SocketTable {
     fn send_message(&mut self, id: SocketId, caller: &SocketCaller<'_>, index: u64) -> io::Result<i64> {
         let layout = caller.read_message(index)?;
         let has_peer = layout.peer != 0 && self.sockets[id].state == SocketState::Udp;
-        let peer = if has_peer { caller.read_address([layout.peer, layout.peer_bytes])? } else { None };
+        let peer = if has_peer {
+            caller.read_datagram_peer(self.sockets[id].family, [layout.peer, layout.peer_bytes])?
+        } else {
+            None
+        };
         if layout.byte_count() > MAX_PAYLOAD_BYTES as u64 {
             return fail(libc::EMSGSIZE);
         }
-        if layout.control_bytes > 0 {
-            self.gaps.push(Gap::Named("control messages in sendmsg"));
+        if layout.control_bytes > MAX_CONTROL_BYTES {
+            return fail(libc::ENOBUFS);
         }
+        let origin = self.parse_origin(&caller.read(layout.control, layout.control_bytes as usize)?)?;
         if let SocketState::Netlink(_) = self.sockets[id].state {
             // A list of sockets must not have those that the program has closed.
             self.follow_program();
@@ -109,7 +117,7 @@ impl SocketTable {
             data.extend(caller.read(*address, *length as usize)?);
         }
         let length = data.len();
-        self.submit_datagram(id, peer, data)?;
+        self.submit_datagram(id, peer, origin, data)?;
         caller.record_length(index, &layout, length)
     }
 
@@ -117,7 +125,8 @@ impl SocketTable {
     pub(super) fn submit_datagram(
         &mut self,
         id: SocketId,
-        peer: Option<SocketAddrV4>,
+        peer: Option<SocketAddr>,
+        origin: Option<Origin>,
         data: Vec<u8>,
     ) -> io::Result<()> {
         let socket = &self.sockets[id];
@@ -138,9 +147,15 @@ impl SocketTable {
             self.gaps.push(Gap::Named("IP_RECVERR"));
         }
         let kind = if socket.remote == Some(remote) { PacketType::ConnectedUdp } else { PacketType::Udp };
-        let (from, to) = self.find_route(id, remote)?;
+        let (mut from, to) = self.find_route(id, remote)?;
+        if let Some(source) = origin.and_then(|origin| origin.source_for(to.ip())) {
+            if source.is_loopback() && !self.is_local(to.ip()) && !is_group_address(to.ip()) {
+                return fail(libc::EINVAL);
+            }
+            from.set_ip(source);
+        }
         let packet = Packet::datagram(from, to, data);
-        if is_group_address(*to.ip()) {
+        if is_group_address(to.ip()) {
             self.send_to_group(id, packet);
         } else {
             self.send_datagram(Packet { kind, ..packet });
@@ -205,7 +220,7 @@ impl SocketTable {
         let socket = &self.sockets[id];
         let copied_length = caller.scatter(&layout.buffers, &packet.data)?;
         let sender = if socket.state == SocketState::Udp {
-            encode_address(packet.from)
+            socket.family.encode(packet.from)
         } else {
             encode_netlink_address(0)
         };
@@ -213,30 +228,16 @@ impl SocketTable {
         if layout.header == 0 {
             return Ok(copied_length);
         }
-        let mut flags = if copied_length < packet.data.len() { libc::MSG_TRUNC } else { 0 };
-        let mut control_bytes = 0;
-        if socket.options.is_set(libc::IPPROTO_IP, libc::IP_PKTINFO) {
-            // A `struct cmsghdr`, then a `struct in_pktinfo`.
-            let length = size_of::<libc::cmsghdr>() + size_of::<libc::in_pktinfo>();
-            let (destination, is_for_group) = (*packet.to.ip(), is_group_address(*packet.to.ip()));
-            let interface =
-                interface_for(self.node, if is_for_group { *packet.from.ip() } else { destination });
-            let local = if is_for_group { interface.address } else { destination };
-            let info = [interface.index.to_le_bytes(), local.octets(), destination.octets()];
-            let kind = [libc::IPPROTO_IP, libc::IP_PKTINFO].map(i32::to_le_bytes).concat();
-            let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
-            if room < length {
-                flags |= libc::MSG_CTRUNC;
-            }
-            if room >= size_of::<libc::cmsghdr>() {
-                let length = length.min(room);
-                let control = [&length.to_le_bytes()[..], &kind, info.as_flattened()].concat();
-                caller.write(layout.control, &control[..length])?;
-                control_bytes = length.next_multiple_of(8).min(room);
-            }
+        let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
+        let (control, mut flags) = self.describe_arrival(id, packet, room);
+        if copied_length < packet.data.len() {
+            flags |= libc::MSG_TRUNC;
+        }
+        if !control.is_empty() {
+            caller.write(layout.control, &control)?;
         }
         caller
-            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control_bytes.to_le_bytes())?;
+            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control.len().to_le_bytes())?;
         caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
         Ok(copied_length)
     }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use nix::libc::{self, IPPROTO_IP, SOL_SOCKET};
 
@@ -66,7 +66,8 @@ impl GroupRequest {
 }
 
 /// Returns whether an address stands for several hosts: a group, all hosts, or those of a subnet.
-pub(super) fn is_group_address(ip: Ipv4Addr) -> bool {
+pub(super) fn is_group_address(ip: IpAddr) -> bool {
+    let IpAddr::V4(ip) = ip else { return ip.is_multicast() };
     ip.is_multicast() || ip.is_broadcast() || matches!(ip.octets(), [10 | 127, 255, 255, 255])
 }
 
@@ -106,8 +107,8 @@ impl SocketTable {
         if request.index != 0 {
             return list_interfaces(self.node).into_iter().find(|interface| interface.index == request.index);
         }
-        let is_own = request.address.is_unspecified() || self.is_local(request.address);
-        is_own.then(|| interface_for(self.node, request.address))
+        let is_own = request.address.is_unspecified() || self.is_local(request.address.into());
+        is_own.then(|| interface_for(self.node, request.address.into()))
     }
 
     fn join_group(&mut self, id: SocketId, group: Ipv4Addr, interface: Option<Interface>) -> io::Result<()> {
@@ -147,7 +148,7 @@ impl SocketTable {
     }
 
     /// Returns the source and destination addresses for datagrams to a group. Binds the socket if it is unbound.
-    pub(super) fn find_route_to_group(&mut self, id: SocketId, group: SocketAddrV4) -> io::Result<Endpoints> {
+    pub(super) fn find_route_to_group(&mut self, id: SocketId, group: SocketAddr) -> io::Result<Endpoints> {
         let socket = &self.sockets[id];
         if socket.state != SocketState::Udp {
             return fail(libc::ENETUNREACH);
@@ -155,15 +156,12 @@ impl SocketTable {
         if !group.ip().is_multicast() && !socket.options.is_set(SOL_SOCKET, libc::SO_BROADCAST) {
             return fail(libc::EACCES);
         }
-        let passes_loopback = match group.ip().octets() {
-            [127, ..] => true,
-            [10, ..] => false,
-            _ => group.ip().is_multicast() && socket.multicasts_to_loopback,
-        };
+        let passes_loopback =
+            group.ip().is_loopback() || (group.ip().is_multicast() && socket.multicasts_to_loopback);
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;
         if !local.ip().is_loopback() {
-            local.set_ip(list_interfaces(self.node)[usize::from(!passes_loopback)].address);
+            local.set_ip(list_interfaces(self.node)[usize::from(!passes_loopback)].address.into());
         }
         Ok((local, group))
     }
@@ -185,7 +183,8 @@ impl SocketTable {
 
     /// Gives each socket that receives a group's datagram a copy. Returns whether one has become readable.
     pub(super) fn receive_from_group(&mut self, packet: &Packet) -> bool {
-        let (group, interface_index) = (*packet.to.ip(), interface_for(self.node, *packet.from.ip()).index);
+        let IpAddr::V4(group) = packet.to.ip() else { return false };
+        let interface_index = interface_for(self.node, packet.from.ip()).index;
         let has_joined = |socket| self.memberships.contains(&Membership { group, interface_index, socket });
         let is_host_member =
             group == ALL_HOSTS || self.memberships.iter().any(|each| has_joined(each.socket));

@@ -2,13 +2,14 @@
 
 use std::fs::File;
 use std::io::{self, Seek as _, SeekFrom};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::OwnedFd;
 
 use nix::libc::{self, IFNAMSIZ};
 use rumormill_core::base::id::NodeId;
 
-use super::caller::{SocketCaller, encode_address, fail};
+use super::addresses::Family;
+use super::caller::{SocketCaller, fail};
 use super::listing::UNIX_LISTING;
 use super::{SocketOutcome, SocketTable, node_address};
 use crate::Gap;
@@ -66,7 +67,7 @@ pub(super) fn list_interfaces(node: NodeId) -> [Interface; 2] {
 }
 
 /// Returns the interface through which packets to `ip` leave, or at which they arrive.
-pub(super) fn interface_for(node: NodeId, ip: Ipv4Addr) -> Interface {
+pub(super) fn interface_for(node: NodeId, ip: IpAddr) -> Interface {
     list_interfaces(node)[usize::from(!ip.is_loopback())]
 }
 
@@ -80,7 +81,7 @@ fn encode_request(interface: &Interface, value: &[u8]) -> Vec<u8> {
 }
 
 fn encode_ip(ip: Ipv4Addr) -> Vec<u8> {
-    encode_address(SocketAddrV4::new(ip, 0))
+    Family::Ipv4.encode((ip, 0).into())
 }
 
 impl SocketTable {
@@ -138,7 +139,8 @@ impl SocketTable {
         self.gaps.extend((name == "unix").then_some(UNIX_LISTING));
         let [loopback, ethernet] = list_interfaces(self.node);
         Some(match name {
-            "if_inet6" | "ipv6_route" | "igmp6" | "nf_conntrack" => String::new(),
+            "if_inet6" => format!("{:032x} 01 80 10 80       lo\n", 1),
+            "ipv6_route" | "igmp6" | "nf_conntrack" => String::new(),
             "igmp" => self.format_memberships(),
             "dev" => format!(
                 "Inter-|   Receive                                                |  Transmit\n \

@@ -3,15 +3,16 @@
 //! A listing has no timers and no statistics. Its inode numbers are those that stat(2) and /proc/PID/fd report.
 
 use std::fmt::Write as _;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use nix::libc::{self, IPPROTO_TCP, IPPROTO_UDP};
 
 use super::activity::SimulatorEnd;
+use super::addresses::Family;
 use super::netlink::find_attribute;
 use super::socket::SocketState;
 use super::tcp::{Connection, Phase};
-use super::{SocketId, SocketTable, UNBOUND};
+use super::{SocketId, SocketTable};
 use crate::Gap;
 
 /// The gap of a program that lists Unix sockets, and finds none.
@@ -55,8 +56,9 @@ impl TcpState {
 /// A line of a listing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Entry {
-    local: SocketAddrV4,
-    remote: SocketAddrV4,
+    family: Family,
+    local: SocketAddr,
+    remote: SocketAddr,
     state: TcpState,
     /// The bytes that the program has not read, or the connections that it has not accepted.
     receive_queue: usize,
@@ -68,17 +70,26 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    fn without_file((local, remote): (SocketAddrV4, SocketAddrV4), state: TcpState) -> Entry {
-        Entry { local, remote, state, receive_queue: 0, send_queue: 0, user: 0, inode: 0 }
+    fn without_file((local, remote): (SocketAddr, SocketAddr), state: TcpState) -> Entry {
+        Entry {
+            family: Family::of(local.ip()),
+            local,
+            remote,
+            state,
+            receive_queue: 0,
+            send_queue: 0,
+            user: 0,
+            inode: 0,
+        }
     }
 
     /// Returns a `struct inet_diag_msg`.
     fn encode(&self) -> Vec<u8> {
-        let mut message = vec![libc::AF_INET as u8, self.state as u8, 0, 0];
+        let mut message = vec![self.family as u8, self.state as u8, 0, 0];
         message.extend([self.local.port(), self.remote.port()].map(u16::to_be_bytes).as_flattened());
         for address in [self.local, self.remote] {
             // There is room for an address of IPv6.
-            message.extend(address.ip().octets().into_iter().chain([0; 12]));
+            message.extend(self.family.encode_ip(address.ip()).into_iter().chain([0; 12]).take(16));
         }
         let (interface, cookie, timer_millis) = (0, [self.inode, 0], 0);
         let (receive_queue, send_queue) = (self.receive_queue as u32, self.send_queue as u32);
@@ -113,8 +124,9 @@ impl SocketTable {
                 _ => continue,
             };
             entries.push(Entry {
+                family: socket.family,
                 local: socket.local,
-                remote: socket.remote.unwrap_or(UNBOUND),
+                remote: socket.remote.unwrap_or(socket.family.unbound()),
                 state,
                 receive_queue,
                 send_queue: socket.backlog,
@@ -136,6 +148,7 @@ impl SocketTable {
         (entry.receive_queue, entry.send_queue) =
             (connection.undelivered_bytes(), connection.outstanding_bytes());
         if let (Some(id), Some(simulator_end)) = (connection.socket, &connection.simulator_end) {
+            entry.family = self.sockets[id].family;
             entry.receive_queue += self.sockets[id].unread_bytes();
             (entry.user, entry.inode) = (simulator_end.owner(), to_inode(id));
         }
@@ -158,17 +171,17 @@ impl SocketTable {
         let states = u32::from_le_bytes([a, b, c, d]);
         let (ports, _) = ports.as_chunks();
         let is_wanted = |entry: &Entry| {
-            let has_port = |(port, address): (&[u8; 2], SocketAddrV4)| {
+            let has_port = |(port, address): (&[u8; 2], SocketAddr)| {
                 [0, address.port()].contains(&u16::from_be_bytes(*port))
             };
-            i32::from(family) == libc::AF_INET
+            i32::from(family) == entry.family as i32
                 && states & (1 << entry.state as u32) != 0
                 && ports.iter().zip([entry.local, entry.remote]).all(has_port)
         };
         self.list_sockets(protocol).into_iter().filter(is_wanted).map(|entry| entry.encode()).collect()
     }
 
-    /// Returns the text of the file in /proc/net with this name, if it lists sockets. Only `tcp` and `udp` have more than their heading.
+    /// Returns the text of the file in /proc/net with this name, if it lists sockets. Only those of TCP and UDP have more than their heading.
     pub(super) fn format_socket_file(&self, name: &str) -> Option<String> {
         const ADDRESSES: &str = "sl  local_address rem_address  ";
         const IPV6_ADDRESSES: &str =
@@ -194,15 +207,20 @@ impl SocketTable {
         };
         // Linux pads the lines of each table to one width.
         let (protocol, slot_width, ending, width) = match name {
-            "tcp" => (IPPROTO_TCP, 4, "1 0000000000000000 100 0 0 10 0", 149),
-            "udp" => (IPPROTO_UDP, 5, "2 0000000000000000 0", 127),
+            "tcp" | "tcp6" => (IPPROTO_TCP, 4, "1 0000000000000000 100 0 0 10 0", 149),
+            "udp" | "udp6" => (IPPROTO_UDP, 5, "2 0000000000000000 0", 127),
             _ => return Some(heading + "\n"),
         };
         let mut text = format!("{heading:width$}\n");
-        for (slot, entry) in self.list_sockets(protocol).into_iter().enumerate() {
+        let family = if name.ends_with('6') { Family::Ipv6 } else { Family::Ipv4 };
+        for (slot, entry) in
+            self.list_sockets(protocol).into_iter().filter(|entry| entry.family == family).enumerate()
+        {
             let Entry { state, receive_queue, user, inode, .. } = entry;
             let [local, remote] = [entry.local, entry.remote].map(|address| {
-                format!("{:08X}:{:04X}", u32::from_le_bytes(address.ip().octets()), address.port())
+                let ip = family.encode_ip(address.ip());
+                let words = ip.as_chunks().0.iter().map(|word| format!("{:08X}", u32::from_le_bytes(*word)));
+                format!("{}:{:04X}", Vec::from_iter(words).concat(), address.port())
             });
             let send_queue = if state == TcpState::Listen { 0 } else { entry.send_queue };
             let line = format!(

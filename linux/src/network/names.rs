@@ -1,6 +1,6 @@
 //! The IP addresses of nodes, and a minimal DNS server (RFC 1035) that resolves only node names.
 
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 
 use rumormill_core::base::id::NodeId;
 
@@ -8,7 +8,8 @@ use crate::{HostNames, node_address};
 
 pub(super) const DNS_PORT: u16 = 53;
 
-pub(super) fn address_to_node(address: Ipv4Addr) -> Option<NodeId> {
+pub(super) fn address_to_node(address: IpAddr) -> Option<NodeId> {
+    let IpAddr::V4(address) = address else { return None };
     let [10, high, low, 1] = address.octets() else { return None };
     Some(NodeId(u16::from_be_bytes([high, low]).into()))
 }

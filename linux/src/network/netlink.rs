@@ -1,5 +1,7 @@
 //! Answers the requests with which programs list interfaces, addresses, routes and sockets (netlink(7), rtnetlink(7)). None changes anything.
 
+use std::net::Ipv6Addr;
+
 use nix::libc;
 use rumormill_core::base::id::NodeId;
 
@@ -88,12 +90,21 @@ impl SocketTable {
 /// Returns all objects that a request of this type asks for. `None` if the request would change something.
 fn list_all(node: NodeId, kind: u16, body: &[u8]) -> Option<Vec<Message>> {
     let interfaces = list_interfaces(node);
-    let is_for_ipv4 =
-        body.first().is_none_or(|family| matches!((*family).into(), libc::AF_UNSPEC | libc::AF_INET));
+    let is_for =
+        |wanted| body.first().is_none_or(|family| [libc::AF_UNSPEC, wanted].contains(&(*family).into()));
     match kind {
         libc::RTM_GETLINK => Some(interfaces.iter().map(describe_link).collect()),
-        libc::RTM_GETADDR if is_for_ipv4 => Some(interfaces.iter().map(describe_address).collect()),
-        libc::RTM_GETROUTE if is_for_ipv4 => Some(vec![describe_route(&interfaces[1])]),
+        libc::RTM_GETADDR => {
+            let mut addresses = Vec::new();
+            if is_for(libc::AF_INET) {
+                addresses.extend(interfaces.iter().map(describe_address));
+            }
+            if is_for(libc::AF_INET6) {
+                addresses.push(describe_ipv6_address(&interfaces[0]));
+            }
+            Some(addresses)
+        }
+        libc::RTM_GETROUTE if is_for(libc::AF_INET) => Some(vec![describe_route(&interfaces[1])]),
         // The types come in groups of four: new, delete, get and set.
         _ => (kind % 4 == 2).then(Vec::new),
     }
@@ -151,6 +162,15 @@ fn describe_address(interface: &Interface) -> Message {
             .broadcast_address()
             .map_or(Vec::new(), |ip| encode_attribute(libc::IFA_BROADCAST, &ip.octets())),
         encode_attribute(libc::IFA_LABEL, format!("{}\0", interface.name).as_bytes()),
+    ];
+    (libc::RTM_NEWADDR, parts.concat())
+}
+
+fn describe_ipv6_address(loopback: &Interface) -> Message {
+    let parts = [
+        vec![libc::AF_INET6 as u8, Ipv6Addr::BITS as u8, libc::IFA_F_PERMANENT as u8, libc::RT_SCOPE_HOST],
+        loopback.index.to_le_bytes().to_vec(),
+        encode_attribute(libc::IFA_ADDRESS, &Ipv6Addr::LOCALHOST.octets()),
     ];
     (libc::RTM_NEWADDR, parts.concat())
 }

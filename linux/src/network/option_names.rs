@@ -18,7 +18,7 @@ struct Level {
 }
 
 #[rustfmt::skip]
-const LEVELS: [Level; 3] = [
+const LEVELS: [Level; 4] = [
     Level { number: SOL_SOCKET, kind: "socket option", last_option: 82, names: &[
         (1, "SO_DEBUG"), (11, "SO_NO_CHECK"), (14, "SO_BSDCOMPAT"), (16, "SO_PASSCRED"), (27, "SO_DETACH_FILTER"), (28, "SO_PEERNAME"),
         (31, "SO_PEERSEC"), (34, "SO_PASSSEC"), (41, "SO_WIFI_STATUS"), (42, "SO_PEEK_OFF"), (43, "SO_NOFCS"), (44, "SO_LOCK_FILTER"),
@@ -36,6 +36,10 @@ const LEVELS: [Level; 3] = [
         (39, "IP_ADD_SOURCE_MEMBERSHIP"), (40, "IP_DROP_SOURCE_MEMBERSHIP"), (41, "IP_MSFILTER"), (43, "MCAST_BLOCK_SOURCE"),
         (44, "MCAST_UNBLOCK_SOURCE"), (46, "MCAST_JOIN_SOURCE_GROUP"), (47, "MCAST_LEAVE_SOURCE_GROUP"), (48, "MCAST_MSFILTER"),
         (50, "IP_UNICAST_IF"), (51, "IP_LOCAL_PORT_RANGE"), (52, "IP_PROTOCOL"),
+    ] },
+    Level { number: libc::IPPROTO_IPV6, kind: "IPv6 option", last_option: 78, names: &[
+        (20, "IPV6_JOIN_GROUP"), (21, "IPV6_LEAVE_GROUP"), (24, "IPV6_MTU"), (25, "IPV6_RECVERR"), (51, "IPV6_RECVHOPLIMIT"),
+        (62, "IPV6_DONTFRAG"), (66, "IPV6_RECVTCLASS"), (75, "IPV6_TRANSPARENT"),
     ] },
     Level { number: IPPROTO_TCP, kind: "TCP option", last_option: 45, names: &[
         (16, "TCP_THIN_LINEAR_TIMEOUTS"), (17, "TCP_THIN_DUPACK"), (19, "TCP_REPAIR"), (20, "TCP_REPAIR_QUEUE"), (21, "TCP_QUEUE_SEQ"),

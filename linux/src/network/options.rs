@@ -1,10 +1,10 @@
-//! Socket options: their defaults and valid values on Linux, and which of them are simulated (socket(7), ip(7), tcp(7)).
+//! Socket options: their defaults and valid values on Linux, and which of them are simulated (socket(7), ip(7), ipv6(7), tcp(7)).
 //!
 //! This module only stores values. Options that report the state of a socket are in `calls`.
 
 use std::io;
 
-use nix::libc::{self, IPPROTO_IP, IPPROTO_TCP, SOL_SOCKET};
+use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use rumormill_core::base::hash::IndexMap;
 
 use super::caller::fail;
@@ -104,6 +104,16 @@ const OPTIONS: &[Definition] = definitions! {
     IPPROTO_IP IP_MULTICAST_TTL Number(1, -1, 255), Simulated;
     IPPROTO_IP IP_MULTICAST_LOOP Flag(1), Simulated;
     IPPROTO_IP IP_MULTICAST_IF Bytes(&[0; 4]), Simulated;
+    IPPROTO_IPV6 IPV6_V6ONLY Flag(0), Simulated;
+    IPPROTO_IPV6 IPV6_RECVPKTINFO Flag(0), Simulated;
+    IPPROTO_IPV6 IPV6_FREEBIND Flag(0), Simulated;
+    IPPROTO_IPV6 IPV6_UNICAST_HOPS Number(64, -1, 255), Harmless;
+    IPPROTO_IPV6 IPV6_TCLASS Number(0, -1, 255), Harmless;
+    IPPROTO_IPV6 IPV6_MTU_DISCOVER Number(1, 0, 5), Harmless;
+    IPPROTO_IPV6 IPV6_MULTICAST_HOPS Number(1, -1, 255), Harmless;
+    IPPROTO_IPV6 IPV6_MULTICAST_LOOP Flag(1), Harmless;
+    IPPROTO_IPV6 IPV6_MULTICAST_ALL Flag(1), Harmless;
+    IPPROTO_IPV6 IPV6_MULTICAST_IF ANY_NUMBER, Harmless;
     IPPROTO_TCP TCP_NODELAY Flag(0), Simulated;
     IPPROTO_TCP TCP_QUICKACK Flag(1), Simulated;
     IPPROTO_TCP TCP_KEEPIDLE Number(7_200, 1, 32_767), Simulated;

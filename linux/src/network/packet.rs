@@ -1,6 +1,6 @@
 //! Packets, and their form as messages between nodes.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,8 +14,8 @@ use crate::PACKET_SENDER;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Packet {
     pub(super) kind: PacketType,
-    pub(super) from: SocketAddrV4,
-    pub(super) to: SocketAddrV4,
+    pub(super) from: SocketAddr,
+    pub(super) to: SocketAddr,
     /// Sequence and acknowledgement numbers as in TCP, except that they count segments, not bytes.
     pub(super) seq: u64,
     pub(super) ack: u64,
@@ -83,7 +83,7 @@ struct PacketBody {
 }
 
 impl Packet {
-    pub(super) fn datagram(from: SocketAddrV4, to: SocketAddrV4, data: Vec<u8>) -> Packet {
+    pub(super) fn datagram(from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> Packet {
         Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
     }
 

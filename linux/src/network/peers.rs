@@ -7,7 +7,7 @@ use crate::{Blocker, Peer};
 impl Connection {
     fn to_peer(&self) -> Peer {
         let address = self.endpoints.1;
-        Peer { address, host: names::address_to_node(*address.ip()), is_server: self.has_opened }
+        Peer { address, host: names::address_to_node(address.ip()), is_server: self.has_opened }
     }
 
     /// Returns what a reader waits for.

@@ -1,11 +1,12 @@
 //! Local addresses: which socket may bind one, which one a packet is sent from, and which socket receives a packet (ip(7), socket(7)).
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, SocketAddr};
 
 use nix::libc;
 use rumormill_core::base::hash::stable_hash;
 
+use super::addresses::Family;
 use super::caller::fail;
 use super::groups::is_group_address;
 use super::{Endpoints, SocketId, SocketState, SocketTable, names, node_address};
@@ -42,13 +43,15 @@ impl Reuse {
 
 impl SocketTable {
     /// Emulates bind(2). Port 0 selects the next free ephemeral port.
-    pub(super) fn bind(&mut self, id: SocketId, address: SocketAddrV4, now: u64) -> io::Result<()> {
-        let (socket, ip) = (&self.sockets[id], *address.ip());
-        if socket.local.port() != 0 {
+    pub(super) fn bind(&mut self, id: SocketId, address: SocketAddr, now: u64) -> io::Result<()> {
+        let (socket, ip) = (&self.sockets[id], address.ip());
+        if socket.local.port() != 0 || (ip.is_ipv4() && socket.is_ipv6_only()) {
             return fail(libc::EINVAL);
         }
         let is_usable = ip.is_unspecified() || self.is_local(ip) || is_group_address(ip);
-        if !is_usable && !socket.options.is_set(libc::IPPROTO_IP, libc::IP_FREEBIND) {
+        let binds_freely = socket.options.is_set(libc::IPPROTO_IP, libc::IP_FREEBIND)
+            || socket.options.is_set(libc::IPPROTO_IPV6, libc::IPV6_FREEBIND);
+        if !is_usable && !binds_freely {
             return fail(libc::EADDRNOTAVAIL);
         }
         if address.port() == 0 {
@@ -58,8 +61,9 @@ impl SocketTable {
             self.follow_program();
             let (is_tcp, reuse) =
                 (self.sockets[id].state != SocketState::Udp, self.sockets[id].options.reuse());
-            let is_taken =
-                |(local, other): (_, Reuse)| addresses_overlap(local, address) && !reuse.allows(other);
+            let is_taken = |(local, other): (SocketAddr, Reuse)| {
+                self.sockets[id].covers(ip, local.ip()) && !reuse.allows(other)
+            };
             if self.has_rival(id, address)
                 || (is_tcp && self.connections.bindings(address.port(), now).any(is_taken))
             {
@@ -68,15 +72,18 @@ impl SocketTable {
             self.set_local_address(id, address);
         }
         self.sockets[id].bound = self.sockets[id].local;
+        if ip.is_ipv6() && !ip.is_unspecified() {
+            self.sockets[id].options.set(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY, &1_i32.to_le_bytes())?;
+        }
         Ok(())
     }
 
-    fn bind_ephemeral_port(&mut self, id: SocketId, ip: Ipv4Addr) -> io::Result<()> {
+    fn bind_ephemeral_port(&mut self, id: SocketId, ip: IpAddr) -> io::Result<()> {
         for _ in EPHEMERAL_PORTS {
             let port = (EPHEMERAL_PORTS.start + self.next_port % EPHEMERAL_PORTS.len() as u32) as u16;
             self.next_port = self.next_port.wrapping_add(1);
             if !self.connections.has_local_port(port) && self.sockets_at(port).next().is_none() {
-                self.set_local_address(id, SocketAddrV4::new(ip, port));
+                self.set_local_address(id, SocketAddr::new(ip, port));
                 return Ok(());
             }
         }
@@ -85,10 +92,10 @@ impl SocketTable {
 
     pub(super) fn ensure_bound(&mut self, id: SocketId) -> io::Result<()> {
         let local = self.sockets[id].local;
-        if local.port() == 0 { self.bind_ephemeral_port(id, *local.ip()) } else { Ok(()) }
+        if local.port() == 0 { self.bind_ephemeral_port(id, local.ip()) } else { Ok(()) }
     }
 
-    pub(super) fn set_local_address(&mut self, id: SocketId, address: SocketAddrV4) {
+    pub(super) fn set_local_address(&mut self, id: SocketId, address: SocketAddr) {
         self.release_port(id);
         self.sockets[id].local = address;
         if address.port() != 0 {
@@ -106,7 +113,7 @@ impl SocketTable {
     }
 
     /// Returns whether another socket of the same protocol keeps this one from binding `address`, or from listening there.
-    pub(super) fn has_rival(&self, id: SocketId, address: SocketAddrV4) -> bool {
+    pub(super) fn has_rival(&self, id: SocketId, address: SocketAddr) -> bool {
         let (socket, reuse) = (&self.sockets[id], self.sockets[id].options.reuse());
         let others = self.sockets_at(address.port()).filter(|other_id| *other_id != id);
         others.map(|other_id| &self.sockets[other_id]).any(|other| {
@@ -115,57 +122,69 @@ impl SocketTable {
                 _ => reuse.allows(other.options.reuse()),
             };
             let is_same_protocol = (other.state == SocketState::Udp) == (socket.state == SocketState::Udp);
-            is_same_protocol && addresses_overlap(other.local, address) && !is_shared
+            let overlaps =
+                socket.covers(address.ip(), other.local.ip()) || other.covers(other.local.ip(), address.ip());
+            is_same_protocol && overlaps && !is_shared
         })
     }
 
     /// Returns the socket in this state that receives packets for these endpoints.
     ///
-    /// A connected socket comes first, then one with a specific address. Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
+    /// A connected socket comes first, then one with a specific address, then one for IPv4. Sockets with SO_REUSEPORT share the peers; otherwise the newest wins.
     pub(super) fn find_receiver(&self, state: SocketState, (local, remote): Endpoints) -> Option<SocketId> {
         let matches = |id: &SocketId| self.sockets[*id].receives(state, (local, remote));
         let rank = |id: &SocketId| {
             let socket = &self.sockets[*id];
             let shares_load = socket.options.reuse().shares_load();
-            let draw =
-                if shares_load { stable_hash(&(remote.ip().octets(), remote.port(), *id as u64)) } else { 0 };
-            (socket.remote.is_some(), !socket.local.ip().is_unspecified(), draw)
+            let draw = if shares_load {
+                stable_hash(&(Family::Ipv4.encode_ip(remote.ip()), remote.port(), *id as u64))
+            } else {
+                0
+            };
+            (
+                socket.remote.is_some(),
+                !socket.local.ip().is_unspecified(),
+                socket.family == Family::Ipv4,
+                draw,
+            )
         };
         self.sockets_at(local.port()).filter(matches).max_by_key(rank)
     }
 
     /// Returns the source and destination addresses for packets to `remote`, or ENETUNREACH. Binds the socket if it is unbound.
-    pub(super) fn find_route(&mut self, id: SocketId, mut remote: SocketAddrV4) -> io::Result<Endpoints> {
+    pub(super) fn find_route(&mut self, id: SocketId, mut remote: SocketAddr) -> io::Result<Endpoints> {
+        let family = Family::of(remote.ip());
         if remote.ip().is_unspecified() {
-            remote.set_ip(Ipv4Addr::LOCALHOST);
+            remote.set_ip(family.loopback());
         }
-        if is_group_address(*remote.ip()) {
+        match family {
+            Family::Ipv4 if self.sockets[id].is_ipv6_only() => return fail(libc::ENETUNREACH),
+            Family::Ipv6 if self.sockets[id].bound.is_ipv4() => return fail(libc::EAFNOSUPPORT),
+            Family::Ipv6 if !remote.ip().is_loopback() => return fail(libc::ENETUNREACH),
+            Family::Ipv4 | Family::Ipv6 => {}
+        }
+        if is_group_address(remote.ip()) {
             return self.find_route_to_group(id, remote);
         }
         let socket = &self.sockets[id];
         let is_dns_query = socket.state == SocketState::Udp && remote.port() == names::DNS_PORT;
-        let reaches_node = names::address_to_node(*remote.ip()).is_some() && !socket.local.ip().is_loopback();
-        if !self.is_local(*remote.ip()) && !reaches_node && !is_dns_query {
+        let reaches_node = names::address_to_node(remote.ip()).is_some() && !socket.local.ip().is_loopback();
+        if !self.is_local(remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
         }
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;
-        if !self.is_local(*local.ip()) {
+        if !self.is_local(local.ip()) || Family::of(local.ip()) != family {
             local.set_ip(if remote.ip().is_loopback() {
-                Ipv4Addr::LOCALHOST
+                family.loopback()
             } else {
-                node_address(self.node)
+                node_address(self.node).into()
             });
         }
         Ok((local, remote))
     }
 
-    pub(super) fn is_local(&self, ip: Ipv4Addr) -> bool {
+    pub(super) fn is_local(&self, ip: IpAddr) -> bool {
         ip.is_loopback() || ip == node_address(self.node)
     }
-}
-
-/// Returns whether two addresses have the same port and IP address, treating 0.0.0.0 as a wildcard.
-pub(super) fn addresses_overlap(a: SocketAddrV4, b: SocketAddrV4) -> bool {
-    a.port() == b.port() && (a.ip() == b.ip() || a.ip().is_unspecified() || b.ip().is_unspecified())
 }

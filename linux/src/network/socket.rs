@@ -2,32 +2,33 @@
 
 use std::collections::VecDeque;
 use std::io::{self, Read as _};
-use std::net::SocketAddrV4;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::net::UnixStream;
 
 use nix::libc;
 use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;
+use super::addresses::Family;
 use super::caller::{SocketCaller, fail};
 use super::netlink::NetlinkProtocol;
 use super::options::Options;
 use super::packet::Packet;
-use super::ports::addresses_overlap;
 use super::tcp::{Connection, Phase};
-use super::{Endpoints, SocketOutcome, UNBOUND};
+use super::{Endpoints, SocketOutcome};
 use crate::ptrace::tracee::duplicate_file;
 
 #[derive(Debug)]
 pub(super) struct Socket {
+    pub(super) family: Family,
     pub(super) state: SocketState,
     /// `None` while a [`Connection`] owns the end, and after it is closed.
     pub(super) simulator_end: Option<SimulatorEnd>,
     pub(super) last_use: Descriptor,
     /// The address that bind(2) has assigned. `local` returns to it when the socket is disconnected.
-    pub(super) bound: SocketAddrV4,
-    pub(super) local: SocketAddrV4,
-    pub(super) remote: Option<SocketAddrV4>,
+    pub(super) bound: SocketAddr,
+    pub(super) local: SocketAddr,
+    pub(super) remote: Option<SocketAddr>,
     /// The received datagrams. For a listener, one packet for each connection that awaits accept(2).
     pub(super) queue: VecDeque<Packet>,
     /// The argument of listen(2). One more connection than this may wait.
@@ -76,13 +77,19 @@ impl Descriptor {
 }
 
 impl Socket {
-    pub(super) fn new(state: SocketState, simulator_end: SimulatorEnd, last_use: Descriptor) -> Socket {
+    pub(super) fn new(
+        family: Family,
+        state: SocketState,
+        simulator_end: SimulatorEnd,
+        last_use: Descriptor,
+    ) -> Socket {
         Socket {
+            family,
             state,
             simulator_end: Some(simulator_end),
             last_use,
-            bound: UNBOUND,
-            local: UNBOUND,
+            bound: family.unbound(),
+            local: family.unbound(),
             remote: None,
             queue: VecDeque::new(),
             backlog: 0,
@@ -99,10 +106,24 @@ impl Socket {
         matches!(self.state, SocketState::Udp | SocketState::Netlink(_))
     }
 
+    pub(super) fn is_ipv6_only(&self) -> bool {
+        self.options.is_set(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY)
+    }
+
+    /// Returns whether the socket gets what is sent to `ip` while it is bound to `bound`, which may be a wildcard.
+    pub(super) fn covers(&self, bound: IpAddr, ip: IpAddr) -> bool {
+        match bound {
+            _ if !bound.is_unspecified() => bound == ip,
+            IpAddr::V4(_) => ip.is_ipv4(),
+            IpAddr::V6(_) => ip.is_ipv6() || !self.is_ipv6_only(),
+        }
+    }
+
     /// Returns whether the socket is in this state, and its addresses match the endpoints of a packet.
     pub(super) fn receives(&self, state: SocketState, (local, remote): Endpoints) -> bool {
         self.state == state
-            && addresses_overlap(self.local, local)
+            && self.local.port() == local.port()
+            && self.covers(self.local.ip(), local.ip())
             && self.remote.is_none_or(|peer| peer == remote)
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::net::{Shutdown, SocketAddrV4};
+use std::net::{Shutdown, SocketAddr};
 
 use nix::libc;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -66,8 +66,9 @@ impl SocketTable {
         let Some(entry) = self.sockets[listener].queue.front().cloned() else {
             return self.sockets[listener].wait(libc::SO_RCVTIMEO, caller);
         };
+        let family = self.sockets[listener].family;
         // If the program has no descriptor left, the connection keeps waiting.
-        let (fd, id) = self.add_socket(caller, SocketState::Connected, flags)?;
+        let (fd, id) = self.add_socket(caller, family, SocketState::Connected, flags)?;
         self.sockets[listener].dequeue(caller)?;
         let (options, is_alive) = (self.sockets[listener].options.clone(), self.is_in_backlog(&entry));
         let socket = &mut self.sockets[id];
@@ -84,7 +85,7 @@ impl SocketTable {
                     (SocketState::Ended { has_end_of_stream: false }, Some(libc::ECONNRESET))
             }
         }
-        caller.write_address(peer, entry.from).map(|()| Returns(fd))
+        caller.write_address(family, peer, entry.from).map(|()| Returns(fd))
     }
 
     /// Emulates connect(2). The first call begins the handshake, and a retry or a later call reports its result.
@@ -92,7 +93,7 @@ impl SocketTable {
         &mut self,
         id: SocketId,
         caller: &SocketCaller<'_>,
-        remote: Option<SocketAddrV4>,
+        remote: Option<SocketAddr>,
     ) -> io::Result<SocketOutcome> {
         let Some(remote) = remote else {
             self.disconnect(id);
@@ -122,7 +123,7 @@ impl SocketTable {
     fn begin_handshake(
         &mut self,
         id: SocketId,
-        remote: SocketAddrV4,
+        remote: SocketAddr,
         caller: &SocketCaller<'_>,
     ) -> io::Result<()> {
         let endpoints = self.find_route(id, remote)?;
@@ -198,7 +199,13 @@ impl SocketTable {
         id: SocketId,
         caller: &SocketCaller<'_>,
     ) -> io::Result<SocketOutcome> {
-        let (socket, flags) = (&mut self.sockets[id], caller.message_flags());
+        if let Some(simulator_end) =
+            self.connection_of(id).and_then(|connection| connection.simulator_end.as_mut())
+        {
+            simulator_end.prepare_write();
+        }
+        let socket = &mut self.sockets[id];
+        let flags = caller.message_flags();
         if flags & libc::MSG_FASTOPEN != 0 {
             return fail(libc::EOPNOTSUPP);
         }

@@ -1,6 +1,6 @@
 //! The start of servers: the wait until each role is ready and set up, and the same wait before the final reads.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use rumormill_core::internal::{ProcessEnd, ProgramError};
 use rumormill_linux::ChildExit;
@@ -86,7 +86,7 @@ pub(super) struct Server {
     task_output: TaskOutput,
     /// The exit status and the output of the last run of `--ready` that has failed.
     failed_probe: Option<(i32, Vec<String>)>,
-    pub(super) listeners: Vec<SocketAddrV4>,
+    pub(super) listeners: Vec<SocketAddr>,
     /// The most listeners that the node has had at once, also before its last start.
     pub(super) max_listener_count: usize,
     /// The children that have failed since a port last opened. They count only if the server does not come back.
@@ -483,9 +483,9 @@ impl Servers {
 }
 
 /// Returns words such as "listens on 0.0.0.0:80".
-pub(super) fn describe_listeners(listeners: &[SocketAddrV4]) -> String {
+pub(super) fn describe_listeners(listeners: &[SocketAddr]) -> String {
     const MAX_NAMED: usize = 4;
-    let names: Vec<String> = listeners.iter().take(MAX_NAMED).map(SocketAddrV4::to_string).collect();
+    let names: Vec<String> = listeners.iter().take(MAX_NAMED).map(SocketAddr::to_string).collect();
     if names.is_empty() {
         "listens on no port".to_owned()
     } else {
