@@ -130,7 +130,9 @@ impl NodeFiles {
             let stand_ins = self
                 .stand_ins
                 .get_or_insert_with(|| StandIns::new(process.incarnation.node, &process.machine));
-            if let Some(action) = machine_paths::redirect_by_name(caller, stand_ins, usage, paths[0]) {
+            if let Some(action) =
+                paths.iter().find_map(|path| machine_paths::redirect_by_name(caller, stand_ins, usage, *path))
+            {
                 return action;
             }
             if usage == PathCall::ChangeRoot {

@@ -278,7 +278,7 @@ impl SocketTable {
             return self.receive_from_group(&packet);
         }
         if packet.is_datagram() && packet.to.port() == names::DNS_PORT && !names::is_answer(&packet.data) {
-            let answer = names::answer_query(&packet.data, &self.machine.host_names);
+            let answer = names::answer_query(&packet.data, &self.machine.host_names, &mut self.gaps);
             self.routing_queue.extend(answer.map(|answer| Packet::datagram(packet.to, packet.from, answer)));
             return false;
         }

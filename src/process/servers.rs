@@ -431,6 +431,8 @@ impl Servers {
             return;
         }
         let time = self.run.to_scenario_time(time);
+        let text =
+            if self.run.boot_time.is_none() { text + &self.machines.describe_refusals() } else { text };
         self.run.violations.add_sentence(node, time, kind, text);
         for (heading, lines) in logs {
             self.run.incidents.add_quote(heading, lines);

@@ -114,6 +114,10 @@ pub(crate) const TRACING: &str = "the right to trace processes";
 /// For [`skip_without`]: a private mount namespace in which /proc can be hidden or replaced.
 pub(crate) const WITHOUT_PROC: &str = "a mount namespace";
 
+/// For [`skip_without`]: private namespaces of all kinds. They may be missing like [`WITHOUT_PROC`].
+#[allow(unused, reason = "only the long suites need them")]
+pub(crate) const NAMESPACES: &str = "nested namespaces with IPv6";
+
 /// For [`skip_without`]: the right to become another user, and to trace that user's processes.
 pub(crate) const OTHER_USERS: &str = "root with the capability SYS_PTRACE";
 
@@ -141,6 +145,9 @@ pub(crate) fn skip_without(needs: &[&str]) -> bool {
     let has = |need: &str| match need {
         TRACING => *CAN_TRACE,
         WITHOUT_PROC => Workspace::new().shell("unshare -rm mount -t tmpfs none /proc").code == 0,
+        NAMESPACES => {
+            Workspace::new().shell("unshare -rmuin unshare --map-user 1 test -e /proc/net/if_inet6").code == 0
+        }
         OTHER_USERS => {
             let (ptrace, capabilities) = ("1 << 19", r"0x$(sed -n 's/^CapEff:\s*//p' /proc/self/status)");
             Workspace::new()
@@ -155,7 +162,8 @@ pub(crate) fn skip_without(needs: &[&str]) -> bool {
     };
     let missing = needs.iter().find(|need| !has(need));
     if let Some(missing) = missing {
-        let is_optional = *missing == WITHOUT_PROC || (*missing == OTHER_USERS && !geteuid().is_root());
+        let is_optional =
+            [WITHOUT_PROC, NAMESPACES].contains(missing) || (*missing == OTHER_USERS && !geteuid().is_root());
         let is_required = !is_optional && std::env::var_os("RUMORMILL_NO_SKIP").is_some();
         assert!(!is_required, "this test needs {missing}, and RUMORMILL_NO_SKIP is set");
         let thread = std::thread::current();

@@ -4,7 +4,7 @@
 //! A program includes `observe.h` or imports `observe.py`. It prints no measured time, because a native run may be slow. It has
 //! [`VIRTUAL_SECONDS`] to finish, and uses only loopback addresses and its working directory.
 
-use crate::program::{TRACING, Workspace, skip_without};
+use crate::program::{NAMESPACES, TRACING, Workspace, skip_without};
 use crate::support::root;
 
 /// Length of a simulated run.
@@ -16,6 +16,9 @@ const ON_PURPOSE: &str = "~ ";
 /// Makes the files that a program finds in its working directory.
 const GIVE_FILES: &str = "rm -rf given; mkdir -p given/sub/deep; (cd given; printf 1 > a; echo 2 > sub/b; echo 3 > sub/deep/d; \
                           ln -s a link; printf '#!/bin/sh\\necho $0' > tool; chmod +x tool)";
+
+/// The program that needs a machine with a loopback interface and no other.
+const IPV6: &str = "ipv6.py";
 
 /// The options of each simulated run of a program.
 const WITH_AND_WITHOUT_SOCKETS: &[&str] = &["", "--sockets"];
@@ -38,7 +41,9 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     } else {
         ("python3", format!("-B \"{}\"", source.display()))
     };
-    let native = workspace.shell(&format!("{GIVE_FILES}; {program} {arguments} --native < /dev/null"));
+    let isolation = if file == IPV6 { "unshare -rn" } else { "" };
+    let native =
+        workspace.shell(&format!("{GIVE_FILES}; {isolation} {program} {arguments} --native < /dev/null"));
     assert!(native.code == 0 && native.stderr.ends_with("end\n"), "natively: {}", native.stderr);
     let mut lines_on_purpose = Vec::new();
     for options in options_of_runs {
@@ -95,6 +100,18 @@ fn tcp_connects_closes_and_resets() {
     for on_purpose in assert_like_linux("tcp.py", &["--sockets"]) {
         assert_eq!(on_purpose, ["unconnected ['OUT'] 1", "data after SHUT_RD b''"]);
     }
+}
+
+#[test]
+fn ipv6_works_as_on_a_host_without_a_route() {
+    if !skip_without(&[NAMESPACES]) {
+        assert_like_linux(IPV6, &["--sockets"]);
+    }
+}
+
+#[test]
+fn a_program_gets_its_own_abstract_names_back() {
+    assert_like_linux("abstract_names.py", &["--sockets", "--disk"]);
 }
 
 #[test]

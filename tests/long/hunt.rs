@@ -315,7 +315,7 @@ while True:
 #[test]
 fn a_thread_that_spins_while_another_sleeps_is_neither_a_failure_nor_a_pass() {
     let Some(workspace) = system("[roles.db]\nrun = 'python3 server.py'\nready = 'true'") else { return };
-    let server = "import threading, time\nthreading.Thread(target=time.sleep, args=[1000]).start()\ntime.sleep(2)\nwhile True: pass";
+    let server = "import threading, time\nthreading.Thread(target=time.sleep, args=[1000]).start()\ntime.sleep(2)\nfor _ in range(1 << 60): pass";
     workspace.write("server.py", server);
     let output = run(&workspace, "hunt --seeds 0..1");
     assert_says(&output, 2, &["so it polls or hangs", "threads of db began to compute", "(calibration)"]);

@@ -39,6 +39,8 @@ mod forwarding;
 mod hangs;
 mod host;
 mod hunt;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod machine;
 #[cfg(unix)]
 mod printed_commands;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -58,6 +60,8 @@ mod servers;
 mod shortages;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod sockets;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod spins;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stalls;
 #[cfg(unix)]

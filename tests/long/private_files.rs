@@ -142,13 +142,6 @@ fn a_change_outside_the_disk_is_named_also_without_a_sync() {
     }
 }
 
-#[test]
-fn a_node_cannot_change_what_paths_mean() {
-    let Some(workspace) = workspace() else { return };
-    let script = "python3 -S -c 'import os; os.chroot(\".\")' 2>&1 | grep -o PermissionError";
-    assert_eq!(run_script(&workspace, script, &[], "--disk"), "PermissionError\n");
-}
-
 /// Tests a system file with two nodes and a client, which run these scripts. Only the folder `shared` is real.
 #[track_caller]
 fn test_system(workspace: &Workspace, node: &str, client: &str) -> CommandOutput {

@@ -230,7 +230,7 @@ fn only_a_failing_run_names_the_options_that_are_not_simulated() {
 
 #[test]
 fn no_real_socket_can_be_opened() {
-    assert_case_prints("escapes", "", &["n0: ['EAFNOSUPPORT', 'EPERM', 'EPERM', 'ENOSYS', 'ENOSYS']"]);
+    assert_case_prints("escapes", "", &["n0: ['EPERM', 'EPERM', 'EPERM', 'ENOSYS', 'ENOSYS']"]);
 }
 
 #[test]

@@ -75,7 +75,7 @@ pub(super) fn use_stand_in(
 
 /// Keeps a call from changing a setting of the real kernel. `path` has no links. Returns `None` for all other calls.
 ///
-/// Start scripts tune the kernel, and may stop if that fails. So a write to a file that exists succeeds, without an effect.
+/// Start scripts tune the kernel, and may stop if that fails. So root's write to a file that exists succeeds, without an effect.
 pub(super) fn guard_setting(
     caller: &mut Caller<'_>,
     usage: PathCall,
@@ -86,6 +86,7 @@ pub(super) fn guard_setting(
         return None;
     }
     Some(match usage {
+        PathCall::Open { .. } if !caller.is_root() => fail(libc::EACCES),
         PathCall::Open { .. } if path.is_file() => {
             caller.notes().add_gap(Gap::Named("writes to the kernel's settings in /proc and /sys"));
             caller

@@ -37,7 +37,7 @@ impl Caveat {
                  so runs may differ; a thread that counts while it spins should call sched_yield"
             }
             Caveat::Spins => {
-                "has a thread that spun for a second without a system call, while nothing changed that it reads; unless it polls for work, \
+                "has a thread that spun for a second without a system call, and no other thread released it; unless it polls for work, \
                  that is an endless loop"
             }
             Caveat::Oversleeps => {

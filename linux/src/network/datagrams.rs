@@ -236,8 +236,10 @@ impl SocketTable {
         if !control.is_empty() {
             caller.write(layout.control, &control)?;
         }
-        caller
-            .write(layout.header + offset_of!(msghdr, msg_controllen) as u64, &control.len().to_le_bytes())?;
+        caller.write(
+            layout.header + offset_of!(msghdr, msg_controllen) as u64,
+            &control.len().next_multiple_of(8).min(room).to_le_bytes(),
+        )?;
         caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
         Ok(copied_length)
     }

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use rumormill_core::base::id::NodeId;
 
-use crate::{HostNames, node_address};
+use crate::{Gap, HostNames, node_address};
 
 pub(super) const DNS_PORT: u16 = 53;
 
@@ -20,7 +20,7 @@ pub(super) fn is_answer(data: &[u8]) -> bool {
 }
 
 /// Answers a query for the address or the name of a node. `None` if the query is malformed.
-pub(super) fn answer_query(query: &[u8], names: &HostNames) -> Option<Vec<u8>> {
+pub(super) fn answer_query(query: &[u8], names: &HostNames, gaps: &mut Vec<Gap>) -> Option<Vec<u8>> {
     const HEADER_BYTES: usize = 12;
     const TYPE_A: &[u8] = &[0, 1];
     const TYPE_PTR: &[u8] = &[0, 12];
@@ -38,6 +38,9 @@ pub(super) fn answer_query(query: &[u8], names: &HostNames) -> Option<Vec<u8>> {
         }
         labels => {
             let node = names.find_node(&labels.join("."));
+            if node.is_none() && labels.first().is_some_and(|label| names.find_node(label).is_some()) {
+                gaps.push(Gap::Refused("a look-up of a node's name with a domain"));
+            }
             (node, node.filter(|_| kind == TYPE_A).map(|node| node_address(node).octets().to_vec()))
         }
     };

@@ -75,15 +75,16 @@ impl SocketTable {
         let mut control = Vec::new();
         let mut flags = 0;
         for (kind, data) in self.list_arrival_messages(id, packet) {
-            let length = (HEADER_BYTES + data.len()).min(room - control.len());
+            let start = control.len().next_multiple_of(8).min(room);
+            let length = (HEADER_BYTES + data.len()).min(room - start);
             if length < HEADER_BYTES + data.len() {
                 flags = libc::MSG_CTRUNC;
             }
             if length >= HEADER_BYTES {
+                control.resize(start, 0);
                 control.extend(length.to_le_bytes());
                 control.extend(kind.map(i32::to_le_bytes).as_flattened());
                 control.extend(&data[..length - HEADER_BYTES]);
-                control.resize(control.len().next_multiple_of(8).min(room), 0);
             }
         }
         (control, flags)

@@ -3,7 +3,7 @@
 //! Real time decides when a spin is noticed, but not [where its thread rests](crate::ptrace::cycles). The thread continues when a word
 //! changes that its loop touches, or when it gets a signal.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
@@ -18,21 +18,25 @@ use crate::ptrace::memory::read_mappings;
 use crate::ptrace::signals::{SignalAction, Signals, signal_bit};
 use crate::ptrace::tracee::{Injection, Tracee};
 
-/// CPU time without a trapped call after which a cycle is first searched for. It doubles after each search.
-const FIRST_SEARCH_AFTER: Duration = Duration::from_millis(40);
+/// The searches for a cycle in one computation: the CPU time after which each is due, and the steps that it allows for a round. These take
+/// about a tenth of that time. Only a thread that has spun before gets the first.
+const SEARCHES: [(Duration, u32); 5] = [
+    (Duration::ZERO, 600),
+    (Duration::from_millis(40), 300),
+    (Duration::from_millis(120), 600),
+    (Duration::from_millis(400), 2_000),
+    (Duration::from_millis(1_200), 6_000),
+];
 
-/// CPU time of a thread that pays for one step of a search, which takes about a tenth of this.
-const TIME_PER_STEP: Duration = Duration::from_micros(200);
+/// Virtual nanoseconds after which an undisturbed thread runs anyway, in turn; the last repeats. Its loop may also end by a change of its
+/// code, of its mappings, or of a word that only a skipped part of an inner loop reads.
+const RECHECK_NANOS: [u64; 3] = [20_000_000, 200_000_000, 1_000_000_000];
 
-/// Number of steps that a search gets in addition if the process has spun before. It then begins at once, too.
-const STEPS_FOR_KNOWN_SPINNER: u32 = 600;
+/// Virtual nanoseconds of a rest in another state than the usual one, in which the thread probably holds a lock.
+const UNUSUAL_REST_NANOS: u64 = 100_000;
 
-/// Virtual nanoseconds after which an undisturbed thread runs anyway, in turn. Its loop may also end by a change of its code or its
-/// mappings, or it may rest with a lock for which another thread spins.
-const RECHECK_NANOS: [u64; 5] = [20_000_000, 200_000_000, 800_000_000, 4_000_000_000, 20_000_000_000];
-
-/// Number of rechecks after which the report warns: one second.
-const RECHECKS_BEFORE_WARNING: usize = 3;
+/// Virtual nanoseconds of rests without a change of memory after which the report warns.
+const WARNING_NANOS: u64 = 1_000_000_000;
 
 /// Of this many rests of a thread at one instant, the last is in another state. The usual one may keep a lock from another thread.
 const RESTS_PER_CHANGE: usize = 8;
@@ -41,8 +45,6 @@ const RESTS_PER_CHANGE: usize = 8;
 pub(super) struct Spins {
     /// The last rest of each thread that has spun.
     rests: BTreeMap<ThreadId, Rest>,
-    /// The indices of the processes of those threads.
-    processes: BTreeSet<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -51,8 +53,12 @@ struct Rest {
     began_at: u64,
     /// Number of the thread's rests that began at that time.
     count_at_instant: usize,
-    /// Number of its successive rests that no change of memory has ended.
+    /// Number of its successive rests that only their deadlines have ended.
     undisturbed_count: usize,
+    /// The length of its rests since a change of memory has ended one.
+    futile_nanos: u64,
+    /// The latest end of this rest, or its start if a change of memory has ended it.
+    futile_until: u64,
 }
 
 impl Rest {
@@ -60,7 +66,8 @@ impl Rest {
     fn choose_state(&self, now: u64) -> usize {
         let count = if self.began_at == now { self.count_at_instant + 1 } else { 1 };
         let changes = if count.is_multiple_of(RESTS_PER_CHANGE) { count / RESTS_PER_CHANGE } else { 0 };
-        changes + self.undisturbed_count % RECHECK_NANOS.len()
+        // After each recheck the thread briefly rests elsewhere, too, for a thread that waits for its lock without a write.
+        changes + if self.undisturbed_count % 2 == 1 { self.undisturbed_count.div_ceil(2) } else { 0 }
     }
 }
 
@@ -69,8 +76,8 @@ impl Rest {
 pub(crate) struct Computation {
     /// CPU time of the thread when the watchdog first found it computing.
     pub(crate) started_at: Duration,
-    /// Its length at the last search for a cycle.
-    pub(crate) searched_after: Option<Duration>,
+    /// The index in [`SEARCHES`] of its next search.
+    pub(crate) next_search: usize,
 }
 
 /// Parks a thread that the watchdog has stopped outside any call, if a search is due and shows that it spins.
@@ -80,17 +87,12 @@ pub(crate) fn park_if_spinning(
     computation: &mut Computation,
     length: Duration,
 ) -> Option<Action> {
-    let process_index = node.process(id).process_index;
-    let is_known = node.spins.processes.contains(&process_index);
-    let due = match computation.searched_after {
-        Some(previous) => 2 * previous,
-        None if is_known => Duration::ZERO,
-        None => FIRST_SEARCH_AFTER,
-    };
+    let index = computation.next_search.max(usize::from(!node.spins.rests.contains_key(&id)));
+    let (due, max_steps) = *SEARCHES.get(index)?;
     if length < due {
         return None;
     }
-    computation.searched_after = Some(length);
+    computation.next_search = index + 1;
     let tracee = node.scheduler.thread(id).tracee;
     let signals = Signals::read(tracee.0);
     if signals.would_interrupt() || !may_be_released(node, id) {
@@ -98,8 +100,6 @@ pub(crate) fn park_if_spinning(
     }
 
     let process = &node.processes[&node.scheduler.threads[&id].pid];
-    let max_steps = (length.as_micros() / TIME_PER_STEP.as_micros()) as u32
-        + if is_known { STEPS_FOR_KNOWN_SPINNER } else { 0 };
     let choice = node.spins.rests.get(&id).map_or(0, |rest| rest.choose_state(node.scheduler.now));
     let mut search = CycleSearch::new(tracee, &process.memory, &mut node.watchdog, max_steps);
     let footprint = with_traps_allowed(tracee, process, signals, || search.bring_to_rest(choice));
@@ -107,11 +107,10 @@ pub(crate) fn park_if_spinning(
         return Some(Action::Stopped(stop));
     }
     let footprint = footprint.ok()??;
-    node.spins.processes.insert(process_index);
-    Some(park(node, id, footprint))
+    Some(park(node, id, footprint, choice))
 }
 
-/// Returns whether another thread, a timer or another process could end the loop of a thread. Otherwise it is reported as endless.
+/// Returns whether another thread, a timer or shared memory could end the loop of a thread. Otherwise it is reported as endless.
 fn may_be_released(node: &Node, id: ThreadId) -> bool {
     let process = &node.processes[&node.scheduler.threads[&id].pid];
     node.scheduler.find_threads(|thread| thread.pid == process.pid).len() > 1
@@ -141,21 +140,25 @@ fn with_traps_allowed<T>(
     set(signals.blocked(), handling).map(|_| result)
 }
 
-fn park(node: &mut Node, id: ThreadId, footprint: Footprint) -> Action {
+fn park(node: &mut Node, id: ThreadId, footprint: Footprint, choice: usize) -> Action {
     let now = node.scheduler.now;
     let rest = node.spins.rests.entry(id).or_default();
-    let deadline = RECHECK_NANOS.get(rest.undisturbed_count).map(|nanos| now + nanos);
-    if rest.undisturbed_count == RECHECKS_BEFORE_WARNING {
+    let recheck_nanos = RECHECK_NANOS[(rest.undisturbed_count / 2).min(RECHECK_NANOS.len() - 1)];
+    let deadline = now + if choice == 0 { recheck_nanos } else { UNUSUAL_REST_NANOS };
+    let futile_nanos = rest.futile_nanos + now.min(rest.futile_until).saturating_sub(rest.began_at);
+    if futile_nanos >= WARNING_NANOS {
         node.notes.add_caveat(Caveat::Spins);
     }
     *rest = Rest {
         footprint,
         began_at: now,
+        futile_nanos,
+        futile_until: deadline,
         count_at_instant: if rest.began_at == now { rest.count_at_instant + 1 } else { 1 },
         undisturbed_count: rest.undisturbed_count + 1,
     };
     node.watchdog.note_preemption();
-    node.scheduler.wait(id, WaitKind::Spinning, deadline)
+    node.scheduler.wait(id, WaitKind::Spinning, Some(deadline))
 }
 
 /// Notes that a signal ends the rest of a thread, if it has one.
@@ -171,6 +174,8 @@ pub(super) fn wake_released(node: &mut Node) {
             && rest.footprint.has_changed(&node.processes[&thread.pid].memory)
         {
             rest.undisturbed_count = 0;
+            rest.futile_nanos = 0;
+            rest.futile_until = rest.began_at;
             node.scheduler.wake(*id, Action::Continue);
         }
         true

@@ -300,8 +300,9 @@ impl Row {
         Row { mask, ..self }
     }
 
+    /// Names the paths of a call. It is then trapped with sockets, too, because the files of the resolver are the node's own.
     pub(super) const fn paths(self, paths: &'static [PathIndices], follows: Follows) -> Row {
-        Row { paths, follows, ..self }
+        Row { paths, follows, trap_with_sockets: Condition::Always, ..self }
     }
 
     pub(super) const fn looks_up(self, paths: &'static [PathIndices], follows: Follows) -> Row {

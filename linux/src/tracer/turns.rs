@@ -308,7 +308,7 @@ impl Tracer {
         let time_slice =
             if node.notes.has_caveat(Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
         let computation =
-            self.turns.computation.get_or_insert(Computation { started_at: cpu_used, searched_after: None });
+            self.turns.computation.get_or_insert(Computation { started_at: cpu_used, next_search: 0 });
         let length = cpu_used.saturating_sub(computation.started_at);
         let is_outside_call =
             registers.orig_rax.cast_signed() < 0 && node.scheduler.thread(id).pending.is_none();

@@ -174,6 +174,9 @@ impl TracedProcess {
         let wake_up = self.tracer.first_deadline().map(to_delay);
         let StepEvents { packets, caveats, child_exits, stalls } = self.tracer.take_events();
         let lines = self.take_lines()?;
+        if !lines.is_empty() || !packets.is_empty() {
+            self.loop_watch.note_output();
+        }
         // The end of a stall is no sign of polling.
         self.wakeups_in_window = self.wakeups_in_window.saturating_sub(stalls.len() as u32);
         Ok(TracedOutput { lines, packets, wake_up, caveats, child_exits, stalls })

@@ -21,7 +21,7 @@ pub(super) struct LoopWatch {
     has_announced: bool,
 }
 
-/// Successive steps that have ended only because a thread was forced to sleep.
+/// Successive steps without output that have ended only because a thread was forced to sleep.
 #[derive(Debug, Default)]
 struct Window {
     /// In nanoseconds of virtual time.
@@ -31,6 +31,11 @@ struct Window {
 }
 
 impl LoopWatch {
+    /// Notes that the program has sent something, and so makes progress.
+    pub(super) fn note_output(&mut self) {
+        self.window = None;
+    }
+
     /// Follows a step that took `elapsed` of real time. Returns whether the program has computed for `limit` without a wait of its own.
     ///
     /// A loop that reads the clock now and then, as a garbage collector does, ends each step in time, but virtual time only crawls.
