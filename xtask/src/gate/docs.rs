@@ -11,10 +11,15 @@ use crate::root;
 /// The text of each page, by its path below the folder of all docs, such as `rumormill/node/index.html`.
 type Pages = BTreeMap<PathBuf, String>;
 
+/// The crates whose items `rumormill` shows as its own.
+const INNER_CRATES: [&str; 2] = ["rumormill_core", "rumormill_node"];
+
 pub(super) fn check_rendered_docs() -> Outcome {
     let folder = built("../doc");
     // Rustdoc links to another crate only if it finds its folder. So a link to an item that `rumormill` hides becomes visible.
-    std::fs::create_dir_all(folder.join("rumormill_core")).map_err(|error| error.to_string())?;
+    for name in INNER_CRATES {
+        std::fs::create_dir_all(folder.join(name)).map_err(|error| error.to_string())?;
+    }
     let arguments = ["doc", "--no-deps", "--locked", "--all-features", "--lib", "-p", "rumormill"];
     output(command("cargo").args(arguments).env("RUSTDOCFLAGS", "-D warnings"))?;
 
@@ -62,9 +67,9 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
             let target = without_parent_steps(&page.with_file_name(file));
             let is_alive = match pages.get(&target) {
                 Some(text) => anchor.is_empty() || has_id(text, anchor),
-                // The source of the core is there only if the core has been rendered, too.
-                None if target.starts_with("src/rumormill_core") => true,
-                None => !target.starts_with("rumormill_core") && folder.join(&target).exists(),
+                // The source of another crate is there only if that crate has been rendered, too.
+                None if target.strip_prefix("src").is_ok_and(is_of_inner_crate) => true,
+                None => !is_of_inner_crate(&target) && folder.join(&target).exists(),
             };
             if !is_alive {
                 problems
@@ -77,6 +82,10 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
         }
     }
     problems
+}
+
+fn is_of_inner_crate(page: &Path) -> bool {
+    INNER_CRATES.iter().any(|name| page.starts_with(name))
 }
 
 fn has_id(page: &str, id: &str) -> bool {

@@ -353,12 +353,14 @@ fn attributes(item: &syn::Item) -> &[Attribute] {
 
 /// Returns the list of a `derive`, also of one that depends on a feature.
 fn derived_traits(attr: &Attribute) -> Option<TokenStream> {
-    let mut meta = attr.meta.clone();
-    if attr.path().is_ident("cfg_attr") {
-        let parts = attr.parse_args_with(Punctuated::<syn::Meta, syn::Token![,]>::parse_terminated).unwrap();
-        meta = parts.last()?.clone();
+    let list_of = |meta: &syn::Meta| {
+        meta.path().is_ident("derive").then(|| meta.require_list().unwrap().tokens.clone())
+    };
+    if !attr.path().is_ident("cfg_attr") {
+        return list_of(&attr.meta);
     }
-    meta.path().is_ident("derive").then(|| meta.require_list().unwrap().tokens.clone())
+    let parts = attr.parse_args_with(Punctuated::<syn::Meta, syn::Token![,]>::parse_terminated).unwrap();
+    parts.iter().find_map(list_of)
 }
 
 fn is_call_of(call: &syn::Macro, name: &str) -> bool {
