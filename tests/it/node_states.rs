@@ -28,7 +28,20 @@ fn replay_shows_what_an_event_changed_and_how_two_nodes_differ() {
     // The other options put observers between the simulator and the transcript.
     for options in ["", " --set bytes=true --log-stderr"] {
         let output = run(&losing(8), &format!("replay cut.json --node n1 --from 1.5s --until 1.6s{options}"));
-        expect![[""]].assert_eq(output.stdout.split("\nFAIL").next().unwrap());
+        expect![[r#"
+               1.505000s  n0 -> n1      deliver       pass message 8, hops 1, mark 0 (sent 1.500000s)
+               1.505000s  n1            log           learns 8
+               1.505000s  n1            state         count: 1 -> 2
+               1.505000s  n1            state         seen: added 8
+               1.505000s  n1            event         delivered value 8, hops 1
+               1.510000s  n1 -> n2      drop          cut by fault 0: pass message 8, hops 2, mark 0 (sent 1.505000s)
+
+            3 of 30 events
+
+            How the states of n2 and n0 differ in the end:
+              count: n2 has 1, n0 has 2
+              seen: only n0 has 8
+        "#]].assert_eq(output.stdout.split("\nFAIL").next().unwrap());
     }
 }
 
