@@ -128,11 +128,13 @@ fn fill_template(args: &Args) -> Result<String, Failure> {
 
 /// Replaces the protocol and the workload of a template with those of a program's own node.
 fn with_own_node(template: &str, own: &ProtocolEntry) -> String {
+    let has_load = own.has_workload_setting("rate") && own.has_workload_setting("time_limit");
     let mut text = String::new();
     for line in template.lines() {
         text += &match line.split('"').nth(1) {
             Some("protocol") => format!(r#"  "protocol": {{ {:?}: {{}} }},"#, own.name),
-            Some("workload") => line.replace("broadcast", own.workload),
+            Some("workload") if has_load => line.replace("broadcast", own.workload),
+            Some("workload") => format!(r#"  "workload": {{ {:?}: {{}} }},"#, own.workload),
             Some("expect") => r#"  "expect": { "verdict": "pass" }"#.to_owned(),
             _ => line.to_owned(),
         };

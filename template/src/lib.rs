@@ -3,6 +3,8 @@
 //!
 //! To see the tests find a bug, move the `ctx.sync` in `on_request` behind the reply.
 
+use std::collections::BTreeSet;
+
 use rumormill_node::node::{Call, Context, Durability, ErrorCode, Node};
 use rumormill_node::time::Span;
 use rumormill_node::workload::broadcast::{Broadcast, Event, Request, Response};
@@ -108,9 +110,9 @@ impl Node for MyNode {
         &self.seen
     }
 
-    /// `replay` and `view` show how each event changes this.
+    /// `replay` and `view` show how each event changes this. It is sorted, so that nodes with the same values have equal states.
     fn inspect_state(&self) -> impl Serialize {
-        &self.seen
+        BTreeSet::from_iter(self.seen.iter())
     }
 }
 
