@@ -32,6 +32,7 @@ fn a_served_node_continues_from_its_file() {
     assert!(serve(&workspace, "gossip", &["n0"], broadcast(7)).contains("broadcast_ok"));
     let output = serve(&workspace, "gossip", &["n0"], json!({ "type": "read" }));
     assert!(output.contains("[42, 7]"), "{output:?}");
+    assert!(!output.contains(r#""msg_id": 0"#), "ids of earlier starts are not used again: {output:?}");
 }
 
 #[test]
@@ -75,10 +76,7 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
     let scenario = json!({
         "name": "power", "nodes": 3, "settle": "1s",
         "workload": { "lin-kv": { "rate": 15, "time_limit": "3s" } },
-        "faults": [
-            { "at": "1s", "for": "100ms", "fault": { "crash": ["n0..n2"] } },
-            { "at": "2s", "for": "100ms", "fault": { "crash": ["n0..n2"] } },
-        ],
+        "nemesis": { "kinds": ["crash-all", "crash-in-sync"] },
     });
     let workspace = Workspace::with("power.json", scenario.to_string());
     let program = crate::program::program().to_str().unwrap();

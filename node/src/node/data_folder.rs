@@ -17,8 +17,8 @@ mod error;
 mod format;
 
 pub use error::DataError;
-use format::Record;
 pub(super) use format::encode_state;
+use format::{Record, decode_state};
 
 const STATE_FILE: &str = "state.json";
 /// The next version of the state file, until it is complete. It is never read.
@@ -85,8 +85,7 @@ impl DataFolder {
             let given = format!("{node} in the cluster {}", nodes.join(" "));
             return Err(DataError::OtherOwner { file, stored, given });
         }
-        let state = serde_json::from_str(record.state.get())
-            .map_err(|error| DataError::OtherType { file, reason: error.to_string() })?;
+        let state = decode_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
 
         // The write also makes the state durable, in case the last process was killed between its rename and its sync.
         record.starts = record.starts.saturating_add(1);

@@ -60,6 +60,8 @@ pub struct Driver<N: Node> {
     /// The effects of the start, until they are released.
     held_start: Option<Outbox<N>>,
     timers: Timers<N::Timer>,
+    /// The timers of background syncs. Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
+    sync_timers: VecDeque<(Time, N::Timer)>,
     actions: VecDeque<Action<N>>,
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
     needs_store: bool,
@@ -130,6 +132,7 @@ impl<N: Node> Driver<N> {
             env,
             held_start: Some(outbox),
             timers: Timers::new(),
+            sync_timers: VecDeque::new(),
             actions: VecDeque::new(),
             needs_store: false,
             log,
@@ -188,11 +191,17 @@ impl<N: Node> Driver<N> {
 
     /// Returns when [`fire_timers`](Driver::fire_timers) must be called next. That time may have passed.
     pub fn next_timer(&self) -> Option<Time> {
-        self.timers.next_due()
+        self.sync_timers.front().map(|(due, _)| *due).or_else(|| self.timers.next_due())
     }
 
     /// Fires the timers that are due.
     pub fn fire_timers(&mut self, now: Time) {
+        for (_, timer) in std::mem::take(&mut self.sync_timers) {
+            // As in the simulator, the end of a sync moves an equal timer that is pending.
+            self.timers.cancel(timer);
+            self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime::on_time(now));
+        }
+
         // Fire at most as many timers as are pending now. Otherwise a node that keeps setting timers without delay would starve the input.
         for _ in 0..self.timers.len() {
             let Some((due, timer)) = self.timers.take_due(now) else { return };
@@ -249,7 +258,12 @@ impl<N: Node> Driver<N> {
         while let Some(mut part) = rest {
             rest = part.split_off_blocked();
             // Nothing happens between the syncs of one part, so only the last state is stored.
-            let synced = part.syncs.last_mut().map(|sync| std::mem::take(&mut sync.state));
+            let mut synced = None;
+            for sync in part.syncs.drain(..) {
+                self.sync_timers.extend(sync.timer.map(|timer| (time.now, timer)));
+                synced = Some(sync.state);
+            }
+
             for effect in part.effects() {
                 match effect {
                     Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),

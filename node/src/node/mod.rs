@@ -113,6 +113,8 @@ pub trait Node: Sized + 'static {
     /// The key of a timer. At most one timer is pending for each value.
     type Timer: Copy + Eq + Hash + Debug;
     /// State that survives a crash; `()` if there is none.
+    ///
+    /// A real host stores it as JSON, so the keys of its maps must be strings or numbers. The simulator does not check that.
     type Durable: Data + Default;
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.

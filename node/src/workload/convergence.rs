@@ -10,7 +10,7 @@ use crate::node::{Data, Interface};
 
 mod random_data;
 
-/// The workload `convergence`, with updates of type `U` and states of type `S`. See the [module](self).
+/// The workload `convergence`, with updates of type `U` and states of type `S`.
 ///
 /// States are compared with `==`. So `S` is what a client sees, such as a `String` or a `BTreeSet`, without what may differ between
 /// correct replicas, such as their ids or the order in which updates arrived.

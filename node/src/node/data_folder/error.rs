@@ -24,7 +24,7 @@ pub enum DataError {
     OtherOwner { file: PathBuf, stored: String, given: String },
     /// The file is intact, but the type of the state has changed.
     #[error(
-        "{file}: the state does not fit the node's type `Durable` ({reason}); keep its old fields, and give new ones #[serde(default)]"
+        "{file}: the state does not fit the node's type `Durable` ({reason}); give renamed fields #[serde(alias)], and new ones #[serde(default)]"
     )]
     OtherType { file: PathBuf, reason: String },
     /// JSON cannot hold the state.

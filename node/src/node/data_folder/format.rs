@@ -71,13 +71,24 @@ pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataErro
     let json = to_raw_value(state).map_err(|error| {
         refuse(format!("{error}; if a map has other keys than strings or numbers, use a list of pairs"))
     })?;
-    let parsed: D = serde_json::from_str(json.get())
-        .map_err(|error| refuse(format!("it cannot be read back: {error}")))?;
+    let parsed: D =
+        decode_state(&json).map_err(|error| refuse(format!("it cannot be read back: {error}")))?;
     if hash_of(&parsed) != hash_of(state) {
         let advice = "look for #[serde(skip)], and for an `Option` whose content is written as null";
         return Err(refuse(format!("it is different when it is read back; {advice}")));
     }
     Ok(json)
+}
+
+/// Parses a state. A field that `D` lacks is an error: it may have been renamed, and the next store would lose it.
+pub(super) fn decode_state<D: Data>(json: &RawValue) -> Result<D, String> {
+    let mut unknown = None;
+    let parser = &mut serde_json::Deserializer::from_str(json.get());
+    let state = serde_ignored::deserialize(parser, |path| unknown = Some(path.to_string()));
+    match unknown {
+        Some(path) => Err(format!("unknown field `{path}`")),
+        None => state.map_err(|error| error.to_string()),
+    }
 }
 
 #[cfg(test)]
@@ -100,6 +111,18 @@ mod tests {
                 assert!(parse(&damaged).is_err(), "bit {bit} of byte {index}");
             }
         }
+    }
+
+    #[test]
+    fn a_renamed_field_is_not_dropped() {
+        #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+        struct Disk {
+            #[serde(alias = "choice")]
+            vote: Option<crate::Value>,
+        }
+        let decode = |json: &str| decode_state::<Disk>(serde_json::from_str(json).unwrap());
+        assert_eq!(decode(r#"{"voted_for":1}"#).unwrap_err(), "unknown field `voted_for`");
+        assert!(decode(r#"{"choice":{"any":["json"]}}"#).unwrap().vote.is_some());
     }
 
     #[test]

@@ -50,6 +50,34 @@ impl Node for Syncing {
     }
 }
 
+/// A counter that leaves its syncs to the host.
+struct Plain(i64);
+
+impl Node for Plain {
+    type Workload = UniqueIds;
+    type Config = ();
+    type Message = Message;
+    type Timer = ();
+    type Durable = i64;
+
+    fn start((): &(), count: i64, _: &mut Context<'_, Self>) -> Self {
+        Plain(count)
+    }
+
+    fn on_request(&mut self, _: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        ctx.reply(call, Response::GenerateOk { id: self.0.into() });
+        self.0 += 1;
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+
+    fn durable(&self) -> &i64 {
+        &self.0
+    }
+}
+
 fn start_from(count: i64) -> Driver<Syncing> {
     Driver::start((), count, NodeId(0), Members::all(2), 1, Time::ZERO)
 }
@@ -73,6 +101,17 @@ fn only_the_effects_that_follow_a_sync_wait_for_its_store() {
         ]
     );
     assert!(is_in_order, "{actions:?}");
+}
+
+#[test]
+fn each_background_sync_fires_its_timer() {
+    let mut driver = start_from(0);
+    for call in 0..2 {
+        driver.request(call, Request::Generate, Time::ZERO);
+    }
+    driver.fire_timers(driver.next_timer().unwrap());
+    let actions = std::iter::from_fn(|| driver.next_action());
+    assert_eq!(actions.filter(|action| matches!(action, Action::Send(_, Message::Synced))).count(), 2);
 }
 
 #[test]
@@ -103,20 +142,22 @@ impl Write for StateAtOutput<'_> {
     }
 }
 
-#[test]
-fn the_stdio_host_keeps_that_order() {
+fn serve_one_request<N: Node<Config = ()>>() -> Vec<String> {
     let input = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}
         {"src":"c0","dest":"n0","body":{"type":"generate","msg_id":2}}"#;
     let temporary = tempfile::tempdir().unwrap();
-    let folder = DataFolder::open(temporary.path(), "syncing").unwrap();
+    let folder = DataFolder::open(temporary.path(), "counter").unwrap();
     let mut output = StateAtOutput(temporary.path(), Vec::new());
-    serve_with_data(
-        Stdio::new::<Syncing>((), 1),
-        folder,
-        Box::new(input.as_bytes()),
-        &mut output,
-        &mut io::sink(),
-    )
-    .unwrap();
-    assert_eq!(output.1, ["init_ok 0", "BeforeSync 0", "generate_ok 1", "DuringSync 1", "Synced 2"]);
+    serve_with_data(Stdio::new::<N>((), 1), folder, Box::new(input.as_bytes()), &mut output, &mut io::sink())
+        .unwrap();
+    output.1
+}
+
+#[test]
+fn a_line_leaves_only_when_the_state_before_it_is_in_the_file() {
+    assert_eq!(serve_one_request::<Plain>(), ["init_ok 0", "generate_ok 1"]);
+    assert_eq!(
+        serve_one_request::<Syncing>(),
+        ["init_ok 0", "BeforeSync 0", "generate_ok 1", "DuringSync 1", "Synced 2"]
+    );
 }

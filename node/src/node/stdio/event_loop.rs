@@ -46,13 +46,15 @@ pub enum Failure {
 /// # Errors
 /// Those of [`serve`], and if the state cannot be loaded or stored.
 pub fn serve_with_data(
-    host: Stdio,
+    mut host: Stdio,
     folder: DataFolder,
     input: Box<dyn Read + Send>,
     output: &mut dyn Write,
     log: &mut dyn Write,
 ) -> Result<(), Failure> {
     assert!(host.node.node().is_none(), "a node gets its folder before `init`");
+    // A service's late answer to an earlier incarnation must not match a request of this one.
+    host.writer.next_msg_id += folder.starts() << 32;
     serve(Stdio { folder: Some(folder), ..host }, input, output, log)
 }
 

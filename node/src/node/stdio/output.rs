@@ -30,7 +30,7 @@ pub struct Output {
 /// Buffers outgoing messages and assigns their `msg_id`s. Also counts the input lines that were ignored.
 #[derive(Debug, Default)]
 pub(super) struct Writer {
-    next_msg_id: u64,
+    pub(super) next_msg_id: u64,
     pub(super) skipped: u64,
     pub(super) out: Output,
     pub(super) stores: Vec<PendingStore>,
