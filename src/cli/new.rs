@@ -149,7 +149,7 @@ fn format_next_steps(name: &str) -> String {
          cd {name}\n  \
          cargo test\n  \
          cargo run -- run storm.json\n  \
-         cargo run -- sweep storm.json --seeds 0..100\n"
+         cargo run -- hunt storm.json\n"
     )
 }
 

@@ -179,7 +179,9 @@ fn an_own_default_needs_no_name() {
         text(&with_input(command.current_dir(workspace.path(".")).args(arguments.split(' ')), input))
     };
     run("new written", "");
-    for arguments in ["run unnamed.json", "run written.json"] {
+    for arguments in
+        ["run unnamed.json", "run written.json", "test --time-limit 1", "test -w broadcast --time-limit 1"]
+    {
         let report = run(arguments, "");
         assert!(report.contains("ring · broadcast"), "{arguments}: {report}");
     }
@@ -191,7 +193,12 @@ fn an_own_default_needs_no_name() {
 
 #[test]
 fn a_program_without_an_own_default_says_that_it_runs_gossip() {
-    let output = with_input(fixed_command(example("own_node")).arg("serve"), "");
-    let warning = String::from_utf8_lossy(&output.stderr);
-    assert!(warning.contains("the built-in protocol `gossip`, and not your `shout`"), "{warning}");
+    for arguments in ["serve", "test -w broadcast --time-limit 1"] {
+        let output = with_input(fixed_command(example("own_node")).args(arguments.split(' ')), "");
+        let warning = String::from_utf8_lossy(&output.stderr);
+        assert!(
+            warning.contains("the built-in protocol `gossip`, and not your `shout`"),
+            "{arguments}: {warning}"
+        );
+    }
 }
