@@ -14,6 +14,7 @@ pub(crate) mod pace;
 pub(crate) mod plan;
 pub(crate) mod progress;
 pub(crate) mod reach;
+pub(crate) mod regression;
 pub(crate) mod runner;
 pub(crate) mod saved_requests;
 pub(crate) mod seeds;

@@ -20,12 +20,12 @@ use super::system_file::{HERE, needs_system_file};
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
 use super::{CliResult, Failure, print, shell_word};
 use crate::base::text::file_names::{from_os, to_path};
-use crate::base::thread_pool::{core_count, lock};
-use crate::campaign::findings::save::{sanitize_file_name, save_failing_scenario, with_identity};
-use crate::campaign::neighbours::{Finding, Search, Trial};
+use crate::base::thread_pool::core_count;
+use crate::campaign::findings::save::sanitize_file_name;
+use crate::campaign::neighbours::Finding;
 use crate::campaign::progress::now;
+use crate::campaign::regression::{Neighbours, Retest, Retester};
 use crate::campaign::runner::{Batch, BatchEnd};
-use crate::campaign::tracing::{self, RecordOptions, TracedRun};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
@@ -33,9 +33,8 @@ use crate::report::node_logs::{LogSettings, LoggedRuns};
 use crate::report::short::{Findings, describe_warning};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
-use crate::run::{QuietPanics, Summary, explicit};
+use crate::run::QuietPanics;
 use crate::scenario::Scenario;
-use crate::scenario::expect::Expect;
 use crate::workload::Verdict;
 
 mod files;
@@ -58,9 +57,6 @@ except failures that were saved from a built-in protocol.
 Exit codes: 0 all pass; 1 one still fails; else 64, 65 or 74 if one cannot be
 run or a folder has none; else 2 if a verdict is unknown.
 docs/guides/ci.md has a workflow, a pytest and a go test.";
-
-/// A neighbour may have this many times as many events as its file allows, because it may take longer.
-const EVENTS_FACTOR: u64 = 10;
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -139,21 +135,31 @@ impl FileResult {
         (self.case.outcome, self.exit_code) = (Outcome::Unknown, 2);
     }
 
-    /// Notes it if a run has another failure than the saved one. The file fails all the same, because that one may hide the bug.
-    fn compare_with_saved(&mut self, loaded: &LoadedScenario<'_>, summary: &Summary) {
-        let Some((system, present)) = loaded.saved_system.as_ref().zip(loaded.scenario.system.as_ref())
-        else {
-            return;
-        };
-        let Some(saved) = &system.failure else { return };
-        // An identity has the name of its check, so after a rename it cannot be compared.
-        if system.checks.iter().any(|name| !present.checks.contains(name)) {
-            return;
+    /// Adds what the neighbours have shown. Returns the rows that follow the command in the report of one that fails.
+    fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
+        let Neighbours { finding, as_saved, run_count, tally, file } = neighbours;
+        self.neighbour_count = *run_count;
+        if *finding == Finding::Pass {
+            for warning in &tally.warnings {
+                self.warnings.push(format!("with other timing, {}", describe_warning(warning, tally)));
+            }
+            if *as_saved != Finding::Pass {
+                self.warnings
+                    .push("with its own timing it proves nothing, so only its neighbours count".to_owned());
+            }
         }
-        if summary.verdict == Verdict::Fail && summary.fingerprint(&loaded.scenario).as_ref() != Some(saved) {
-            self.is_other_failure = true;
-            self.warnings
-                .insert(0, format!("this is another failure than the saved one, which was \"{saved}\""));
+
+        let found =
+            Row::text("found", &format!("with other timing than the file has, in run {}", run_count + 1));
+        match file {
+            None => Vec::new(),
+            Some(Err(failure)) => vec![found, Row::text("not saved", &failure.text)],
+            Some(Ok(path)) => {
+                let path = from_os(path.as_os_str());
+                self.rerun = Some(loaded.run_command(&shell_word(&path)));
+                self.saved = Some(path);
+                vec![found, Row::text("more", "`view` in place of `run` draws it; `shrink` makes it smaller")]
+            }
         }
     }
 
@@ -181,14 +187,9 @@ struct Regression<'a> {
     with_program: Option<Result<Cow<'a, Protocols>, Failure>>,
     /// Whether that program is the system file of the working directory, which no option names.
     has_default_system: bool,
-    max_neighbours: Option<u64>,
-    /// Number of threads for the neighbours of one file.
-    jobs_per_file: usize,
-    /// Is held while a neighbour is saved, so that no two get the same name.
-    saving: Mutex<()>,
+    retester: Retester,
     logs: LogSettings,
     terminal: Terminal,
-    interrupt: Interrupt,
 }
 
 pub(super) fn regress(
@@ -215,16 +216,18 @@ fn run_files(
         built_in,
         with_program: has_program.then(|| args.external.apply_to(built_in)),
         has_default_system: args.external.system.as_deref() == Some(Path::new(HERE)),
-        max_neighbours: args.neighbours,
-        jobs_per_file: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
-        saving: Mutex::default(),
+        retester: Retester {
+            max_neighbours: args.neighbours,
+            jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
+            saving: Mutex::default(),
+            interrupt: Interrupt::install()?,
+        },
         logs: args.logs.to_settings()?,
         terminal,
-        interrupt: Interrupt::install()?,
     };
     let _quiet = QuietPanics::begin();
     let stop = StopArgs { fail_fast: args.fail_fast, duration: None };
-    let batch = stop.to_batch(0..files.len() as u64, args.jobs, regression.interrupt.flag());
+    let batch = stop.to_batch(0..files.len() as u64, args.jobs, regression.retester.interrupt.flag());
     let mut results = Vec::new();
     let run = |index: u64| {
         let file = &files[index as usize];
@@ -263,8 +266,8 @@ fn run_files(
     for result in results {
         suite.add(result.case);
     }
-    match regression.interrupt.is_set() {
-        true => Err(regression.interrupt.to_failure("")),
+    match regression.retester.interrupt.is_set() {
+        true => Err(regression.retester.interrupt.to_failure("")),
         false => Ok(exit_code),
     }
 }
@@ -303,15 +306,12 @@ impl Regression<'_> {
         let mut loaded = self.load(name)?;
         let mut warnings = update_to_system_file(&mut loaded);
         warnings.extend(self.describe_other_nodes(&loaded));
-        loaded.scenario.expect = expect_pass(&loaded.scenario.expect);
         let path = to_path(name);
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
         let protocol = logs.attach(loaded.protocol(), LoggedRuns::OneSeed);
-        let options = RecordOptions { wants_timeline: true, ..RecordOptions::default() };
-        let TracedRun { summary, timeline, .. } =
-            tracing::run(protocol, &loaded.scenario, options, &self.interrupt)?;
-        let report = Report::new(&loaded.scenario, &summary, Overridden::Yes, "");
+        let retest = self.retester.retest(loaded.subject(), protocol, &loaded.scenario, &stem)?;
+
         let mut result = FileResult {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),
             rerun: Some(format_command(name, &program_arguments(&loaded))),
@@ -319,90 +319,28 @@ impl Regression<'_> {
             warnings,
             ..FileResult::without_run(Case::new(name.clone(), Outcome::Unknown), 0)
         };
-        if report.outcome() == Verdict::Fail || !has_neighbours(&loaded.scenario) {
-            let more = Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event");
-            result.compare_with_saved(&loaded, &summary);
-            self.judge(&mut result, &report, timeline.as_ref(), vec![more]);
-        } else {
-            self.try_neighbours(&loaded, &stem, &mut result)?;
+        if let Some(saved) =
+            loaded.saved_system.as_ref().and_then(|saved| retest.find_replaced_identity(saved))
+        {
+            result.is_other_failure = true;
+            result
+                .warnings
+                .insert(0, format!("this is another failure than the saved one, which was \"{saved}\""));
         }
-        (result.case.file, result.case.elapsed) = (Some(name.clone()), now() - started_at);
-        Ok(result)
-    }
-
-    /// Gives a file that does not fail the result of its neighbourhood.
-    fn try_neighbours(
-        &self,
-        loaded: &LoadedScenario<'_>,
-        stem: &str,
-        result: &mut FileResult,
-    ) -> Result<(), Failure> {
-        // Bounds, and a limit of events, were written for one timing.
-        let max_events = loaded.scenario.max_events.saturating_mul(EVENTS_FACTOR);
-        let saved = Scenario { expect: Expect::default(), max_events, ..loaded.scenario.clone() };
-        let (protocol, max_runs, jobs) = (loaded.protocol(), self.max_neighbours, self.jobs_per_file);
-        let search = move || {
-            let search = Search::run(protocol, explicit(protocol, &saved), max_runs, jobs);
-            let Trial { scenario, summary, finding, .. } = &search.best;
-            let timeline =
-                (*finding == Finding::Fail).then(|| tracing::record_timeline(protocol, scenario, summary));
-            (search, timeline.flatten())
+        let rows = match &retest.neighbours {
+            Some(neighbours) => result.add_neighbours(neighbours, &loaded),
+            None => {
+                vec![Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event")]
+            }
         };
-        let found = self.interrupt.run_interruptible(search)?;
-        let (Search { best, as_saved, run_count, tally, .. }, timeline) =
-            found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
-        result.neighbour_count = run_count;
-        if best.finding == Finding::Pass {
-            result.warnings.extend(
-                tally
-                    .warnings
-                    .iter()
-                    .map(|warning| format!("with other timing, {}", describe_warning(warning, &tally))),
-            );
-        }
-        let mut rows = Vec::new();
-        let mut reason = None;
-        match best.finding {
-            Finding::Fail => {
-                result.compare_with_saved(loaded, &best.summary);
-                rows.push(Row::text(
-                    "found",
-                    &format!("with other timing than the file has, in run {}", run_count + 1),
-                ));
-                let scenario =
-                    Scenario { name: format!("near-{stem}"), about: String::new(), ..best.scenario.clone() };
-                let scenario = with_identity(scenario, &best.summary);
-                let _saving = lock(&self.saving);
-                match save_failing_scenario(loaded.subject(), &scenario) {
-                    Ok(path) => {
-                        let path = from_os(path.as_os_str());
-                        (result.rerun, result.saved) =
-                            (Some(loaded.run_command(&shell_word(&path))), Some(path));
-                        rows.push(Row::text(
-                            "more",
-                            "`view` in place of `run` draws it; `shrink` makes it smaller",
-                        ));
-                    }
-                    Err(failure) => rows.push(Row::text("not saved", &failure.text)),
-                }
-            }
-            Finding::Pass if as_saved != Finding::Pass => {
-                result
-                    .warnings
-                    .push("with its own timing it proves nothing, so only its neighbours count".to_owned());
-            }
-            Finding::Pass => {}
-            Finding::NoVerdict if best.summary.verdict == Verdict::Unknown => {}
-            Finding::NoVerdict => reason = Some("wipes destroyed every copy of a value"),
-            Finding::NoEffect => reason = Some("none of its faults took effect"),
-            Finding::NoAnswer => reason = Some("no request was answered after its last fault"),
-        }
-        let report = Report::new(&best.scenario, &best.summary, Overridden::Yes, "");
-        match reason {
+        let report = Report::new(&retest.scenario, &retest.summary, Overridden::Yes, "");
+        match explain_untested(&retest) {
             Some(reason) => result.set_unknown(reason),
-            None => self.judge(result, &report, timeline.as_ref(), rows),
+            None => self.judge(&mut result, &report, retest.timeline.as_ref(), rows),
         }
-        Ok(())
+        result.case.file = Some(name.clone());
+        result.case.elapsed = now() - started_at;
+        Ok(result)
     }
 
     /// Gives a file the verdict and the report of a run. `rows` follow the command that repeats it.
@@ -466,12 +404,6 @@ fn is_saved_from_protocol(loaded: &LoadedScenario<'_>) -> bool {
     loaded.saved_program.is_none() && operations.is_some() && (has_generated_name || expect.digest.is_some())
 }
 
-/// Returns whether other timing can matter. A scenario without faults that draws its requests was not saved for its timing.
-fn has_neighbours(scenario: &Scenario) -> bool {
-    let Scenario { operations, faults, nemesis, deviations, .. } = scenario;
-    operations.is_some() || nemesis.is_some() || !faults.is_empty() || !deviations.is_empty()
-}
-
 /// Returns whether the saved run had simulated parts that the command line lacks. Without them its faults would have no effect.
 fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
     let model = |program: &SavedProgram| program.disk.as_ref().map(|disk| disk.model);
@@ -482,10 +414,13 @@ fn lacks_simulation(saved: &SavedProgram, given: &SavedProgram) -> bool {
             || (saved.disk.is_some() && model(saved) != model(given)))
 }
 
-/// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe the failure.
-fn expect_pass(saved: &Expect) -> Expect {
-    match saved.verdict {
-        None | Some(Verdict::Pass) => Expect { bounds: saved.bounds.clone(), ..Expect::default() },
-        Some(Verdict::Fail | Verdict::Unknown) => Expect::default(),
+/// Says why no run has tested the bug, if the judge has a verdict nevertheless.
+fn explain_untested(retest: &Retest) -> Option<&'static str> {
+    match retest.neighbours.as_ref()?.finding {
+        Finding::Pass | Finding::Fail => None,
+        Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => None,
+        Finding::NoVerdict => Some("wipes destroyed every copy of a value"),
+        Finding::NoEffect => Some("none of its faults took effect"),
+        Finding::NoAnswer => Some("no request was answered after its last fault"),
     }
 }

@@ -1,0 +1,132 @@
+//! Decides whether a saved failure is fixed: its own run must pass, and so must its [neighbours](super::neighbours).
+//!
+//! It knows no file and no option. A neighbour that fails is saved like any other failure.
+
+use std::path::PathBuf;
+use std::sync::Mutex;
+
+use rumormill_core::internal::{SystemChoices, Timeline};
+
+use super::findings::save::{save_failing_scenario, with_identity};
+use super::neighbours::{Finding, Search, Trial};
+use super::subject::Subject;
+use super::tally::{RunOutcome, Tally};
+use super::tracing::{self, RecordOptions, TracedRun};
+use crate::base::thread_pool::lock;
+use crate::failure::Failure;
+use crate::interrupt::Interrupt;
+use crate::run::{Protocol, Summary, explicit};
+use crate::scenario::Scenario;
+use crate::scenario::expect::Expect;
+use crate::workload::Verdict;
+
+/// A neighbour may have this many times as many events as its file allows, because it may take longer.
+const EVENTS_FACTOR: u64 = 10;
+
+/// What the tests of all saved failures share.
+pub(crate) struct Retester {
+    pub(crate) max_neighbours: Option<u64>,
+    /// Number of threads for the neighbours of one failure.
+    pub(crate) jobs: usize,
+    pub(crate) interrupt: Interrupt,
+    /// Is held while a neighbour is saved, so that no two get the same name.
+    pub(crate) saving: Mutex<()>,
+}
+
+/// The run that decides about a saved failure: its own, or the neighbour that shows the most.
+pub(crate) struct Retest {
+    pub(crate) scenario: Scenario,
+    pub(crate) summary: Summary,
+    pub(crate) timeline: Option<Timeline>,
+    /// `None` if the failure's own run has decided.
+    pub(crate) neighbours: Option<Neighbours>,
+}
+
+/// What the runs with other timing have shown.
+pub(crate) struct Neighbours {
+    pub(crate) finding: Finding,
+    /// What the failure's own run shows.
+    pub(crate) as_saved: Finding,
+    pub(crate) run_count: u64,
+    pub(crate) tally: Tally,
+    /// The file of the neighbour that fails, if one does.
+    pub(crate) file: Option<Result<PathBuf, Failure>>,
+}
+
+impl Retester {
+    /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the user's logs attached.
+    pub(crate) fn retest(
+        &self,
+        subject: Subject,
+        logged: &'static dyn Protocol,
+        saved: &Scenario,
+        name: &str,
+    ) -> Result<Retest, Failure> {
+        let scenario = Scenario { expect: expect_pass(&saved.expect), ..saved.clone() };
+        let options = RecordOptions { wants_timeline: true, ..RecordOptions::default() };
+        let TracedRun { summary, timeline, .. } = tracing::run(logged, &scenario, options, &self.interrupt)?;
+        if RunOutcome::new(&scenario, &summary).verdict == Verdict::Fail || !has_neighbours(&scenario) {
+            return Ok(Retest { scenario, summary, timeline, neighbours: None });
+        }
+        self.try_neighbours(subject, scenario, name)
+    }
+
+    fn try_neighbours(&self, subject: Subject, saved: Scenario, name: &str) -> Result<Retest, Failure> {
+        // Bounds, and a limit of events, were written for one timing.
+        let max_events = saved.max_events.saturating_mul(EVENTS_FACTOR);
+        let saved = Scenario { expect: Expect::default(), max_events, ..saved };
+        let protocol = subject.protocol;
+        let Retester { max_neighbours, jobs, .. } = *self;
+        let search = move || {
+            let search = Search::run(protocol, explicit(protocol, &saved), max_neighbours, jobs);
+            let Trial { scenario, summary, finding, .. } = &search.best;
+            let timeline =
+                (*finding == Finding::Fail).then(|| tracing::record_timeline(protocol, scenario, summary));
+            (search, timeline.flatten())
+        };
+        let found = self.interrupt.run_interruptible(search)?;
+        let (Search { best, as_saved, run_count, tally, .. }, timeline) =
+            found.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))?;
+
+        let Trial { scenario, summary, finding, .. } = best;
+        let mut file = None;
+        if finding == Finding::Fail {
+            let near = Scenario { name: format!("near-{name}"), about: String::new(), ..scenario.clone() };
+            let _saving = lock(&self.saving);
+            file = Some(save_failing_scenario(subject, &with_identity(near, &summary)));
+        }
+        Ok(Retest {
+            scenario,
+            summary,
+            timeline,
+            neighbours: Some(Neighbours { finding, as_saved, run_count, tally, file }),
+        })
+    }
+}
+
+impl Retest {
+    /// Returns the identity of the saved failure if the run has another one. It counts as failed all the same, because that may hide the bug.
+    pub(crate) fn find_replaced_identity<'a>(&self, saved: &'a SystemChoices) -> Option<&'a str> {
+        let identity = saved.failure.as_deref()?;
+        let checks = &self.scenario.system.as_ref()?.checks;
+        // An identity has the name of its check, so after a rename it cannot be compared.
+        if self.summary.verdict != Verdict::Fail || saved.checks.iter().any(|name| !checks.contains(name)) {
+            return None;
+        }
+        (self.summary.fingerprint(&self.scenario)? != identity).then_some(identity)
+    }
+}
+
+/// Returns whether other timing can matter. A scenario without faults that draws its requests was not saved for its timing.
+fn has_neighbours(scenario: &Scenario) -> bool {
+    let Scenario { operations, faults, nemesis, deviations, .. } = scenario;
+    operations.is_some() || nemesis.is_some() || !faults.is_empty() || !deviations.is_empty()
+}
+
+/// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe the failure.
+fn expect_pass(saved: &Expect) -> Expect {
+    match saved.verdict {
+        None | Some(Verdict::Pass) => Expect { bounds: saved.bounds.clone(), ..Expect::default() },
+        Some(Verdict::Fail | Verdict::Unknown) => Expect::default(),
+    }
+}
