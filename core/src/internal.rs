@@ -28,7 +28,7 @@ pub use crate::run::fault_effects::{
 };
 pub use crate::run::neighbours::add_neighbours;
 pub use crate::run::recovery::{
-    EndedCluster, HeldEvents, Ordeal, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
+    EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, check_recovery, check_simulation,
 };
 pub use crate::run::shrink::position::SearchPosition;
 pub use crate::run::shrink::search::{Search, SearchError, Shrunk};

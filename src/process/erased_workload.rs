@@ -1,7 +1,7 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use rumormill_core::internal::{
-    EndedCluster, Ordeal, Recovery, WarningKind, check_recovery, resolve_citation,
+    EndedCluster, PastFaults, Recovery, WarningKind, check_recovery, resolve_citation,
 };
 
 use super::sized_values::to_sized_text;
@@ -92,7 +92,7 @@ pub trait ErasedWorkload: Sync {
     }
 
     /// Checks that a cluster whose run has ended has kept its data, and serves again.
-    fn check_recovery(&self, _: &Scenario, _: &Ordeal, _: &mut dyn EndedCluster<Body, Body>) -> Recovery {
+    fn check_recovery(&self, _: &Scenario, _: &PastFaults, _: &mut dyn EndedCluster<Body, Body>) -> Recovery {
         Recovery::default()
     }
 
@@ -203,11 +203,11 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
     fn check_recovery(
         &self,
         scenario: &Scenario,
-        ordeal: &Ordeal,
+        past: &PastFaults,
         cluster: &mut dyn EndedCluster<Body, Body>,
     ) -> Recovery {
         let mut cluster = TypedCluster { cluster, value_sizes: scenario.value_sizes(), _workload: self };
-        check_recovery::<W>(scenario, &scenario.workload_config::<W>(), ordeal, &mut cluster)
+        check_recovery::<W>(scenario, &scenario.workload_config::<W>(), past, &mut cluster)
     }
 
     fn cite(

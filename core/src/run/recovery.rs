@@ -66,7 +66,7 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
 
 /// What has happened to a cluster in its run.
 #[derive(Clone, Debug)]
-pub struct Ordeal {
+pub struct PastFaults {
     /// Members of the cluster.
     pub members: Members,
     /// The faults, including those that deviations have added.
@@ -81,7 +81,7 @@ pub struct Ordeal {
     pub has_client_programs: bool,
 }
 
-impl Ordeal {
+impl PastFaults {
     /// Returns whether the load may have missed something: the damage of a fault, or a node that no client has asked.
     fn needs_check(&self, scenario: &Scenario) -> bool {
         !self.faults.is_empty()
@@ -193,10 +193,10 @@ impl Recovery {
 pub fn check_recovery<W: Workload>(
     scenario: &Scenario,
     config: &W::Config,
-    ordeal: &Ordeal,
+    past: &PastFaults,
     cluster: &mut dyn EndedCluster<W::Request, W::Response>,
 ) -> Recovery {
-    if !ordeal.needs_check(scenario) {
+    if !past.needs_check(scenario) {
         return Recovery::default();
     }
     let history = cluster.history();
@@ -204,23 +204,23 @@ pub fn check_recovery<W: Workload>(
     let shows_service = |entry: &&EntryOf<W>| entry.phase == Phase::Final || W::final_request().is_none();
     // Servers were ready when the run began, so a request that a fault has met says nothing against them.
     let chances =
-        history.iter().map(|entry| if ordeal.has_client_programs { entry.completed } else { entry.invoked });
+        history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
     let first_chance = chances.min().map(|index| index.at);
     let had_no_chance = W::final_request().is_none()
-        && ordeal.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
+        && past.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
     let is_checkable = had_no_chance || history.iter().filter(shows_service).any(has_result);
     let plan = is_checkable.then(|| W::recovery_plan(config, &history));
     let Some(plan) = plan.flatten() else { return Recovery::default() };
-    let mut rounds = Rounds::<W>::new(scenario, ordeal, cluster);
-    let setback = follow_plan(&plan, ordeal, scenario, &mut rounds).err();
+    let mut rounds = Rounds::<W>::new(scenario, past, cluster);
+    let setback = follow_plan(&plan, past, scenario, &mut rounds).err();
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
     let (mut recovery, mut warning) = (Recovery::default(), rounds.describe_silence());
     // The judges of workloads with a final request expect no write after it.
     let mut problems =
-        if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, ordeal, cluster) };
+        if plan.reads.is_empty() { Vec::new() } else { judge_again::<W>(config, past, cluster) };
     match setback {
-        Some(CheckError::Failed(problem, _)) if ordeal.excuses_outage(scenario) => {
+        Some(CheckError::Failed(problem, _)) if past.excuses_outage(scenario) => {
             warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
         }
         Some(CheckError::Failed(mut problem, citation)) => {
@@ -233,7 +233,7 @@ pub fn check_recovery<W: Workload>(
         Some(CheckError::Stopped) => {
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
-        None => recovery.has_succeeded = !ordeal.faults.is_empty() && !ordeal.survivors().is_empty(),
+        None => recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty(),
     }
     recovery.warning = warning.map(|text| (text, kind));
     if !problems.is_empty() {
@@ -249,12 +249,12 @@ pub fn check_recovery<W: Workload>(
 
 fn follow_plan<W: Workload>(
     plan: &RecoveryPlan<W::Request, W::Response>,
-    ordeal: &Ordeal,
+    past: &PastFaults,
     scenario: &Scenario,
     rounds: &mut Rounds<'_, W>,
 ) -> Result<(), CheckError> {
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
-    let may_lose_writes = !ordeal.wipes.is_empty() || ordeal.excuses_outage(scenario);
+    let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
     rounds.read(&plan.reads, plan.find_lost_write.filter(|_| !may_lose_writes))?;
     require_ready(&unready, &rounds.cluster.history())?;
     if let Some(write) = &plan.write {
@@ -287,12 +287,12 @@ fn has_result<Q, A>(entry: &Entry<Q, A>) -> bool {
 /// Returns the problems that the judge finds in the history together with the requests of the check.
 fn judge_again<W: Workload>(
     config: &W::Config,
-    ordeal: &Ordeal,
+    past: &PastFaults,
     cluster: &dyn EndedCluster<W::Request, W::Response>,
 ) -> Vec<(Problem, Option<Evidence>)> {
     let run_context =
-        RunContext { storm_end: ordeal.storm_end, ended: cluster.now(), ..RunContext::new(&ordeal.members) };
-    let (history, witness) = (cluster.history(), W::witness(&ordeal.members));
+        RunContext { storm_end: past.storm_end, ended: cluster.now(), ..RunContext::new(&past.members) };
+    let (history, witness) = (cluster.history(), W::witness(&past.members));
     let summary = summarize::<W>(config, &history, &witness, &run_context, Counters::default(), Some(&[]));
     let problems = summary.problems.iter().filter(|_| summary.verdict == Verdict::Fail);
     problems.map(|problem| (problem.clone(), summary.evidence_of(problem).cloned())).collect()

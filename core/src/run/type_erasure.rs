@@ -6,7 +6,7 @@ use super::explicit;
 use std::ops::Range;
 
 use super::panics::{RunEnd, catch_node_panic};
-use super::recovery::{HeldEvents, Ordeal, Recovery, check_recovery, check_simulation};
+use super::recovery::{HeldEvents, PastFaults, Recovery, check_recovery, check_simulation};
 use super::snapshot_cache::SnapshotCache;
 use super::summary::passes;
 use super::{
@@ -260,7 +260,7 @@ fn recover<N: Node<Workload: Workload>>(
     has_deviations: bool,
 ) -> Recovery {
     let FaultHistory { faults, members, storm_end } = sim.fault_history();
-    let ordeal = Ordeal {
+    let past = PastFaults {
         members: members.clone(),
         faults: faults.to_vec(),
         wipes: sim.wipes().to_vec(),
@@ -268,7 +268,7 @@ fn recover<N: Node<Workload: Workload>>(
         has_deviations,
         has_client_programs: false,
     };
-    check_simulation(sim, None, &|cluster| check_recovery::<N::Workload>(scenario, load, &ordeal, cluster))
+    check_simulation(sim, None, &|cluster| check_recovery::<N::Workload>(scenario, load, &past, cluster))
 }
 
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_core::internal::{EndedCluster, HeldEvents, Ordeal, Recovery};
+use rumormill_core::internal::{EndedCluster, HeldEvents, PastFaults, Recovery};
 
 use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
@@ -24,7 +24,7 @@ impl Runner<'_> {
         storm_end: Time,
         interrupt: &AtomicBool,
     ) -> io::Result<(Recovery, HeldEvents)> {
-        let ordeal = Ordeal {
+        let past = PastFaults {
             members: self.members.clone(),
             faults: self.faults.clone(),
             wipes: self.wipes.clone(),
@@ -38,7 +38,7 @@ impl Runner<'_> {
         let of_run = std::mem::take(&mut self.violations);
         let judge = self.judge;
         let mut cluster = EndedRunner { runner: self, interrupt, result: Ok(()) };
-        let mut recovery = judge.check_recovery(scenario, &ordeal, &mut cluster);
+        let mut recovery = judge.check_recovery(scenario, &past, &mut cluster);
         cluster.result?;
         recovery.stop_at(self.now(), std::mem::replace(&mut self.violations, of_run).evidence());
         Ok((recovery, self.observer.held.take().unwrap_or_default()))

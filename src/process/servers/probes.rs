@@ -68,7 +68,7 @@ impl Probes for Mutex<Servers> {
     ) -> Result<Warnings, CheckError> {
         let Servers { deployment, client_kind, .. } = *lock(self);
         // Any role may need any other, and a lossy network also lies between roles of one node each.
-        let mut whole = run.ordeal.clone();
+        let mut whole = run.past.clone();
         whole.members = run.scenario.members();
         let is_excused = whole.excuses_outage(run.scenario)
             || deployment.role_ids().any(|role| run.excuses_role(role, deployment));
@@ -175,7 +175,7 @@ impl Prober<'_> {
     fn probe_servers(&mut self) -> Result<Answers, CheckError> {
         let servers = lock(self.servers);
         let history = servers.outcomes.with_serving_nodes(&self.cluster.history());
-        let mut answers = Answers::new(&history, servers.list_reachable(), self.run.ordeal);
+        let mut answers = Answers::new(&history, servers.list_reachable(), self.run.past);
         // A correct server may log an error about a request that comes twice.
         if let Some(patterns) = &servers.log_patterns {
             patterns.close();

@@ -1,6 +1,6 @@
 //! The last steps of a run of servers: its final requests, its checks, and the probes that follow them.
 
-use rumormill_core::internal::{EndedCluster, Ordeal, ProblemKind, Recovery, WarningKind, WarningTopic};
+use rumormill_core::internal::{EndedCluster, PastFaults, ProblemKind, Recovery, WarningKind, WarningTopic};
 
 use super::nodes::{CheckFailure, CheckProgress, SharedRunState, Warnings};
 use crate::base::id::{ClientId, NodeId, NodeSet, abbreviate_nodes};
@@ -41,7 +41,7 @@ pub(crate) struct EndedRun<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(super) system: &'a System,
     pub(crate) judge: &'a dyn ErasedWorkload,
-    pub(crate) ordeal: &'a Ordeal,
+    pub(crate) past: &'a PastFaults,
     /// The verdict of the workload's judge.
     pub(super) judged: Verdict,
     pub(super) state: &'a SharedRunState,
@@ -73,7 +73,7 @@ impl From<CheckFailure> for CheckError {
 impl EndedRun<'_> {
     /// Runs the workload's check of recovery. For servers, the user's checks and the probes follow.
     pub(super) fn check(&self, cluster: &mut dyn EndedCluster<Body, Body>) -> Recovery {
-        let mut recovery = self.judge.check_recovery(self.scenario, self.ordeal, cluster);
+        let mut recovery = self.judge.check_recovery(self.scenario, self.past, cluster);
         let Some(deployment) = self.system.deployment() else { return recovery };
         if recovery.has_failed() {
             return recovery;
@@ -107,7 +107,7 @@ impl EndedRun<'_> {
     pub(crate) fn excuses_role(&self, role: RoleId, deployment: &Deployment) -> bool {
         let members = self.scenario.members();
         let others = NodeSet::from_nodes(members.iter().filter(|node| deployment.role_of(*node) != role));
-        Ordeal { members: members.without(&others), ..self.ordeal.clone() }.excuses_outage(self.scenario)
+        PastFaults { members: members.without(&others), ..self.past.clone() }.excuses_outage(self.scenario)
     }
 
     /// Returns whether a correct node may never get ready again, given what has happened to its role or to one that it starts after.

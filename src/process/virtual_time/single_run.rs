@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    Hang, HeldEvents, ListedFaults, LogSink, Ordeal, ProgramIncidents, Reactor, Recovery, WithoutLogs,
+    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, WithoutLogs,
     add_warnings, aimed_hits, check_simulation, excuse_refusals, list_faults, run_with_guard,
     set_disk_counters, stop_evidence, with_next_observer, with_reactor,
 };
@@ -334,7 +334,7 @@ impl SingleRun<'_> {
         if !self.is_complete(run) || judged == Verdict::Fail {
             return Recovery::default();
         }
-        let ordeal = Ordeal {
+        let past = PastFaults {
             members: run.list_served_members(),
             faults: sim.faults().to_vec(),
             wipes: run.list_wipes(sim),
@@ -347,7 +347,7 @@ impl SingleRun<'_> {
             scenario: self.scenario,
             system: self.system(),
             judge: self.protocol.judge,
-            ordeal: &ordeal,
+            past: &past,
             judged,
             state,
         };

@@ -3,7 +3,7 @@
 //! One node that serves is enough, since followers may refuse or ignore requests. But if two nodes answer a request, followers evidently
 //! do answer. Then a node that served before, and now gives no answer at all, is dead.
 
-use super::{EndedCluster, Ordeal, RECOVERY_TIME, has_result};
+use super::{EndedCluster, PastFaults, RECOVERY_TIME, has_result};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
@@ -52,10 +52,10 @@ pub(super) struct Rounds<'a, W: Workload> {
 impl<'a, W: Workload> Rounds<'a, W> {
     pub(super) fn new(
         scenario: &Scenario,
-        ordeal: &Ordeal,
+        past: &PastFaults,
         cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
     ) -> Rounds<'a, W> {
-        let (nodes, history) = (ordeal.survivors(), cluster.history());
+        let (nodes, history) = (past.survivors(), cluster.history());
         let successes = || history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
         let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
         silent.retain(|node, _| nodes.binary_search(node).is_ok());
@@ -65,7 +65,7 @@ impl<'a, W: Workload> Rounds<'a, W> {
             cluster,
             nodes,
             base_timeout: scenario.timeout,
-            deadline: ordeal.storm_end + scenario.settle + RECOVERY_TIME,
+            deadline: past.storm_end + scenario.settle + RECOVERY_TIME,
             futile_count: 0,
             round_start: Time::ZERO,
             silent,

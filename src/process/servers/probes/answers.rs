@@ -1,6 +1,6 @@
 //! Which node has answered which type of request, and when. From that follows what is left to ask. This module runs nothing.
 
-use rumormill_core::internal::{Ordeal, describes_state};
+use rumormill_core::internal::{PastFaults, describes_state};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -158,7 +158,7 @@ impl RequestType {
 }
 
 impl Answers {
-    pub(super) fn new(history: &[Entry<Body, Body>], nodes: Vec<NodeId>, ordeal: &Ordeal) -> Answers {
+    pub(super) fn new(history: &[Entry<Body, Body>], nodes: Vec<NodeId>, past: &PastFaults) -> Answers {
         let mut by_name: IndexMap<String, Vec<Attempt>> = IndexMap::default();
         let mut live_nodes = IndexSet::default();
         for (position, entry) in history.iter().enumerate() {
@@ -176,15 +176,15 @@ impl Answers {
         let omitted_count = types.len().saturating_sub(MAX_TYPES);
         types.truncate(MAX_TYPES);
 
-        let mut periods = Vec::from_iter(ordeal.faults.iter().map(|fault| fault.period(ordeal.storm_end)));
-        if ordeal.has_deviations {
-            periods.push((Time::ZERO, ordeal.storm_end));
+        let mut periods = Vec::from_iter(past.faults.iter().map(|fault| fault.period(past.storm_end)));
+        if past.has_deviations {
+            periods.push((Time::ZERO, past.storm_end));
         }
         Answers {
             types,
             nodes,
             first_fault: periods.iter().map(|(start, _)| *start).min().unwrap_or(Time::MAX),
-            healed: periods.iter().map(|(_, end)| *end).max().unwrap_or(Time::ZERO).min(ordeal.storm_end),
+            healed: periods.iter().map(|(_, end)| *end).max().unwrap_or(Time::ZERO).min(past.storm_end),
             live_nodes,
             omitted_count,
             periods,
