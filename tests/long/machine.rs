@@ -110,14 +110,14 @@ fn the_control_group_has_no_limits_and_a_constant_use() {
 
 #[test]
 fn only_whole_names_resolve_and_a_node_can_add_its_own() {
-    let script = "./calls send db1.example.test x; echo 10.0.1.1 db1.example.test >> /etc/hosts; ./calls send db1.example.test x";
+    let script = "./calls send n1.example.test x; ./calls send db1.example.test x; echo 10.0.1.1 db1.example.test >> /etc/hosts; ./calls send db1.example.test x";
     let Some(workspace) = system("", &format!("echo $({script})")) else { return };
     let Some(output) =
         in_namespaces(&workspace, &format!(": > mock; mount --bind mock /etc/hosts; {TEST}; test ! -s mock"))
     else {
         return;
     };
-    assert_says(&output, 0, &["db0: unknown sent", "db1: unknown sent"]);
+    assert_says(&output, 0, &["db0: sent unknown sent", "db1: sent unknown sent"]);
 }
 
 #[test]

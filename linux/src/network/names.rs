@@ -37,7 +37,8 @@ pub(super) fn answer_query(query: &[u8], names: &HostNames, gaps: &mut Vec<Gap>)
             (node, name.map(|name| [&[name.len() as u8], name.as_bytes(), &[0]].concat()))
         }
         labels => {
-            let node = names.find_node(&labels.join("."));
+            // Some runtimes demand a name with a domain. An id may have any, since no outside service is called n1.
+            let node = names.find_node(&labels.join(".")).or_else(|| labels.first()?.parse().ok());
             if node.is_none() && labels.first().is_some_and(|label| names.find_node(label).is_some()) {
                 gaps.push(Gap::Refused("a look-up of a node's name with a domain"));
             }
