@@ -12,7 +12,6 @@ use crate::campaign::subject::Subject;
 use crate::cli::shell_word;
 use crate::picture::live::Slider;
 use crate::report::commands::run_command;
-use crate::run::Protocol;
 use crate::scenario::Scenario;
 use crate::scenario::document::{Document, ScenarioError};
 
