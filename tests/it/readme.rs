@@ -175,6 +175,7 @@ fn quoted_commands(page: &str) -> Vec<String> {
         }
         let line = match fence {
             Some("console") => line.strip_prefix("$ "),
+            Some("toml") => None,
             Some(_) => Some(line),
             None => line.strip_prefix("    "),
         };

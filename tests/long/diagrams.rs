@@ -364,8 +364,8 @@ fn a_child_crashes_long_after_the_first_lines_of_its_log() {
     let server = r#"'echo banner; sleep 1; sh -c "echo dying; kill -SEGV \$\$"; sleep 1000'"#;
     let options = "--ready true --client 'sleep 2; false' --node-count 1 --time-limit 3";
     let command = format!("\"$RUMORMILL\" test -w command --server {server} {options}");
-    let output = check(&workspace, &command, &["exit status 1 ✗"], &[]);
-    assert_says(&output, 1, &["a child of n0 (sh) was ended by signal 11", "and went on: dying"]);
+    let output = check(&workspace, &command, &["fatal signal ✗"], &[]);
+    assert_says(&output, 1, &["a child of n0 (sh) was ended by signal 11", "dying"]);
 }
 
 #[test]

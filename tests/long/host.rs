@@ -227,7 +227,8 @@ fn only_a_failing_report_names_gaps_and_written_files() {
     );
     let report = run(&workspace, &format!("{TEST} --start-date {PAST} {NODE} gaps")).0.in_one_line();
     assert!(
-        report.contains("does not simulate: inotify, clock_settime, io_uring, system call 600"),
+        report.contains("refuses: clock_settime")
+            && report.contains("does not simulate: inotify, io_uring, system call 600"),
         "{report}"
     );
     assert!(

@@ -181,8 +181,9 @@ fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
     }
     let program = format!("python3 -S {ROOT}/tests/fixtures/group_node.py");
     let output = Workspace::new().shell(&format!(
-        r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' --ready 'sleep 2' \
-           --client '{program} client' --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
+        r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' \
+           --ready '! mkdir $RUMORMILL_DATA/booted || sleep 2' --client '{program} client' \
+           --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
     ));
     let expected = [
         // The servers boot before the partition.
