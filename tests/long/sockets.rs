@@ -181,9 +181,8 @@ fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
     }
     let program = format!("python3 -S {ROOT}/tests/fixtures/group_node.py");
     let output = Workspace::new().shell(&format!(
-        r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' \
-           --ready '! mkdir $RUMORMILL_DATA/booted || sleep 2' --client '{program} client' \
-           --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
+        r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' --ready 'sleep 2' \
+           --client '{program} client' --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
     ));
     let expected = [
         // The servers boot before the partition.
@@ -200,8 +199,12 @@ fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
         ("n0 got n0 > 239.1.2.3", true),
         ("n1 got n1 > 239.1.2.3", false),
     ];
+    // The last `ready` runs after the partition has ended.
+    let is_in_partition =
+        |line: &&str| line.split_once('.').is_some_and(|(seconds, _)| seconds.parse().unwrap_or(0) < 8);
+    let log: String = output.stderr.lines().filter(is_in_partition).collect();
     for (line, is_logged) in expected {
-        assert_eq!(output.stderr.contains(line), is_logged, "{line}: {output:?}");
+        assert_eq!(log.contains(line), is_logged, "{line}: {output:?}");
     }
 }
 
