@@ -150,6 +150,7 @@ impl Examiner<'_> {
             finding.runs += runs.extract_if(.., is_same).map(|other| other.count).sum::<u64>();
             examined.findings.push(finding);
         }
+        examined.merge_explained_findings();
         examined
     }
 
@@ -195,7 +196,49 @@ impl Examiner<'_> {
 }
 
 impl Examined {
+    /// Adds each finding to a later one that needs fewer faults, so that the order of the searches does not matter.
+    fn merge_explained_findings(&mut self) {
+        for mut finding in std::mem::take(&mut self.findings) {
+            let explained =
+                self.findings.extract_if(.., |earlier| finding.is_minimal && finding.explains(earlier));
+            let runs: u64 = explained.map(|earlier| earlier.runs).sum();
+            finding.runs += runs;
+            self.findings.push(finding);
+        }
+    }
+
     fn count_turns(&self, run: &FailedRun) -> usize {
         self.findings.iter().filter(|finding| finding.identity == run.cause.identity).count()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn finding(identity: &str, fault: FaultGroup) -> Finding {
+        Finding {
+            kind: "check".to_owned(),
+            identity: identity.to_owned(),
+            message: String::new(),
+            faults: BTreeSet::from([fault]),
+            is_minimal: true,
+            runs: 1,
+            seed: 0,
+            rerun: String::new(),
+            file: None,
+            continue_command: None,
+        }
+    }
+
+    #[test]
+    fn a_failure_that_needs_only_a_kill_replaces_the_same_one_with_a_crash() {
+        use FaultGroup::{Crash, Cut, Kill};
+        let findings = vec![finding("a", Crash), finding("b", Crash), finding("a", Cut), finding("a", Kill)];
+        let mut examined = Examined { findings, files: Vec::new(), notes: Vec::new(), status: Ok(()) };
+        examined.merge_explained_findings();
+
+        let left: Vec<_> = examined.findings.iter().map(|left| (left.identity.as_str(), left.runs)).collect();
+        assert_eq!(left, [("b", 1), ("a", 1), ("a", 2)]);
     }
 }
