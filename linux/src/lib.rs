@@ -36,7 +36,7 @@ pub use self::{
     files::disks::{Disks, KeptDisks},
     files::fence::limit_writes_to,
     files::host::SharedHost,
-    network::OrphanedSockets,
+    network::{ConnectionEffect, ConnectionFault, OrphanedSockets},
     ptrace::memory::{Mapping, read_mappings},
     table::{ATOMIC_WRITE_BYTES, trap_environment_calls, trap_file_calls, trap_socket_calls},
     tracer::{Fork, ForkPoint, Progress, StepEvents, Template, Tracer},

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use nix::libc;
 use rumormill_core::base::hash::IndexMap;
 use rumormill_core::base::id::NodeId;
+use rumormill_core::internal::ResetMoment;
 use rumormill_core::node::wire::JsonBody as Body;
 
 use crate::{
@@ -25,6 +26,7 @@ mod calls;
 mod connections;
 mod content;
 mod datagrams;
+mod faults;
 mod groups;
 mod interfaces;
 mod listing;
@@ -43,10 +45,12 @@ mod tcp;
 
 pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
+pub use faults::{ConnectionEffect, ConnectionFault};
 pub use orphans::OrphanedSockets;
 
 use activity::{SocketActivity, Written};
 use connections::{Connections, Transition};
+use faults::ConnectionFaults;
 use groups::{Membership, is_group_address};
 use packet::{Packet, PacketType};
 use socket::{Socket, SocketState};
@@ -90,6 +94,7 @@ pub(crate) struct SocketTable {
     ports: BTreeSet<(u16, SocketId)>,
     memberships: Vec<Membership>,
     connections: Connections,
+    pub(crate) faults: ConnectionFaults,
     activity: SocketActivity,
     /// The processes, by their index, whose short writes are trapped.
     trapped_writers: BTreeSet<u64>,
@@ -124,6 +129,7 @@ impl SocketTable {
             ports: BTreeSet::new(),
             memberships: Vec::new(),
             connections: Connections::default(),
+            faults: ConnectionFaults::default(),
             activity: SocketActivity::default(),
             trapped_writers: BTreeSet::new(),
             queued_bytes: 0,
@@ -283,7 +289,9 @@ impl SocketTable {
             return false;
         }
         if !self.is_local(packet.to.ip()) {
-            self.send_to_hosts(&packet, names::address_to_node(packet.to.ip()));
+            if !self.loses_to_reset(&packet) {
+                self.send_to_hosts(&packet, names::address_to_node(packet.to.ip()));
+            }
             return false;
         }
         if packet.is_datagram() || packet.kind == PacketType::Unreachable {
@@ -327,10 +335,16 @@ impl SocketTable {
         let endpoints = (packet.to, packet.from);
         if let Some(connection) = self.connections.activate(endpoints) {
             let is_passive = connection.phase == Phase::Accepting && connection.socket.is_none();
+            let was_established = connection.phase == Phase::Established;
+            self.faults.prepare_split(connection, &packet);
             connection.receive(packet, now, &mut self.routing_queue);
             let has_completed_handshake = is_passive && connection.phase == Phase::Established;
             let initial_seq = connection.initial_seq;
-            return has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
+            let is_in_backlog = has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
+            if !was_established {
+                self.reset_at(ResetMoment::Open, endpoints);
+            }
+            return is_in_backlog;
         }
         if self.connections.receive_in_time_wait(&packet, &mut self.routing_queue) {
             return false;

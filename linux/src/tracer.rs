@@ -17,7 +17,7 @@ use rustix::thread::{CpuSet, sched_setaffinity};
 use crate::files::host::SharedHost;
 use crate::files::{Mount, NodeFiles};
 use crate::machine::process::Process;
-use crate::network::{OrphanedSockets, SocketTable};
+use crate::network::{ConnectionFault, OrphanedSockets, SocketTable};
 use crate::ptrace::tracee::duplicate_file;
 use crate::scheduler::{Node, deadlines, futex_calls, processes};
 use crate::table::ClockKind;
@@ -267,6 +267,16 @@ impl Tracer {
     /// Returns the addresses at which the program waits for connections or datagrams.
     pub fn listeners(&self) -> Vec<SocketAddr> {
         self.sockets.as_ref().map_or_else(Vec::new, SocketTable::listeners)
+    }
+
+    /// Sets the faults of connections from now on. Returns whether one has hit at once, which the program sees after `exchange_packets`.
+    pub fn set_connection_faults(&mut self, faults: Vec<ConnectionFault>) -> bool {
+        self.sockets.as_mut().is_some_and(|sockets| sockets.set_faults(faults))
+    }
+
+    /// Returns the ids of the faults that have hit a connection since the last call.
+    pub fn take_connection_hits(&mut self) -> Vec<usize> {
+        self.sockets.as_mut().map_or_else(Vec::new, |sockets| std::mem::take(&mut sockets.faults.hits))
     }
 
     /// Queues a packet from the network for the next `exchange_packets`.

@@ -35,6 +35,9 @@ pub(crate) enum FaultGroup {
     WrongClock,
     Stall,
     Action,
+    Reset,
+    Split,
+    Stop,
 }
 
 impl FaultGroup {
@@ -56,6 +59,9 @@ impl FaultGroup {
             FaultKind::Skew(_) => FaultGroup::WrongClock,
             FaultKind::Stall(_) => FaultGroup::Stall,
             FaultKind::Action(_) => FaultGroup::Action,
+            FaultKind::Reset(_) => FaultGroup::Reset,
+            FaultKind::Split(_) => FaultGroup::Split,
+            FaultKind::Stop(_) => FaultGroup::Stop,
         }
     }
 
@@ -72,6 +78,9 @@ impl FaultGroup {
             FaultGroup::WrongClock => ["wrong clock", "wrong clocks"],
             FaultGroup::Stall => ["period of stalls", "periods of stalls"],
             FaultGroup::Action => ["action", "actions"],
+            FaultGroup::Reset => ["reset", "resets"],
+            FaultGroup::Split => ["period of split data", "periods of split data"],
+            FaultGroup::Stop => ["stop", "stops"],
         }
     }
 

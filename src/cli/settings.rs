@@ -33,6 +33,8 @@ pub(super) fn load_settings<'a>(
         loaded
             .scenario
             .reject_stalls(&loaded.document, "use --bin PROGRAM --virtual")
+            .and_then(|()| loaded.scenario.reject_tcp_faults(&loaded.document))
+            .and_then(|()| loaded.scenario.reject_stops(&loaded.document))
             .map_err(Failure::bad_scenario)?;
     }
     Ok(loaded)

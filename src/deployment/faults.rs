@@ -18,6 +18,15 @@ impl Deployment {
         !self.list_links(&self.members()).is_empty()
     }
 
+    pub(crate) fn has_any_server(&self) -> bool {
+        self.role_ids().any(|role| self.role(role).run.is_some())
+    }
+
+    /// Returns whether random faults can stop any server.
+    pub(crate) fn has_servers_to_stop(&self) -> bool {
+        self.role_ids().any(|role| self.has_faults(role) && self.role(role).run.is_some())
+    }
+
     /// Returns the upgrade of all roles that have one, if any.
     pub(crate) fn to_upgrade(&self, time_limit: Span) -> Option<Fault> {
         let members = self.members();
@@ -43,6 +52,7 @@ impl Deployment {
             links: self.list_links(members),
             served: self.nodes_of(self.served_role(), members),
             actions: actions.collect(),
+            has_all_connections: false,
         }
     }
 

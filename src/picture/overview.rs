@@ -99,12 +99,12 @@ fn draw_panel_title(drawing: &mut Drawing, top: u32, title: &str) -> u32 {
 fn is_link_fault(fault: &Fault) -> bool {
     use FaultKind::{
         Action, Aimed, Busy, Crash, Cut, CutClients, Disk, Hold, Join, Kill, Link, Partition, Pause,
-        PauseClients, Skew, Stall, Suspend, Wipe,
+        PauseClients, Reset, Skew, Split, Stall, Stop, Suspend, Wipe,
     };
     match fault.fault {
-        Partition(_) | Cut { .. } | Hold { .. } | Link(_) | CutClients(_) => true,
+        Partition(_) | Cut { .. } | Hold { .. } | Link(_) | CutClients(_) | Reset(_) | Split(_) => true,
         Crash(_) | Wipe(_) | Pause(_) | Skew(_) | Kill(_) | Join(_) | Busy(_) | Disk(_) | Suspend(_) => false,
-        Stall(_) | Aimed(_) | PauseClients(_) | Action(_) => false,
+        Stall(_) | Aimed(_) | PauseClients(_) | Action(_) | Stop(_) => false,
     }
 }
 

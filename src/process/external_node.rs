@@ -9,6 +9,7 @@ use rumormill_linux::PACKET_SENDER;
 use super::system::Task;
 use super::virtual_time::SharedRunState;
 use crate::base::id::NodeId;
+use crate::base::time::Time;
 use crate::node::service::Answer;
 pub use crate::node::wire::JsonBody as Body;
 use crate::node::{Call, Context, Durability, Input, Interface, Node, Rejection};
@@ -37,6 +38,10 @@ pub enum Timer {
     Client(usize),
     /// The start of the node's server, unless the node has started more often than this.
     Start(u32),
+    /// The fault `stop` that begins at this time.
+    Stop(Time),
+    /// The end of the time in which the node's server may exit by itself, unless the node has started more often than this.
+    EndOfGrace(u32),
 }
 
 impl ExternalNode {

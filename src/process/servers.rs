@@ -53,6 +53,7 @@ mod probes;
 mod readiness;
 mod responses;
 mod scripts;
+mod stops;
 mod survivors;
 mod tasks;
 
@@ -99,7 +100,7 @@ pub(super) struct Servers {
     faults: Vec<Fault>,
     /// The indices of the faults that cut clients off.
     client_cuts: Vec<usize>,
-    /// The indices of those faults, and of the actions, that have had no effect so far.
+    /// The indices of those faults, and of the actions and stops, that have had no effect so far.
     untouched_faults: BTreeSet<usize>,
     /// The nodes whose upgrade has not begun, the next first.
     upgrades: VecDeque<NodeId>,
@@ -143,8 +144,8 @@ enum Event {
     Start(NodeId, u32),
     /// The action that is the fault with this index begins.
     Action(usize),
-    /// A node takes a step, in which the command of `--exec` begins.
-    Inspect(NodeId),
+    /// A node gets this timer. A tick lets it take a step, in which a reset or the command of `--exec` begins.
+    Timer(NodeId, Timer),
     /// The host of checks begins the present one.
     BeginCheck,
     /// The clock of that host advances.
@@ -262,6 +263,7 @@ impl Servers {
             }
         }
         output.timer_updates.apply(ctx);
+        self.stop_remaining_processes(ctx);
     }
 
     fn run_task(&mut self, task: Task, ctx: &mut NodeContext<'_>) {
@@ -272,7 +274,7 @@ impl Servers {
             Task::Sync => Some("sync"),
             Task::Action(index) => self.find_action(index).and_then(|(_, command)| command),
             Task::Check => return self.step(StepInput::Script(&self.check_script()), ctx),
-            Task::Stop => return self.stop_server(ctx),
+            Task::Stop => return self.stop_for_upgrade(ctx),
         };
         self.step(StepInput::Script(&Scripts::for_task(task, command.unwrap_or(":"))), ctx);
     }
@@ -313,7 +315,7 @@ impl Servers {
                 | Event::Task(node, _)
                 | Event::Probe(node, _)
                 | Event::Listened(node)
-                | Event::Inspect(node)
+                | Event::Timer(node, _)
                 | Event::Start(node, _),
             ) => *node,
             (None, _) => NodeId(0),
@@ -350,7 +352,7 @@ impl Servers {
             (Event::RoleDeadline(role, stage), _) => self.miss_role_deadline(role, stage, now),
             (Event::Start(_, count), _) => return Some(HostedInput::Timer(Timer::Start(count))),
             (Event::Action(index), _) => self.begin_action(index, now),
-            (Event::Inspect(_), _) => return Some(HostedInput::Timer(Timer::Tick)),
+            (Event::Timer(_, timer), _) => return Some(HostedInput::Timer(timer)),
             (Event::BeginCheck, _) => self.begin_check_on_host(ctx),
             (Event::WakeCheck, _) => self.step_check_host(StepInput::Time, ctx),
             (Event::Settled, _) => {
@@ -484,6 +486,8 @@ impl Nodes for Servers {
             Input::Timer(Timer::Tick) => self.step(StepInput::Time, ctx),
             Input::Timer(Timer::Task(task)) => self.run_task(task, ctx),
             Input::Timer(Timer::Start(count)) => self.start_again(count, ctx),
+            Input::Timer(Timer::Stop(at)) => self.stop_for_fault(at, ctx),
+            Input::Timer(Timer::EndOfGrace(count)) => self.end_grace(count, ctx),
             Input::Timer(Timer::Client(index)) => self.step_client_on_node(index, ctx),
             // Requests go to the hosts of clients.
             Input::Request(..)
@@ -517,11 +521,8 @@ impl Nodes for Servers {
     }
 
     fn note_fault(&mut self, fault: &Fault) {
-        if matches!(fault.fault, FaultKind::CutClients(_)) {
-            self.client_cuts.push(self.faults.len());
-            self.untouched_faults.insert(self.faults.len());
-        }
         self.faults.push(fault.clone());
+        self.schedule_fault(self.faults.len() - 1);
     }
 
     fn list_served_members(&self) -> Option<Members> {

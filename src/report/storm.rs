@@ -85,19 +85,22 @@ pub(crate) fn name_in_plural(kind: &FaultKind) -> &'static str {
         FaultKind::CutClients(_) => "cuts between clients and servers",
         FaultKind::Action(action) if action.name == UPGRADE => "rolling upgrades",
         FaultKind::Action(_) => "actions",
+        FaultKind::Reset(_) => "connection resets",
+        FaultKind::Split(_) => "split TCP data",
+        FaultKind::Stop(_) => "stops with SIGTERM",
     }
 }
 
 /// Formats a number of faults of one kind: "a crash", "2 crashes", "2 periods with slow links".
 pub(super) fn count_faults(kind: &FaultKind, count: usize) -> String {
-    use FaultKind::{Disk, Hold, Link, Stall};
+    use FaultKind::{Disk, Hold, Link, Split, Stall};
     match (kind, count) {
         (Link(_) | Hold { .. }, 1) => kind.description().to_owned(),
         (FaultKind::Action(action), 1) if action.name != UPGRADE => {
             format!("the action `{}`", printable(&action.name))
         }
         (_, 1) => format!("a {}", kind.description()),
-        (Link(_) | Hold { .. } | Disk(_) | Stall(_), _) => {
+        (Link(_) | Hold { .. } | Disk(_) | Stall(_) | Split(_), _) => {
             format!("{count} periods with {}", name_in_plural(kind))
         }
         (_, _) => format!("{count} {}", name_in_plural(kind)),
@@ -168,6 +171,9 @@ pub(super) fn describe_fault_in_words(fault: &Fault, storm_end: Time) -> String 
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
+        | FaultKind::Reset(_)
+        | FaultKind::Split(_)
+        | FaultKind::Stop(_)
         | FaultKind::Hold { .. } => describe_fault(fault),
     };
     let format = |time: Time| format_span(time.since(Time::ZERO));

@@ -286,6 +286,9 @@ fn the_nemesis_depends_only_on_the_seed() {
         | FaultKind::PauseClients(_)
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
+        | FaultKind::Reset(_)
+        | FaultKind::Split(_)
+        | FaultKind::Stop(_)
         | FaultKind::Suspend(_) => false,
     };
     assert_eq!(fewer, faults.iter().filter(of_kind).cloned().collect::<Vec<_>>());

@@ -58,6 +58,14 @@ pub enum NoEffectCause {
     NoClientPrograms,
     /// An action has not run, or has not exited with status 0.
     ActionFailed,
+    /// The fault affects connections or servers, but the nodes are no programs.
+    NoPrograms,
+    /// A reset has waited in vain.
+    NoConnection,
+    /// No data arrived that could be split.
+    NoTcpData,
+    /// A stop has found its servers down, or already stopping.
+    NoServer,
 }
 
 impl NoEffectCause {
@@ -78,6 +86,10 @@ impl NoEffectCause {
             NoEffectCause::NeverTriggered => "no sync or stall began while it waited",
             NoEffectCause::NoClientPrograms => "the clients are not programs",
             NoEffectCause::ActionFailed => "its command failed, or did not end",
+            NoEffectCause::NoPrograms => "only programs have connections and get signals",
+            NoEffectCause::NoConnection => "it found no TCP connection to reset",
+            NoEffectCause::NoTcpData => "no TCP data arrived meanwhile",
+            NoEffectCause::NoServer => "no server was running on its nodes",
         }
     }
 }
@@ -139,6 +151,11 @@ impl Run<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => if_absent(nodes),
+            FaultKind::Reset(_) | FaultKind::Split(_) | FaultKind::Stop(_) if !self.has_programs => {
+                Some(NoEffectCause::NoPrograms)
+            }
+            FaultKind::Reset(tcp) | FaultKind::Split(tcp) => if_absent(&tcp.nodes),
+            FaultKind::Stop(stop) => if_absent(&stop.nodes),
             FaultKind::CutClients(cut) => if_absent(&cut.nodes),
             FaultKind::Action(action) => if_absent(&action.nodes),
             FaultKind::Busy(busy) => if_absent(&busy.nodes),
@@ -165,6 +182,9 @@ impl Run<'_> {
             }
             FaultKind::CutClients(_) => Some(NoEffectCause::LinksUnused),
             FaultKind::Action(_) => Some(NoEffectCause::ActionFailed),
+            FaultKind::Reset(_) => Some(NoEffectCause::NoConnection),
+            FaultKind::Split(_) => Some(NoEffectCause::NoTcpData),
+            FaultKind::Stop(_) => Some(NoEffectCause::NoServer),
             FaultKind::Disk(_) => Some(NoEffectCause::MissedSyncs),
             FaultKind::Stall(_) => Some(NoEffectCause::NoStalls),
             FaultKind::Aimed(_) => Some(NoEffectCause::NeverTriggered),

@@ -349,6 +349,26 @@ impl Scenario {
         Err(document.locate_error(ScenarioError::at(path, text)))
     }
 
+    /// Returns an error if the scenario has faults of TCP connections, for nodes without simulated sockets.
+    #[doc(hidden)]
+    pub fn reject_tcp_faults(&self, document: &Document) -> Result<(), ScenarioError> {
+        let is_fault = |fault: &FaultKind| matches!(fault, FaultKind::Reset(_) | FaultKind::Split(_));
+        let is_kind = |kind| matches!(kind, NemesisKind::Reset | NemesisKind::Split);
+        let Some(path) = self.find_fault(is_fault, is_kind) else { return Ok(()) };
+        let text =
+            "`reset` and `split` need simulated TCP; use a system file, or --bin PROGRAM --virtual --sockets";
+        Err(document.locate_error(ScenarioError::at(path, text)))
+    }
+
+    /// Returns an error if the scenario stops servers, for nodes that have none.
+    #[doc(hidden)]
+    pub fn reject_stops(&self, document: &Document) -> Result<(), ScenarioError> {
+        let is_fault = |fault: &FaultKind| matches!(fault, FaultKind::Stop(_));
+        let Some(path) = self.find_fault(is_fault, |kind| kind == NemesisKind::Stop) else { return Ok(()) };
+        let text = "`stop` needs a server: a role with `run` in a system file, or --server; for other nodes use `kill`";
+        Err(document.locate_error(ScenarioError::at(path, text)))
+    }
+
     /// Returns the path of the first listed fault that `is_fault` accepts, or else that of the nemesis if `is_kind` accepts one of its kinds.
     fn find_fault(
         &self,

@@ -23,6 +23,7 @@ pub(crate) mod scope;
 mod stall;
 pub(crate) mod swarm;
 pub(crate) mod system;
+pub(crate) mod tcp;
 mod validation;
 
 pub use super::disk::DiskFault;
@@ -31,7 +32,8 @@ pub use history::FaultHistory;
 pub use nemesis::{Churn, Nemesis, NemesisKind};
 pub use partition::{DrawnPartition, Group, Partition};
 pub use stall::StallFault;
-use system::{Action, ClientCut};
+use system::{Action, ClientCut, Stop};
+use tcp::TcpFault;
 
 pub use schedule::{
     FaultTransition, TransitionKind, cancel_next_pulse, insert_transition, next_pulse, schedule_transitions,
@@ -112,6 +114,15 @@ pub enum FaultKind {
     /// Begins an action of the system file.
     #[doc(hidden)]
     Action(Action),
+    /// Resets one TCP connection of a program. Both ends get ECONNRESET, and both hosts stay up.
+    #[doc(hidden)]
+    Reset(TcpFault),
+    /// Lets the TCP data of programs arrive in parts, in both directions.
+    #[doc(hidden)]
+    Split(TcpFault),
+    /// Sends servers SIGTERM. Each starts again when it has exited and the fault has ended.
+    #[doc(hidden)]
+    Stop(Stop),
 }
 
 /// A clock fault: clocks are ahead or behind by an offset, run too fast or too slowly, or both.
@@ -182,6 +193,9 @@ impl Fault {
                 FaultKind::CutClients(ClientCut { nodes: map_set(cut.nodes), ..cut })
             }
             FaultKind::Action(action) => FaultKind::Action(Action { nodes: map_set(action.nodes), ..action }),
+            FaultKind::Reset(tcp) => FaultKind::Reset(tcp.map_sets(map_set)),
+            FaultKind::Split(tcp) => FaultKind::Split(tcp.map_sets(map_set)),
+            FaultKind::Stop(stop) => FaultKind::Stop(Stop { nodes: map_set(stop.nodes), ..stop }),
             FaultKind::Join(nodes) => FaultKind::Join(map_set(nodes)),
             FaultKind::Busy(busy) => FaultKind::Busy(Busy { nodes: map_set(busy.nodes), ..busy }),
             FaultKind::Disk(disks) => FaultKind::Disk(DiskFault { nodes: map_set(disks.nodes), ..disks }),
@@ -206,7 +220,7 @@ impl Fault {
     }
 
     /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links, clocks, disks, threads and clients,
-    /// and for an aimed fault, which adds a fault of its own.
+    /// for an aimed fault, which adds a fault of its own, and for a stop, whose hosts stay up.
     pub fn hosts(&self) -> Option<&NodeSet> {
         match &self.fault {
             FaultKind::Crash(nodes)
@@ -226,7 +240,10 @@ impl Fault {
             | FaultKind::Aimed(_)
             | FaultKind::PauseClients(_)
             | FaultKind::CutClients(_)
-            | FaultKind::Action(_) => None,
+            | FaultKind::Action(_)
+            | FaultKind::Reset(_)
+            | FaultKind::Split(_)
+            | FaultKind::Stop(_) => None,
         }
     }
 

@@ -133,6 +133,9 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         | FaultKind::PauseClients(nodes)
         | FaultKind::Suspend(nodes) => nodes.to_string(),
         FaultKind::CutClients(cut) => cut.describe(),
+        FaultKind::Reset(tcp) => format!("a connection {}{}", tcp.describe_ends(), tcp.describe_moment()),
+        FaultKind::Split(tcp) => format!("TCP data {}", tcp.describe_ends()),
+        FaultKind::Stop(stop) => format!("{} with SIGTERM", stop.nodes),
         FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
         FaultKind::Disk(disks) => {

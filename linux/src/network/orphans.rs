@@ -17,6 +17,7 @@ pub struct OrphanedSockets(SocketTable);
 impl SocketTable {
     /// Closes all sockets. The processes must have ended.
     pub(crate) fn into_orphans(mut self) -> OrphanedSockets {
+        self.set_faults(Vec::new());
         self.follow_program();
         // A process that is not traced may still have a socket open.
         for id in 0..self.sockets.len() {

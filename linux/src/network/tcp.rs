@@ -13,8 +13,10 @@ use super::packet::{Packet, PacketType};
 use super::ports::Reuse;
 use super::{Endpoints, SocketId};
 
+mod split;
 mod timers;
 
+use split::Split;
 use timers::{Awaited, Expiry, Timers};
 pub(super) use timers::{Keepalive, Timeouts};
 
@@ -81,6 +83,7 @@ pub(super) struct Connection {
     reorder_buffer: IndexMap<u64, Packet>,
     /// Acknowledged data that the program's socket has not taken.
     undelivered: Vec<u8>,
+    pub(super) split: Split,
     pub(super) has_received_close: bool,
     has_delivered_close: bool,
     is_ack_pending: bool,
@@ -121,6 +124,7 @@ impl Connection {
             expected_seq,
             reorder_buffer: IndexMap::default(),
             undelivered: Vec::new(),
+            split: Split::default(),
             has_received_close: false,
             has_delivered_close: false,
             is_ack_pending: false,
@@ -144,7 +148,7 @@ impl Connection {
 
     /// Returns the number of bytes that have arrived, but are not yet in the program's socket.
     pub(super) fn undelivered_bytes(&self) -> usize {
-        self.undelivered.len()
+        self.undelivered.len() - self.split.held_bytes
     }
 
     /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
@@ -219,7 +223,7 @@ impl Connection {
             self.close(simulator_end, outbox);
         }
         if self.phase == Phase::Established {
-            has_changed |= self.deliver(outbox);
+            has_changed |= self.deliver(now, outbox);
         }
         if self.phase == Phase::Established {
             has_changed |= self.send_new_data(now, outbox);
@@ -238,7 +242,12 @@ impl Connection {
             Some(Expiry::GiveUp) => self.phase = Phase::Failed(ETIMEDOUT),
             None => {}
         }
-        self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, now);
+        // A split loses nothing: the program can read what was sent before a reset.
+        if self.has_ended() && std::mem::take(&mut self.split).held_bytes > 0 {
+            self.flush_undelivered();
+        }
+        let timer = self.timers.arm(self.awaited(), &self.settings.timeouts, now);
+        self.deadline = timer.into_iter().chain(self.split.deadline).min();
         has_changed || (self.has_ended() && self.simulator_end.is_some())
     }
 
@@ -280,7 +289,8 @@ impl Connection {
     }
 
     /// Acknowledges segments in order while there is room, and writes their data to the program's socket. Returns whether it has changed.
-    fn deliver(&mut self, outbox: &mut VecDeque<Packet>) -> bool {
+    fn deliver(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
+        self.split.expire(now);
         let mut has_changed = self.flush_undelivered();
         while self.has_room_for_next_segment()
             && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
@@ -292,6 +302,7 @@ impl Connection {
             (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             self.has_received_close |= segment.kind == PacketType::Close;
             self.undelivered.extend_from_slice(&segment.data);
+            self.split.add(segment.data.len(), now);
             has_changed |= self.flush_undelivered();
         }
         has_changed
@@ -309,8 +320,9 @@ impl Connection {
 
     /// Writes to the program's socket what fits. Returns whether the socket has changed.
     pub(super) fn flush_undelivered(&mut self) -> bool {
+        let due = &self.undelivered[..self.undelivered_bytes()];
         let Some(simulator_end) = &mut self.simulator_end else { return false };
-        let count = if self.undelivered.is_empty() { 0 } else { simulator_end.write(&self.undelivered) };
+        let count = if due.is_empty() { 0 } else { simulator_end.write(due) };
         self.undelivered.drain(..count);
         let delivers_close =
             self.undelivered.is_empty() && self.has_received_close && !self.has_delivered_close;

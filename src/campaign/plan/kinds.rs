@@ -21,14 +21,14 @@ pub(crate) fn to_class(kind: NemesisKind) -> Option<FaultClass> {
     match kind {
         Partition => Some(FaultClass::Partition),
         Crash | Churn | Disk | CrashAll | CrashInSync | CrashInStall => Some(FaultClass::Crash),
-        Kill | KillAll | KillInSync | KillInStall => Some(FaultClass::Kill),
+        Kill | KillAll | KillInSync | KillInStall | Stop => Some(FaultClass::Kill),
         Pause | PauseClients => Some(FaultClass::Pause),
         Wipe => Some(FaultClass::Wipe),
         Flaky => Some(FaultClass::Flaky),
         Slow => Some(FaultClass::Slow),
-        Skew => Some(FaultClass::Skew),
+        Skew | ClockStep => Some(FaultClass::Skew),
         Suspend => Some(FaultClass::Suspend),
-        Stall | SlowSync | Action | Swarm | Reactive => None,
+        Stall | SlowSync | Action | Reset | Split | Swarm | Reactive => None,
     }
 }
 
@@ -90,8 +90,14 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
         // Without a disk, a program loses all that it has in a restart.
         Crash => is_rust || nodes.has_disks(),
         Skew | Kill => is_rust,
+        ClockStep => !is_rust,
         CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall | KillInStall | CrashInStall
         | Disk => nodes.has_disks(),
+        // A program of `--bin` may have no TCP at all, so it gets these two only on request.
+        Reset | Split => nodes.servers().is_some_and(|servers| {
+            servers.has_any_server() && (servers.file.is_none() || servers.has_links_to_cut())
+        }),
+        Stop => nodes.servers().is_some_and(Deployment::has_servers_to_stop),
         PauseClients => nodes.has_client_programs(),
         Action => nodes.servers().is_some_and(|deployment| !deployment.actions.is_empty()),
         Pause | Suspend | Wipe | Churn | Swarm | Reactive => true,
@@ -141,7 +147,7 @@ mod tests {
         assert!(alone.contains(&CrashInSync), "{alone:?}");
         assert_eq!(
             Vec::from_iter(served.into_iter().filter(|kind| !alone.contains(kind))),
-            [Partition, PauseClients]
+            [Partition, PauseClients, Reset, Split]
         );
     }
 }

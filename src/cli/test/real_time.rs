@@ -92,6 +92,8 @@ pub(super) fn test(
         return Err(Failure::usage(error));
     }
     scenario.reject_stalls(document, "add --virtual").map_err(Failure::bad_scenario)?;
+    scenario.reject_tcp_faults(document).map_err(Failure::bad_scenario)?;
+    scenario.reject_stops(document).map_err(Failure::bad_scenario)?;
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     let protocol_key = format!("protocol.{}", registry_entry.name);

@@ -75,7 +75,10 @@ impl Runner<'_> {
                 | FaultKind::Aimed(_)
                 | FaultKind::PauseClients(_)
                 | FaultKind::CutClients(_)
-                | FaultKind::Action(_) => {}
+                | FaultKind::Action(_)
+                | FaultKind::Reset(_)
+                | FaultKind::Split(_)
+                | FaultKind::Stop(_) => {}
             }
         }
     }
@@ -103,7 +106,10 @@ impl Runner<'_> {
                 | FaultKind::Aimed(_)
                 | FaultKind::PauseClients(_)
                 | FaultKind::CutClients(_)
-                | FaultKind::Action(_) => {}
+                | FaultKind::Action(_)
+                | FaultKind::Reset(_)
+                | FaultKind::Split(_)
+                | FaultKind::Stop(_) => {}
             }
         }
         Ok(())

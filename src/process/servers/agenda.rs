@@ -12,7 +12,14 @@ pub(super) struct Agenda<E> {
 
 /// The place of an event in an agenda.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct EventId(Time, u64);
+pub(super) struct EventId(Time, Rank);
+
+/// The place of an event within its instant, with the number of events that had been added then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Urgent(u64),
+    Normal(u64),
+}
 
 impl<E> Default for Agenda<E> {
     fn default() -> Agenda<E> {
@@ -23,9 +30,15 @@ impl<E> Default for Agenda<E> {
 impl<E> Agenda<E> {
     pub(super) fn add(&mut self, time: Time, event: E) -> EventId {
         self.added_count += 1;
-        let id = EventId(time, self.added_count);
+        let id = EventId(time, Rank::Normal(self.added_count));
         self.events.insert(id, event);
         id
+    }
+
+    /// Adds an event that precedes those of [`add`](Agenda::add) in its instant.
+    pub(super) fn add_urgent(&mut self, time: Time, event: E) {
+        self.added_count += 1;
+        self.events.insert(EventId(time, Rank::Urgent(self.added_count)), event);
     }
 
     /// Removes an event, unless it has been taken.
@@ -43,9 +56,8 @@ impl<E> Agenda<E> {
 
     /// Moves all events to a clock that began this much later. Their ids change.
     pub(super) fn move_earlier(&mut self, span: Span) {
-        let moved = |(EventId(time, number), event)| {
-            (EventId(Time::ZERO + time.since(Time::ZERO + span), number), event)
-        };
+        let moved =
+            |(EventId(time, rank), event)| (EventId(Time::ZERO + time.since(Time::ZERO + span), rank), event);
         self.events = std::mem::take(&mut self.events).into_iter().map(moved).collect();
     }
 }

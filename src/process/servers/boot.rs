@@ -12,7 +12,7 @@ use super::{Event, Servers, new_links};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
-use crate::process::external_node::{ExternalNode, NodeContext};
+use crate::process::external_node::{ExternalNode, NodeContext, Timer};
 use crate::process::system::ClientKind;
 use crate::process::virtual_time::BegunRun;
 use crate::process::{lock, read_clock};
@@ -81,9 +81,9 @@ impl Servers {
         self.booted = std::mem::take(&mut self.machines.processes);
         self.agenda.move_earlier(boot_time);
         self.links = new_links(&setup, setup.reseed);
-        self.schedule_faults();
+        (0..self.faults.len()).for_each(|index| self.schedule_fault(index));
         if let Some(inspection) = &self.run.inspection {
-            self.agenda.add(inspection.at, Event::Inspect(inspection.node));
+            self.agenda.add(inspection.at, Event::Timer(inspection.node, Timer::Tick));
         }
         if setup.operations.iter().any(|operation| operation.phase == Phase::Final) {
             self.agenda.add(setup.end, Event::Settled);

@@ -157,9 +157,12 @@ impl Servers {
         if self.has_clients_on_nodes() {
             process.traced.retry_waits();
             process.traced.tracer.set_stall_pace(self.machines.stalls[me.index()].pace_at(now));
+        } else {
+            self.machines.tcp_faults.begin_step(&mut process.traced, host, now);
         }
         let clocks = process.to_own_clocks(clocks);
         let result = startup.and_then(|()| process.traced.step(clocks, input));
+        self.machines.tcp_faults.end_step(&mut process.traced);
         self.machines.record_gaps(me, &mut process.traced);
         // The simulator knows only the disks of nodes.
         if let Some(disks) = self.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {

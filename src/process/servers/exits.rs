@@ -1,24 +1,22 @@
-//! The ends of servers and their children: those that fail a run, those that a role allows, and those of a rolling upgrade.
+//! The ends of servers and their children: those that fail a run, those that a role allows, and those of a stop.
 
 use std::os::unix::process::ExitStatusExt as _;
 
 use rumormill_core::internal::{ProcessEnd, ProgramError};
 use rumormill_linux::ChildExit;
-use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTERM, SIGTRAP};
+use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 
 use super::readiness::advise_on_end;
-use super::{Event, Servers, scripts};
+use super::{Event, Servers};
 use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
 use crate::base::time::{Span, Time};
-use crate::deployment::UPGRADE;
 use crate::process::external_node::NodeContext;
 use crate::process::failures::to_process_end;
-use crate::process::system::Task;
 use crate::process::violations::ViolationKind;
 use crate::process::virtual_time::nodes::{Machines as _, Nodes as _};
-use crate::process::virtual_time::stepped_process::{ProcessFailure, StepInput};
+use crate::process::virtual_time::stepped_process::ProcessFailure;
 use crate::report::short::programs::describe_end;
 use crate::sim::fault::Fault;
 
@@ -31,23 +29,16 @@ const MEMORY_SIGNALS: [i32; 3] = [SIGSEGV, SIGBUS, SIGILL];
 /// Virtual time after which a supervisor starts a server again.
 const RESTART_DELAY: Span = Span::from_secs(1);
 
-/// Virtual time that a server has to exit after SIGTERM, before an upgrade kills it.
-const STOP_TIME: Span = Span::from_secs(10);
-
 impl Servers {
-    /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon.
+    /// Returns how the server of a node has ended, although its shell still runs. One that exits with status 0 may have left a daemon,
+    /// and what SIGTERM has ended may be a script, whose child is the server.
     pub(super) fn find_end_of_server(&self, node: NodeId) -> Option<ProcessEnd> {
         let shell = self.machines.processes.get(&node).filter(|_| self.role_of(node).run.is_some())?;
         let status = shell.tracer.first_child_status().filter(|status| {
-            shell.tracer.pids().len() == 1 || !(status.success() || self.has_lost_wrapper(node))
+            shell.tracer.pids().len() == 1
+                || !(status.success() || self.nodes[node.index()].shutdown.is_some())
         })?;
         Some(to_process_end(Some(status)))
-    }
-
-    /// Returns whether the SIGTERM of an upgrade has killed the first process. That may be a script, whose child is the server.
-    pub(super) fn has_lost_wrapper(&self, node: NodeId) -> bool {
-        let status = self.machines.processes.get(&node).and_then(|shell| shell.tracer.first_child_status());
-        self.nodes[node.index()].is_stopping && status.is_some_and(|status| status.signal() == Some(SIGTERM))
     }
 
     /// Returns whether `may_exit` covers an end. It covers no error of a command that never worked, and none of a role's last server.
@@ -142,7 +133,7 @@ impl Servers {
         self.report_with_logs(node, now, ViolationKind::FatalSignal, text, logs);
     }
 
-    /// Handles the end of a server if its role or an upgrade provides for it. Returns whether one does.
+    /// Handles the end of a server if its role or a stop provides for it. Returns whether one does.
     pub(super) fn accept_end(&mut self, ctx: &NodeContext<'_>) -> bool {
         let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
         let Some(end) = self.find_end_of_server(me).filter(|end| !self.is_fatal(*end, me)) else {
@@ -151,7 +142,7 @@ impl Servers {
         let may_leave = self.may_leave(me, end);
         let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
         if server.is_stopping {
-            self.agenda.add(now, Event::Start(me, start_count));
+            self.schedule_start_after_stop(me, now);
         } else if role.restart {
             let was_ready = server.has_done_a_round || (server.is_ready && now >= self.storm_end);
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
@@ -188,31 +179,6 @@ impl Servers {
         if self.run.startups[ctx.me().index()].start_count == start_count {
             self.machines.kill(ctx.me());
             self.start(ctx);
-        }
-    }
-
-    /// Begins the upgrade of the next node, if one waits for it and the one before is ready.
-    pub(super) fn continue_upgrade(&mut self, now: Time) {
-        if self.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
-            return;
-        }
-        self.upgrades = self.upgrades.iter().copied().filter(|node| !self.is_gone(*node)).collect();
-        let Some(node) = self.upgrades.pop_front() else { return };
-        // A node that is down gets no signal, and starts with the new command when its fault ends.
-        let server = &mut self.nodes[node.index()];
-        (server.is_upgraded, server.is_stopping, server.is_awaited) = (true, true, true);
-        (server.is_ready, server.ready_at) = (false, None);
-        self.agenda.add(now, Event::Task(node, Task::Stop));
-        self.agenda.add(now + STOP_TIME, Event::Start(node, self.run.startups[node.index()].start_count));
-    }
-
-    /// Asks the server of the context's node to exit, unless a fault has replaced it meanwhile.
-    pub(super) fn stop_server(&mut self, ctx: &mut NodeContext<'_>) {
-        if self.has_lost_wrapper(ctx.me()) {
-            self.step(StepInput::Script(scripts::STOP_OTHERS), ctx);
-        } else if self.nodes[ctx.me().index()].is_stopping {
-            self.write_remark(&UPGRADE, "the server gets SIGTERM", ctx);
-            self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
         }
     }
 

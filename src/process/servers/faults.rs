@@ -1,30 +1,37 @@
-//! The faults that the simulator leaves to this module: actions, and cuts between clients and nodes.
+//! The faults that the simulator leaves to this module: actions, cuts between clients and nodes, and the beginnings of stops and resets.
 
 use rumormill_core::internal::{Action, Direction};
 
 use super::scripts::advise_on_shell_status;
 use super::tasks::TaskEnd;
 use super::{Event, Servers};
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::deployment::UPGRADE;
-use crate::process::external_node::NodeContext;
+use crate::process::external_node::{NodeContext, Timer};
 use crate::process::system::Task;
 use crate::process::violations::ViolationKind;
-use crate::sim::fault::FaultKind;
+use crate::sim::fault::{Fault, FaultKind};
 
 impl Servers {
-    /// Puts the actions of the scenario on the agenda, and notes that no fault of this module has had an effect yet.
-    pub(super) fn schedule_faults(&mut self) {
-        for (index, fault) in self.faults.iter().enumerate() {
-            match fault.fault {
-                FaultKind::Action(_) => _ = self.agenda.add(fault.at, Event::Action(index)),
-                FaultKind::CutClients(_) => self.client_cuts.push(index),
-                _ => continue,
+    /// Puts the fault with this index on the agenda. If the servers carry it out, notes that it has had no effect yet.
+    pub(super) fn schedule_fault(&mut self, index: usize) {
+        let Fault { at, ref fault, .. } = self.faults[index];
+        // A reactive fault gets here later than in the scenario that repeats its run, but must have the same place.
+        let mut send_timers = |nodes: &NodeSet, timer| {
+            for node in nodes.iter().filter(|node| self.run.members.contains(*node) && at < self.storm_end) {
+                self.agenda.add_urgent(at, Event::Timer(node, timer));
             }
-            self.untouched_faults.insert(index);
+        };
+        match fault {
+            FaultKind::Reset(tcp) if tcp.on.is_none() => return send_timers(&tcp.nodes, Timer::Tick),
+            FaultKind::Stop(stop) => send_timers(&stop.nodes, Timer::Stop(at)),
+            FaultKind::Action(_) => _ = self.agenda.add(at, Event::Action(index)),
+            FaultKind::CutClients(_) => self.client_cuts.push(index),
+            _ => return,
         }
+        self.untouched_faults.insert(index);
     }
 
     /// Returns the action that is the fault with this index, and its command. An upgrade has none.

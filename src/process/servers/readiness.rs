@@ -6,6 +6,7 @@ use rumormill_core::internal::{ProcessEnd, ProgramError};
 use rumormill_linux::ChildExit;
 
 use super::scripts::advise_on_shell_status;
+use super::stops::Shutdown;
 use super::tasks::{TaskEnd, TaskOutput, is_mark};
 use super::{Event, Servers, write_to_log};
 use crate::base::id::{NodeId, abbreviate_nodes};
@@ -66,10 +67,10 @@ pub(super) struct Server {
     pub(super) is_awaited: bool,
     /// Whether the node starts with its role's `upgrade`.
     pub(super) is_upgraded: bool,
-    /// Whether an upgrade waits for the server to exit.
+    /// Whether a stop or an upgrade waits for the server to exit.
     pub(super) is_stopping: bool,
-    /// Whether the upgrade has sent SIGTERM to what the first process has left behind.
-    has_stopped_others: bool,
+    /// `Some` once the server has got SIGTERM.
+    pub(super) shutdown: Option<Shutdown>,
     /// The time before which `ready` does not count, because the server has ended with an error before.
     distrusted_until: Time,
     /// Whether the server was ready after the faults, and then exited with status 0 to be restarted, as periodic jobs do.
@@ -279,11 +280,6 @@ impl Servers {
     /// Follows a server after a step. `lines` are the output of its tasks.
     pub(super) fn observe_server(&mut self, lines: &[Vec<u8>], ctx: &NodeContext<'_>) {
         let (me, now, role) = (ctx.me(), ctx.host_time(), self.role_of(ctx.me()));
-        if self.has_lost_wrapper(me)
-            && !std::mem::replace(&mut self.nodes[me.index()].has_stopped_others, true)
-        {
-            self.agenda.add(now, Event::Task(me, Task::Stop));
-        }
         let (server, process) = (&mut self.nodes[me.index()], &self.machines.processes[&me]);
         let listeners = process.tracer.listeners();
         if listeners.len() > server.listeners.len() {

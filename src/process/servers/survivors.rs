@@ -138,6 +138,7 @@ impl Servers {
         let node = self.clients[index].node;
         let has_lost_server = self.list_faults_between(activity.asked_at, now).any(|fault| {
             matches!(&fault.fault, FaultKind::Kill(nodes) | FaultKind::Crash(nodes) if nodes.contains(node))
+                || matches!(&fault.fault, FaultKind::Stop(stop) if stop.nodes.contains(node))
         });
         let has_reason = self.deployment.clients.must_recover
             || activity.error.is_some()

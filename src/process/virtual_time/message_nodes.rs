@@ -128,7 +128,10 @@ impl Nodes for MessageNodes {
                     None => self.send_line(service.name(), &body, ctx),
                 }
             }
-            Input::Timer(Timer::Task(_) | Timer::Client(_) | Timer::Start(_)) | Input::Topology => {}
+            Input::Timer(
+                Timer::Task(_) | Timer::Client(_) | Timer::Start(_) | Timer::Stop(_) | Timer::EndOfGrace(_),
+            )
+            | Input::Topology => {}
         }
     }
 

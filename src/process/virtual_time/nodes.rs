@@ -132,6 +132,14 @@ pub(crate) trait Machines: Send {
     /// Lets stalls hit the threads of the node's process. No node has to expect a message while it still handles `init`.
     fn allow_stalls(&mut self, _: NodeId) {}
 
+    /// See [`Nodes::note_fault`].
+    fn note_fault(&mut self, _: &Fault) {}
+
+    /// Returns the indices of the `listed` faults that the simulator leaves to the machines, and that have had no effect.
+    fn list_untouched_faults(&self, _listed: &[Fault]) -> Vec<usize> {
+        Vec::new()
+    }
+
     /// Returns whether each line must carry the time and a seed.
     fn is_lockstep(&self) -> bool {
         false
@@ -307,7 +315,9 @@ impl Observer for FaultFeed<'_> {
         if let TraceEvent::FaultBegins(index, fault) = *event
             && index >= self.planned_count
         {
-            self.state.lock().note_fault(fault);
+            let mut nodes = self.state.lock();
+            nodes.note_fault(fault);
+            nodes.machines().note_fault(fault);
         }
     }
 }

@@ -54,6 +54,12 @@ impl Protocol for ExternalProtocol {
         if let Some(deployment) = self.pool.system.file() {
             check_references(&scenario, deployment).map_err(|error| document.locate_error(error))?;
         }
+        if !self.pool.system.has_sockets {
+            scenario.reject_tcp_faults(document)?;
+        }
+        if !self.pool.system.deployment().is_some_and(|deployment| deployment.has_any_server()) {
+            scenario.reject_stops(document)?;
+        }
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario)?,

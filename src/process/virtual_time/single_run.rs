@@ -284,6 +284,8 @@ impl SingleRun<'_> {
         let ListedFaults { faults, cut_by, untouched: mut untouched_faults } =
             list_faults(sim, run.planned_count);
         untouched_faults.extend(run.state.lock().list_untouched_faults(&faults));
+        untouched_faults.extend(run.state.lock().machines().list_untouched_faults(&faults));
+        untouched_faults.sort_unstable();
         let observed = Observed {
             history: sim.history().to_vec(),
             counters: sim.counters(),

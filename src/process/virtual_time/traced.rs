@@ -29,6 +29,7 @@ mod pool;
 mod probe;
 mod stalls;
 mod startup;
+mod tcp_faults;
 
 pub(crate) use machines::TracedMachines;
 pub(crate) use pool::TracedPool;
@@ -65,8 +66,8 @@ pub(crate) struct TracedProcess {
     loop_watch: endless_loops::LoopWatch,
     /// See [`retry_waits`](TracedProcess::retry_waits).
     has_waits_to_retry: bool,
-    /// Whether `pending_input` has a script that is not the input of a step.
-    has_queued_script: bool,
+    /// Whether something waits that is not the input of a step: a script in `pending_input`, or a reset.
+    has_queued_input: bool,
     may_stall: bool,
     /// When its node has started it, in the time of the scenario.
     started_at: Time,
@@ -155,7 +156,7 @@ impl TracedProcess {
             StepInput::Script(script) => self.pending_input.extend_from_slice(script.as_bytes()),
             StepInput::Packet(body) => self.tracer.receive_packet(body),
         }
-        let has_input = input != StepInput::Time || std::mem::take(&mut self.has_queued_script);
+        let has_input = input != StepInput::Time || std::mem::take(&mut self.has_queued_input);
         let has_new_input = has_input && (self.write_pending_input()? | self.exchange_packets()?);
         if has_new_input {
             self.wakeups_in_window = 0;

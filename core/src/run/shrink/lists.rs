@@ -186,6 +186,10 @@ fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
         FaultKind::Partition(Partition::Ring { ring }) => *ring = prune(ring)?,
         FaultKind::Partition(Partition::Drawn(_)) => unreachable!("a scenario to be shrunk draws nothing"),
         FaultKind::Link(change) => *change = link_without_nodes(change, removed)?,
+        FaultKind::Reset(tcp) | FaultKind::Split(tcp) if tcp.clients => {
+            tcp.nodes = prune(&tcp.nodes)?;
+            tcp.peers = tcp.peers.as_ref().and_then(prune);
+        }
         kind => {
             for nodes in targets_mut(kind) {
                 *nodes = prune(nodes)?;
@@ -206,6 +210,8 @@ pub(super) fn targets_mut(kind: &mut FaultKind) -> Vec<&mut NodeSet> {
         PauseClients(nodes) => vec![nodes],
         CutClients(cut) => vec![&mut cut.nodes],
         Action(action) => vec![&mut action.nodes],
+        Reset(tcp) | Split(tcp) => std::iter::once(&mut tcp.nodes).chain(&mut tcp.peers).collect(),
+        Stop(stop) => vec![&mut stop.nodes],
         Stall(stall) => vec![&mut stall.nodes],
         Aimed(aimed) => vec![&mut aimed.nodes],
         Cut { from, to } | Hold { from, to } => vec![from, to],

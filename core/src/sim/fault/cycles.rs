@@ -51,7 +51,7 @@ impl NemesisKind {
             SlowSync => Cycle::SlowSyncs,
             Stall => Cycle::Stalls,
             Partition | Crash | Wipe | Pause | Flaky | Slow | Skew | Kill | Suspend | Churn | Disk
-            | Swarm | PauseClients | Action | Reactive => {
+            | Swarm | PauseClients | Action | Reactive | Reset | Split | Stop | ClockStep => {
                 return None;
             }
         })
@@ -88,6 +88,7 @@ impl NemesisKind {
             (None, FaultKind::Link(change)) if change.latency.is_some() => self == NemesisKind::Slow,
             (None, FaultKind::Link(_)) => self == NemesisKind::Flaky,
             (None, FaultKind::PauseClients(_)) => self == NemesisKind::PauseClients,
+            (None, FaultKind::Skew(_)) => matches!(self, NemesisKind::Skew | NemesisKind::ClockStep),
             (None, _) => self.name() == fault.name(),
         }
     }

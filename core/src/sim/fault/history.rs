@@ -24,6 +24,7 @@ impl FaultLog for FaultHistory<'_> {
                 FaultKind::Skew(skew) => Some(&skew.nodes),
                 FaultKind::Disk(disks) => Some(&disks.nodes),
                 FaultKind::Stall(stall) => Some(&stall.nodes),
+                FaultKind::Stop(stop) => Some(&stop.nodes),
                 _ => fault.hosts(),
             };
             FaultPeriod {

@@ -29,6 +29,10 @@ impl NemesisKind {
             NemesisKind::PauseClients => "pause-clients",
             NemesisKind::Action => "action",
             NemesisKind::Reactive => "reactive",
+            NemesisKind::Reset => "reset",
+            NemesisKind::Split => "split",
+            NemesisKind::Stop => "stop",
+            NemesisKind::ClockStep => "clock-step",
         }
     }
 }
@@ -54,6 +58,9 @@ impl FaultKind {
             FaultKind::Aimed(_) => "aimed",
             FaultKind::PauseClients(_) => "pause_clients",
             FaultKind::CutClients(_) => "cut_clients",
+            FaultKind::Reset(_) => "reset",
+            FaultKind::Split(_) => "split",
+            FaultKind::Stop(_) => "stop",
             FaultKind::Action(_) => "action",
         }
     }
@@ -78,6 +85,9 @@ impl FaultKind {
             FaultKind::Aimed(aimed) => aimed.description(),
             FaultKind::PauseClients(_) => "pause of the clients",
             FaultKind::CutClients(_) => "cut between clients and servers",
+            FaultKind::Reset(_) => "connection reset",
+            FaultKind::Split(_) => "period of split TCP data",
+            FaultKind::Stop(_) => "stop with SIGTERM",
             FaultKind::Action(action) if action.name == "upgrade" => "rolling upgrade",
             FaultKind::Action(_) => "action",
             FaultKind::Partition(_) | FaultKind::Crash(_) | FaultKind::Pause(_) | FaultKind::Kill(_) => {

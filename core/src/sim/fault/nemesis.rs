@@ -7,7 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::partition::draw_partition;
-use super::system::Action;
+use super::system::{Action, Stop};
+use super::tcp::TcpFault;
 use super::{DiskFault, DrawnPartition, Fault, FaultKind, Skew};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::{Chance, Rate};
@@ -76,6 +77,9 @@ impl Churn {
 /// Upper bound of `max_faults`.
 const MAX_SWARM_FAULTS: u32 = 10_000;
 
+/// The longest step of a clock is a second that is doubled so many times.
+const CLOCK_STEP_DOUBLINGS: u64 = 15;
+
 fn default_interval() -> Span {
     Span::from_secs(10)
 }
@@ -133,6 +137,14 @@ pub enum NemesisKind {
     /// again. `interval` is their unit of time: about three times as long as a failover. They are of the other kinds in the list, or else
     /// partition, crash and pause. Together with "swarm", one in three seeds is left to that.
     Reactive,
+    /// One TCP connection of a program is reset: at any time, when it opens, or when data is sent.
+    Reset,
+    /// The TCP data of some programs arrives in parts.
+    Split,
+    /// Some servers get SIGTERM, and SIGKILL if they still run after 10 s. Then they start again.
+    Stop,
+    /// The wall clocks of some nodes step forward or back by 1 s to 9 hours, and later return to the right time. It draws `skew` faults.
+    ClockStep,
 }
 
 impl Default for Nemesis {
@@ -335,6 +347,11 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::PauseClients => FaultKind::PauseClients(pick_up_to(stream, third)),
         // Only the system file knows its actions, and their nodes.
         NemesisKind::Action => FaultKind::Action(Action::new("", NodeSet::default())),
+        NemesisKind::Reset => {
+            FaultKind::Reset(TcpFault::new(pick_up_to(stream, 1)).with_drawn_moment(stream))
+        }
+        NemesisKind::Split => FaultKind::Split(TcpFault::new(draw_targets(members, stream))),
+        NemesisKind::Stop => FaultKind::Stop(Stop::new(pick_up_to(stream, third))),
         NemesisKind::Flaky => {
             let (loss, duplicate) = (Chance::new(0.3), Chance::new(0.1));
             FaultKind::Link(LinkOverride { loss, duplicate, ..all_links })
@@ -350,6 +367,12 @@ pub(super) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             let rate_percent = 50 + stream.below(151);
             let rate = Rate::new(rate_percent as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
             FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate })
+        }
+        NemesisKind::ClockStep => {
+            let nodes = pick_up_to(stream, third);
+            let least_millis = 1_000 << stream.below(CLOCK_STEP_DOUBLINGS);
+            let millis = (least_millis + stream.below(least_millis)) as i64 * stream.pick_one(&[1, -1]);
+            FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate: Rate::ONE })
         }
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),

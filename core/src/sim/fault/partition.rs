@@ -227,6 +227,9 @@ impl Fault {
             | FaultKind::PauseClients(_)
             | FaultKind::CutClients(_)
             | FaultKind::Action(_)
+            | FaultKind::Reset(_)
+            | FaultKind::Split(_)
+            | FaultKind::Stop(_)
             | FaultKind::Suspend(_) => None,
         }
     }

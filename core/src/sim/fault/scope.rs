@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::system::{Action, ClientCut, Direction};
+use super::tcp::TcpFault;
 use super::{DrawnPartition, Fault, FaultKind, Group, Nemesis, Partition};
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
@@ -25,6 +26,8 @@ pub struct FaultScope {
     pub served: Vec<NodeId>,
     /// The name of each action, with the nodes on which it may run.
     pub actions: Vec<(String, Vec<NodeId>)>,
+    /// Whether any TCP connection may have faults, and not only those on `links`.
+    pub has_all_connections: bool,
 }
 
 /// The links between some nodes, or between nodes and clients.
@@ -54,7 +57,13 @@ impl FaultScope {
     pub fn all(members: &Members) -> FaultScope {
         let nodes = Vec::from_iter(members.iter());
         let links = Vec::from_iter((nodes.len() > 1).then(|| LinkSet::Within(nodes.clone())));
-        FaultScope { nodes: to_set(&nodes), links, served: nodes, actions: Vec::new() }
+        FaultScope {
+            nodes: to_set(&nodes),
+            links,
+            served: nodes,
+            actions: Vec::new(),
+            has_all_connections: true,
+        }
     }
 
     /// Returns the nodes from which this one may be cut off.
@@ -81,6 +90,17 @@ impl FaultScope {
         self.links.iter().any(|links| matches!(links, LinkSet::ToClients(nodes) if nodes.contains(&node)))
     }
 
+    /// Returns the connections of a node that may have faults, if any may.
+    pub(crate) fn connections_of(&self, node: NodeId) -> Option<TcpFault> {
+        let all = TcpFault::new(to_set(&[node]));
+        if self.has_all_connections {
+            return Some(all);
+        }
+        let peers = Some(self.peers_of(node)).filter(|peers| !peers.is_empty());
+        let clients = self.has_client_link(node);
+        (clients || peers.is_some()).then_some(TcpFault { peers, clients, ..all })
+    }
+
     /// Draws the faults of a run that lasts `time_limit`. The nemesis chooses their kinds and times, as for a cluster of only these nodes.
     pub fn draw_faults(&self, nemesis: &Nemesis, seed: u64, time_limit: Span) -> Vec<Fault> {
         let members = Members::all(self.nodes.iter().count().max(1) as u32);
@@ -97,6 +117,11 @@ impl FaultScope {
                 let sides = Vec::from_iter(self.links.iter().filter_map(LinkSet::to_sides));
                 FaultKind::Link(LinkOverride { between: Some(pick(&sides, stream)?.clone()), ..change })
             }
+            FaultKind::Reset(tcp) => FaultKind::Reset(TcpFault {
+                on: tcp.on,
+                ..draw_connections(pick(&self.links, stream)?, stream)
+            }),
+            FaultKind::Split(_) => FaultKind::Split(draw_connections(pick(&self.links, stream)?, stream)),
             FaultKind::Action(_) => {
                 let (name, nodes) = pick(&self.actions, stream)?;
                 fault.lasts = Some(ACTION_TIME);
@@ -126,6 +151,16 @@ fn draw_some(nodes: &[NodeId], stream: &mut Stream) -> NodeSet {
         Some(node) if stream.below(2) == 0 => to_set(&[*node]),
         Some(_) | None => to_set(nodes),
     }
+}
+
+fn draw_connections(links: &LinkSet, stream: &mut Stream) -> TcpFault {
+    let (nodes, peers) = match links {
+        LinkSet::Within(nodes) => (nodes, Some(to_set(nodes))),
+        LinkSet::Between(a, b) if stream.below(2) == 0 => (a, Some(to_set(b))),
+        LinkSet::Between(a, b) => (b, Some(to_set(a))),
+        LinkSet::ToClients(nodes) => (nodes, None),
+    };
+    TcpFault { clients: peers.is_none(), peers, ..TcpFault::new(draw_some(nodes, stream)) }
 }
 
 fn draw_cut(links: &LinkSet, stream: &mut Stream) -> FaultKind {

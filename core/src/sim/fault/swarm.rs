@@ -12,7 +12,7 @@ use crate::sim::network::Profile;
 use crate::sim::reactive::rules::Effect;
 
 /// The kinds of faults that are drawn if none is named, as far as they apply to the nodes. Seeds shuffle this list, so new kinds go last.
-pub const DEFAULT_KINDS: [NemesisKind; 16] = {
+pub const DEFAULT_KINDS: [NemesisKind; 19] = {
     use NemesisKind::*;
     [
         Partition,
@@ -31,6 +31,9 @@ pub const DEFAULT_KINDS: [NemesisKind; 16] = {
         KillInStall,
         PauseClients,
         Action,
+        Reset,
+        Split,
+        Stop,
     ]
 };
 
@@ -42,6 +45,9 @@ const MAX_FAULTS_OF_A_KIND: u32 = 512;
 
 /// With the kinds "reactive" and "swarm", one in this many seeds is left to the swarm.
 const SWARM_SHARE: u64 = 3;
+
+/// Half of the stops follow the one before within about this time, because a server that still starts is least prepared for a signal.
+const STARTUP_TIME: Span = Span::from_millis(128);
 
 /// Returns how long there are faults. The last quarter of the storm has none, so that clients get responses that reveal the damage.
 fn to_fault_window(storm_length: Span) -> Span {
@@ -134,7 +140,8 @@ impl Nemesis {
         let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
         // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a short partition does little.
-        let is_crash = matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe);
+        let is_crash =
+            matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe | NemesisKind::Stop);
         let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
         let mean_gap = longest_gap >> halvings;
         if let Some(cycle) = kind.cycle() {
@@ -152,7 +159,9 @@ impl Nemesis {
                 false => draw_kind(kind, members, stream),
             };
             faults.push(Fault { at, lasts: Some(lasts), fault });
-            at = at + lasts + draw_span(stream, mean_gap);
+            let follows_at_once = kind == NemesisKind::Stop && stream.below(2) == 0;
+            let gap = if follows_at_once { STARTUP_TIME.as_nanos() >> stream.below(8) } else { mean_gap };
+            at = at + lasts + draw_span(stream, gap);
         }
         faults
     }

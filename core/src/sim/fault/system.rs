@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::NodeSet;
+use crate::base::time::Span;
 
 /// A command of the system file that runs on some nodes, such as a compaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -40,6 +41,31 @@ pub enum Direction {
     Requests,
     /// The packets from nodes to clients.
     Responses,
+}
+
+/// A graceful stop of servers, as in a deploy.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Stop {
+    /// The nodes whose servers get SIGTERM.
+    pub nodes: NodeSet,
+    /// Time after which a server that has not exited gets SIGKILL.
+    #[serde(default = "default_grace")]
+    pub grace: Span,
+}
+
+fn default_grace() -> Span {
+    Stop::DEFAULT_GRACE
+}
+
+impl Stop {
+    /// The time that a server has to exit unless a scenario sets it, as with `docker stop`.
+    pub const DEFAULT_GRACE: Span = Span::from_secs(10);
+
+    pub(crate) fn new(nodes: NodeSet) -> Stop {
+        Stop { nodes, grace: Stop::DEFAULT_GRACE }
+    }
 }
 
 impl Action {

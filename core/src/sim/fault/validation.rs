@@ -6,6 +6,9 @@ use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::ratio::Rate;
 use crate::base::time::{Offset, Span};
 
+/// Maximum grace of a stop. A server that uses all of it must still have time to recover before the run ends.
+const MAX_GRACE: Span = Span::from_secs(30);
+
 /// The result of a check. An error is (path of the invalid key, description).
 type Validation = Result<(), (String, String)>;
 
@@ -25,6 +28,9 @@ impl Fault {
         let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
         let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
         reject_if(disk_fails && self.lasts == Some(Span::FOREVER), "for", never_returns)?;
+        let must_end = matches!(self.fault, FaultKind::Reset(_) | FaultKind::Stop(_));
+        let endless = "a reset or a stop must end; write a duration, or use a `partition` or a `kill`";
+        reject_if(must_end && self.lasts == Some(Span::FOREVER), "for", endless)?;
         let prefix_path = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
         validate_kind(&self.fault, members).map_err(prefix_path)
     }
@@ -81,6 +87,17 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
         | FaultKind::Suspend(nodes) => check_nodes("", nodes),
         FaultKind::CutClients(ClientCut { nodes, .. }) | FaultKind::Action(Action { nodes, .. }) => {
             check_nodes(".nodes", nodes)
+        }
+        FaultKind::Reset(tcp) | FaultKind::Split(tcp) => {
+            check_nodes(".nodes", &tcp.nodes)?;
+            tcp.peers.iter().try_for_each(|peers| check_nodes(".peers", peers))?;
+            let is_split = matches!(kind, FaultKind::Split(_));
+            reject_if(is_split && tcp.on.is_some(), ".on", "only a reset waits for a moment; remove this key")
+        }
+        FaultKind::Stop(stop) => {
+            check_nodes(".nodes", &stop.nodes)?;
+            reject_if(stop.grace.is_zero(), ".grace", "0s leaves no time to exit; write a `kill`")?;
+            reject_if(stop.grace > MAX_GRACE, ".grace", &format!("write at most {MAX_GRACE}"))
         }
         FaultKind::Busy(Busy { nodes, every }) => {
             check_nodes(".nodes", nodes)?;

@@ -104,6 +104,9 @@ impl Reactor {
         let scope = scope.unwrap_or_else(|| FaultScope::all(members));
         let mut effects = nemesis.effects();
         effects.retain(|effect| *effect != Effect::Cut || !scope.links.is_empty());
+        effects.retain(|effect| {
+            *effect != Effect::Reset || scope.has_all_connections || !scope.links.is_empty()
+        });
         // Some seeds lack an effect, so that a frequent failure does not hide all others.
         stream.shuffle(&mut effects);
         let kept = effects.iter().skip(1).filter(|_| stream.below(4) > 0).count();
@@ -204,8 +207,9 @@ impl Reactor {
             };
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
-            // Packets of clients are delayed until the end that their cut has at first, so no later fault may end it.
-            rule.moves &= !matches!(fault, FaultKind::CutClients(_));
+            // The hosts of programs learn the end of these faults when they begin, so no later fault may end them.
+            rule.moves &=
+                !matches!(fault, FaultKind::CutClients(_) | FaultKind::Reset(_) | FaultKind::Stop(_));
             let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
                 schedule.end_reaction(earlier, now);

@@ -5,7 +5,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
 use crate::base::time::Span;
 use crate::sim::fault::scope::{FaultScope, draw_direction};
-use crate::sim::fault::system::ClientCut;
+use crate::sim::fault::system::{ClientCut, Stop};
 use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
 
 /// If a node has links to both other nodes and clients, one in this many cuts is that of its clients.
@@ -19,6 +19,8 @@ pub(crate) enum Effect {
     Pause,
     Suspend,
     Cut,
+    Reset,
+    Stop,
 }
 
 impl Effect {
@@ -31,13 +33,15 @@ impl Effect {
             Pause => Some(Effect::Pause),
             Suspend => Some(Effect::Suspend),
             Partition => Some(Effect::Cut),
+            Reset => Some(Effect::Reset),
+            Stop => Some(Effect::Stop),
             Wipe | Flaky | Slow | Skew | Churn | Disk | Swarm | SlowSync | Stall | PauseClients | Action
-            | Reactive => None,
+            | Reactive | Split | ClockStep => None,
         }
     }
 
     pub(super) fn is_outage(self) -> bool {
-        matches!(self, Effect::Crash | Effect::Kill)
+        matches!(self, Effect::Crash | Effect::Kill | Effect::Stop)
     }
 }
 
@@ -183,6 +187,10 @@ impl Rule {
         match self.effect {
             Effect::Crash => hosts.map(FaultKind::Crash),
             Effect::Kill => hosts.map(FaultKind::Kill),
+            Effect::Stop => hosts.map(Stop::new).map(FaultKind::Stop),
+            Effect::Reset => {
+                scope.connections_of(node).map(|tcp| FaultKind::Reset(tcp.with_drawn_moment(stream)))
+            }
             Effect::Pause => hosts.map(FaultKind::Pause),
             Effect::Suspend => hosts.map(FaultKind::Suspend),
             Effect::Cut

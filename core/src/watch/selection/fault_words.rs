@@ -37,6 +37,11 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         },
         FaultKind::PauseClients(nodes) => format!("the clients of {} are paused", names(nodes)),
         FaultKind::CutClients(cut) => cut.describe(),
+        FaultKind::Reset(tcp) => {
+            format!("a connection {} is reset{}", tcp.describe_ends(), tcp.describe_moment())
+        }
+        FaultKind::Split(tcp) => format!("TCP data {} arrives in parts", tcp.describe_ends()),
+        FaultKind::Stop(stop) => format!("{} stopped with SIGTERM", subject(&stop.nodes)),
         FaultKind::Action(_) => fault_without_index(fault),
         FaultKind::Aimed(_)
         | FaultKind::Stall(_)
@@ -57,6 +62,8 @@ pub(super) fn describe_end(fault: &Fault) -> String {
         FaultKind::Busy(busy) => format!("{} fast again", subject(&busy.nodes)),
         FaultKind::Disk(disks) => format!("the disk of {} works again", names(&disks.nodes)),
         FaultKind::PauseClients(nodes) => format!("the clients of {} resume", names(nodes)),
+        FaultKind::Split(_) => "TCP data arrives whole again".to_owned(),
+        FaultKind::Stop(stop) => format!("{} may start again", names(&stop.nodes)),
         _ => "the network heals".to_owned(),
     }
 }

@@ -287,8 +287,8 @@ impl Observer for Timeline {
             TraceEvent::FaultBegins(index, fault) => {
                 self.push(now, Event::FaultBegins(index, Box::new(fault.clone())));
             }
-            // An action only begins.
-            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Action(_), .. }) => {}
+            // Actions and resets only begin.
+            TraceEvent::FaultEnds(_, Fault { fault: FaultKind::Action(_) | FaultKind::Reset(_), .. }) => {}
             TraceEvent::FaultEnds(index, _) => self.push(now, Event::FaultEnds(index)),
             TraceEvent::Start(node, 0) => self.push(now, Event::Life(node, Life::Starts)),
             TraceEvent::Start(node, _) => self.push(now, Event::Life(node, Life::Restarts)),

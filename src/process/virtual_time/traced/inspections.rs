@@ -66,7 +66,7 @@ impl TracedMachines {
         {
             inspection.stage = Stage::WithServer;
             shell.pending_input.extend_from_slice(inspection.to_script().as_bytes());
-            shell.has_queued_script = true;
+            shell.has_queued_input = true;
         }
     }
 

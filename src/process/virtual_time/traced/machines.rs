@@ -13,6 +13,7 @@ use rumormill_linux::{
 use super::child_exit::ChildExits;
 use super::pool::TracedPool;
 use super::stalls::NodeStalls;
+use super::tcp_faults::TcpFaults;
 use super::{TracedOutput, TracedProcess};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -27,6 +28,7 @@ use crate::process::virtual_time::{SpawnMode, StartError};
 use crate::run::Summary;
 use crate::scenario::{Date, Scenario};
 use crate::sim::Setup;
+use crate::sim::fault::Fault;
 use crate::workload::{Entry, Verdict};
 
 pub(crate) struct TracedMachines {
@@ -38,6 +40,7 @@ pub(crate) struct TracedMachines {
     orphans: IndexMap<NodeId, OrphanedSockets>,
     /// The stalls of each node, by index.
     pub(crate) stalls: Vec<NodeStalls>,
+    pub(crate) tcp_faults: TcpFaults,
     pub(crate) host: SharedHost,
     pub(crate) disks: Option<Disks>,
     /// Caveats of this run, each with the first node that it affected.
@@ -90,6 +93,7 @@ impl TracedMachines {
             processes: IndexMap::default(),
             orphans: IndexMap::default(),
             stalls: (0..setup.members.id_count()).map(new_stalls).collect(),
+            tcp_faults: TcpFaults::new(setup),
             host,
             disks: run.system.disk.as_ref().map(Disks::new),
             caveats: Vec::new(),
@@ -116,7 +120,11 @@ impl TracedMachines {
             traced.tracer.pin_to(processor);
         }
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
+        if run.boot_time.is_some() {
+            self.tcp_faults.begin_step(traced, me, now);
+        }
         let mut result = traced.step(run.read_clocks(me, now), input);
+        self.tcp_faults.end_step(traced);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
         {
@@ -254,6 +262,14 @@ impl Machines for TracedMachines {
 
     fn allow_stalls(&mut self, node: NodeId) {
         self.processes.entry(node).and_modify(|traced| traced.may_stall = true);
+    }
+
+    fn note_fault(&mut self, fault: &Fault) {
+        self.tcp_faults.add(fault);
+    }
+
+    fn list_untouched_faults(&self, listed: &[Fault]) -> Vec<usize> {
+        self.tcp_faults.list_untouched(listed)
     }
 
     fn release(&mut self, node: NodeId) {

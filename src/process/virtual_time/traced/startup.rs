@@ -253,7 +253,7 @@ impl TracedProcess {
             step_timeout: STEP_TIMEOUT,
             loop_watch: Default::default(),
             has_waits_to_retry: false,
-            has_queued_script: false,
+            has_queued_input: false,
             may_stall: false,
             started_at: Time::ZERO,
             keep_alive: None,

@@ -1,0 +1,87 @@
+//! The faults of TCP connections: resets, and data that arrives in parts. The simulator records their times, and
+//! the sockets of the programs carry them out.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::Stream;
+
+/// The TCP connections that a fault may hit. Without `peers` and `clients`, these are all that the nodes have with other hosts.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct TcpFault {
+    /// The nodes at one end of the connections.
+    pub nodes: NodeSet,
+    /// The nodes at the other end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peers: Option<NodeSet>,
+    /// Whether client programs are at the other end.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clients: bool,
+    /// What a reset waits for. Without this key, it hits a connection as soon as there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on: Option<ResetMoment>,
+}
+
+/// The moment at which a connection is reset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ResetMoment {
+    /// The connection has just opened.
+    Open,
+    /// One of the nodes sends data, such as a response. That data is lost.
+    Send,
+}
+
+impl TcpFault {
+    /// Returns the fault of all connections that these nodes have with other hosts.
+    pub(crate) fn new(nodes: NodeSet) -> TcpFault {
+        TcpFault { nodes, peers: None, clients: false, on: None }
+    }
+
+    /// Draws the moment of a reset. Half of them lose data, because that leaves the peer in doubt.
+    pub(crate) fn with_drawn_moment(self, stream: &mut Stream) -> TcpFault {
+        use ResetMoment::{Open, Send};
+        TcpFault {
+            on: stream.pick_one(&[None, None, Some(Open), Some(Send), Some(Send), Some(Send)]),
+            ..self
+        }
+    }
+
+    /// Returns whether a node may be at the other end.
+    pub fn has_peer(&self, node: NodeId) -> bool {
+        self.peers.as_ref().map_or(!self.clients, |peers| peers.contains(node))
+    }
+
+    /// Returns whether a client program may be at the other end.
+    pub fn has_clients(&self) -> bool {
+        self.clients || self.peers.is_none()
+    }
+
+    pub(super) fn map_sets(self, map: impl Fn(NodeSet) -> NodeSet) -> TcpFault {
+        TcpFault { nodes: map(self.nodes), peers: self.peers.map(map), ..self }
+    }
+
+    /// Returns words that follow "a connection", such as "of db with app".
+    pub(crate) fn describe_ends(&self) -> String {
+        let nodes = &self.nodes;
+        match (&self.peers, self.clients) {
+            (None, false) => format!("of {nodes}"),
+            (None, true) => format!("of {nodes} with clients"),
+            (Some(peers), false) if peers == nodes => format!("among {nodes}"),
+            (Some(peers), false) => format!("of {nodes} with {peers}"),
+            (Some(peers), true) => format!("of {nodes} with {peers} or clients"),
+        }
+    }
+
+    /// Returns the moment of a reset as words after a space, or "".
+    pub(crate) fn describe_moment(&self) -> &'static str {
+        match self.on {
+            None => "",
+            Some(ResetMoment::Open) => " when it opens",
+            Some(ResetMoment::Send) => " at the next send",
+        }
+    }
+}

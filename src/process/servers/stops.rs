@@ -1,0 +1,123 @@
+//! Graceful stops of servers, for the fault `stop` and for rolling upgrades: SIGTERM, SIGKILL after a time of grace, and a new start.
+//!
+//! SIGTERM goes to the first process of the server. Once that has ended, all processes that it has left get it. So the signal reaches a
+//! server below a script, and a server that manages its own workers stops them in its own order.
+
+use rumormill_core::internal::Stop;
+
+use super::{Event, Servers, scripts};
+use crate::base::id::NodeId;
+use crate::base::rounded::format_span;
+use crate::base::time::{Span, Time};
+use crate::deployment::UPGRADE;
+use crate::process::external_node::{NodeContext, Timer};
+use crate::process::system::Task;
+use crate::process::virtual_time::nodes::Machines as _;
+use crate::process::virtual_time::stepped_process::StepInput;
+use crate::sim::fault::FaultKind;
+
+/// The stop of a server that has got SIGTERM.
+#[derive(Clone, Copy)]
+pub(super) struct Shutdown {
+    grace: Span,
+    /// The earliest time of the next start.
+    down_until: Time,
+    /// Whether the processes that the first one has left have got SIGTERM, too.
+    has_reached_all: bool,
+}
+
+impl Servers {
+    /// Begins the upgrade of the next node, if one waits for it and the one before is ready.
+    pub(super) fn continue_upgrade(&mut self, now: Time) {
+        if self.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
+            return;
+        }
+        self.upgrades = self.upgrades.iter().copied().filter(|node| !self.is_gone(*node)).collect();
+        let Some(node) = self.upgrades.pop_front() else { return };
+        // A node that is down gets no signal, and starts with the new command when its fault ends.
+        self.nodes[node.index()].is_upgraded = true;
+        self.nodes[node.index()].is_awaited = true;
+        self.note_stopping(node);
+        self.agenda.add(now, Event::Task(node, Task::Stop));
+    }
+
+    /// Asks the server of the context's node to exit for its upgrade, unless a fault has replaced it meanwhile.
+    pub(super) fn stop_for_upgrade(&mut self, ctx: &mut NodeContext<'_>) {
+        if self.nodes[ctx.me().index()].is_stopping && self.can_stop(ctx.me()) {
+            self.send_sigterm(UPGRADE, Stop::DEFAULT_GRACE, Time::ZERO, ctx);
+        }
+    }
+
+    /// Carries out the `stop` of the context's node that began at this time. A pause of the node may have delayed it.
+    pub(super) fn stop_for_fault(&mut self, at: Time, ctx: &mut NodeContext<'_>) {
+        let me = ctx.me();
+        let found = self.faults.iter().enumerate().find_map(|(index, fault)| match &fault.fault {
+            FaultKind::Stop(stop) if fault.at == at && stop.nodes.contains(me) => Some((index, stop.grace)),
+            _ => None,
+        });
+        if let Some((index, grace)) = found
+            && self.role_of(me).run.is_some()
+            && self.can_stop(me)
+        {
+            self.untouched_faults.remove(&index);
+            self.note_stopping(me);
+            self.send_sigterm("stop", grace, self.faults[index].period(self.storm_end).1, ctx);
+        }
+    }
+
+    fn can_stop(&self, node: NodeId) -> bool {
+        self.machines.processes.contains_key(&node) && self.nodes[node.index()].shutdown.is_none()
+    }
+
+    fn note_stopping(&mut self, node: NodeId) {
+        let server = &mut self.nodes[node.index()];
+        server.is_stopping = true;
+        server.is_ready = false;
+        server.ready_at = None;
+    }
+
+    fn send_sigterm(&mut self, label: &str, grace: Span, down_until: Time, ctx: &mut NodeContext<'_>) {
+        let me = ctx.me();
+        self.nodes[me.index()].shutdown = Some(Shutdown { grace, down_until, has_reached_all: false });
+        let end_of_grace = Timer::EndOfGrace(self.run.startups[me.index()].start_count);
+        self.agenda.add(ctx.host_time() + grace, Event::Timer(me, end_of_grace));
+
+        self.write_remark(&label, "the server gets SIGTERM", ctx);
+        self.step(StepInput::Script(scripts::STOP_SERVER), ctx);
+    }
+
+    /// Passes SIGTERM on to the other processes of the context's node, if its first one has just ended in a stop.
+    pub(super) fn stop_remaining_processes(&mut self, ctx: &mut NodeContext<'_>) {
+        if let Some(shutdown) = &mut self.nodes[ctx.me().index()].shutdown
+            && !shutdown.has_reached_all
+            && let Some(shell) = self.machines.processes.get(&ctx.me())
+            && shell.tracer.first_child_status().is_some()
+        {
+            shutdown.has_reached_all = true;
+            self.step(StepInput::Script(scripts::STOP_OTHERS), ctx);
+        }
+    }
+
+    /// Kills the server of the context's node, unless it has exited or the node has started more often than this.
+    pub(super) fn end_grace(&mut self, start_count: u32, ctx: &mut NodeContext<'_>) {
+        let me = ctx.me();
+        if let Some(Shutdown { grace, .. }) = self.nodes[me.index()].shutdown
+            && self.run.startups[me.index()].start_count == start_count
+            && self.machines.processes.contains_key(&me)
+        {
+            let text = format!(
+                "the server gets SIGKILL, because it still runs {} after SIGTERM",
+                format_span(grace)
+            );
+            self.write_remark(&"rumormill", &text, ctx);
+            self.machines.kill(me);
+            self.step(StepInput::Time, ctx);
+            self.schedule_start_after_stop(me, ctx.host_time());
+        }
+    }
+
+    pub(super) fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
+        let at = self.nodes[node.index()].shutdown.map_or(now, |shutdown| shutdown.down_until.max(now));
+        self.agenda.add(at, Event::Start(node, self.run.startups[node.index()].start_count));
+    }
+}
