@@ -185,10 +185,32 @@ pub(crate) struct FaultLimits {
     roles: Option<Vec<String>>,
     /// The links that have faults, such as [["app", "db"], ["clients", "app"]]. By default, all links of these roles.
     links: Option<Vec<[String; 2]>>,
-    /// The kinds from which `--nemesis swarm` picks.
-    pub(crate) kinds: Vec<NemesisKind>,
+    /// The kinds from which `--nemesis swarm` picks. "all" stands for all that apply.
+    pub(crate) kinds: Vec<KindName>,
     /// Mean time between two faults of a kind, and mean duration of a fault. The default is "10s".
     pub(crate) interval: Option<Span>,
+}
+
+/// The word for all kinds of faults that apply to the nodes.
+pub(crate) const ALL_KINDS: &str = "all";
+
+/// A kind of random fault, or "all".
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(rename_all = "lowercase")]
+pub(crate) enum KindName {
+    All,
+    #[schemars(untagged)]
+    One(NemesisKind),
+}
+
+/// A derived implementation would not say which kinds there are.
+impl<'de> Deserialize<'de> for KindName {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<KindName, D::Error> {
+        match String::deserialize(deserializer)?.as_str() {
+            ALL_KINDS => Ok(KindName::All),
+            name => NemesisKind::deserialize(serde::de::value::StrDeserializer::new(name)).map(KindName::One),
+        }
+    }
 }
 
 /// The position of a role in its deployment.

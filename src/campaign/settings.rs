@@ -34,6 +34,7 @@ pub(crate) enum NodeKind {
     /// A program that speaks Maelstrom's protocol.
     Program {
         has_disks: bool,
+        has_sockets: bool,
     },
     Servers(&'static Deployment),
 }
@@ -112,13 +113,15 @@ pub(crate) struct TransactionSettings {
 pub(crate) struct FaultSettings {
     /// Empty if there are no random faults.
     pub(crate) kinds: Vec<NemesisKind>,
+    /// Whether the user has added all kinds that apply.
+    pub(crate) has_all: bool,
     pub(crate) interval: Option<Span>,
     pub(crate) delay: Option<Span>,
 }
 
 impl NodeKind {
     pub(crate) fn has_disks(self) -> bool {
-        matches!(self, NodeKind::Program { has_disks: true } | NodeKind::Servers(_))
+        matches!(self, NodeKind::Program { has_disks: true, .. } | NodeKind::Servers(_))
     }
 
     pub(crate) fn servers(self) -> Option<&'static Deployment> {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::Resettable;
+use rumormill_core::internal::DiskModel;
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
@@ -29,9 +30,10 @@ use crate::registry::Protocols;
 use crate::report::short::{
     describe_cost, describe_finding, describe_obstacle, describe_subject, format_hunt,
 };
-use crate::report::terminal::{Row, Terminal};
+use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::run::QuietPanics;
 use crate::sweep::shard::Shard;
+use crate::workload::Verdict;
 
 /// Real time of a hunt that has no seeds.
 const DEFAULT_DURATION: Duration = Duration::from_secs(300);
@@ -127,6 +129,7 @@ fn run_hunt(
     };
     let loaded = load(&settings)?;
     settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
+    let untried = args.describe_untried(&settings);
     suite.name.clone_from(&loaded.scenario.name);
 
     let subject = loaded.subject();
@@ -158,6 +161,9 @@ fn run_hunt(
         print_note(note);
     }
     let mut commands = Vec::new();
+    if result.verdict() == Verdict::Pass && !untried.is_empty() {
+        commands.push(Row::text("not tried", &untried));
+    }
     if !seeds.is_empty() {
         commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
         if result.failures.is_empty() {
@@ -193,6 +199,24 @@ impl Args {
             );
         }
         self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())
+    }
+
+    /// Says which faults the hunt leaves out, and how to add them.
+    fn describe_untried(&self, settings: &Settings) -> String {
+        let mut facts = Vec::new();
+        let names = Vec::from_iter(
+            kinds::list_untried(settings)
+                .into_iter()
+                .map(|kind| serde_json::json!(kind).to_string().replace('"', "")),
+        );
+        if !names.is_empty() {
+            facts.push(format!("{} (--nemesis all)", names.join(", ")));
+        }
+        let model = self.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
+        if settings.nodes.has_disks() && model != Some(DiskModel::Strict) {
+            facts.push("the strict disk (--disk=strict)".to_owned());
+        }
+        join_facts(facts)
     }
 
     fn list_seeds(&self) -> Result<Range<u64>, Failure> {

@@ -48,7 +48,7 @@ pub(super) struct ExternalProgramArgs {
     /// Send the program's UDP and TCP packets through the simulated network. Node n3 has the host name n3 and the address 10.0.3.1.
     /// This needs --virtual, on x86-64 Linux.
     #[arg(long, requires = "in_virtual_time", help_heading = PROGRAM)]
-    sockets: bool,
+    pub(super) sockets: bool,
     #[command(flatten)]
     pub(super) disk: DiskArgs,
     /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z (default: `start_date` of the

@@ -6,10 +6,12 @@ use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol};
 use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
 use crate::base::time::Span;
+use crate::campaign::plan::kinds::with_strategy;
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
     Settings, TransactionSettings,
 };
+use crate::deployment::ALL_KINDS;
 use crate::deployment::{Deployment, REQUESTS};
 use crate::registry::{Protocols, command};
 use crate::scenario::document::{Document, ScenarioError};
@@ -51,7 +53,9 @@ impl ScenarioArgs {
     ) -> Result<Settings, Failure> {
         let nodes = match protocols.program().and_then(|program| program.deployment) {
             Some(deployment) => NodeKind::Servers(deployment),
-            None if program.is_given() => NodeKind::Program { has_disks: program.has_disks() },
+            None if program.is_given() => {
+                NodeKind::Program { has_disks: program.has_disks(), has_sockets: program.sockets }
+            }
             None => NodeKind::Rust,
         };
         let workload = match file {
@@ -203,19 +207,23 @@ impl ClientArgs {
 impl FaultArgs {
     fn to_settings(&self) -> Result<FaultSettings, Failure> {
         // The names are read like those of a scenario, so a misspelt one gets the same advice.
-        let names = Vec::from_iter(self.nemesis.iter().flat_map(|list| list.split_whitespace()));
+        let mut names = Vec::from_iter(self.nemesis.iter().flat_map(|list| list.split_whitespace()));
         if names.is_empty() && !self.nemesis.is_empty() {
             return Err(Failure::bad_scenario(
                 "--nemesis: the list is empty; name a kind of fault, or leave out the option",
             ));
         }
+        let has_all = names.contains(&ALL_KINDS);
+        names.retain(|name| *name != ALL_KINDS);
         let json = json!({ "nemesis": { "kinds": names } }).to_string();
         let mut document = Document::parse(COMMAND_LINE, &json).map_err(Failure::usage)?;
         document.set_option_origins(&[("nemesis", "--nemesis")]);
         let kinds = document.get("nemesis.kinds").expect("the document has this key");
+        let kinds = kinds.map_err(Failure::bad_scenario)?;
 
         Ok(FaultSettings {
-            kinds: kinds.map_err(Failure::bad_scenario)?,
+            kinds: if has_all { with_strategy(kinds) } else { kinds },
+            has_all,
             interval: self.nemesis_interval.map(to_span),
             delay: self.nemesis_delay.map(to_span),
         })

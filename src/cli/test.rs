@@ -290,7 +290,7 @@ fn note_unfair_faults(settings: &Settings, loaded: &LoadedScenario<'_>) {
     if settings.nodes.system_file().is_none() && !kinds::is_open_with_disks(settings) {
         fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(settings));
     }
-    if matches!(settings.nodes, NodeKind::Program { has_disks: false })
+    if matches!(settings.nodes, NodeKind::Program { has_disks: false, .. })
         && settings.faults.kinds.contains(&NemesisKind::CrashAll)
     {
         print_note(

@@ -148,7 +148,7 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
             FaultKind::Crash(nodes) | FaultKind::Kill(nodes) => {
                 format!("{name} of {}", abbreviate_nodes(&Vec::from_iter(nodes.iter())))
             }
-            FaultKind::Action(_) => name,
+            FaultKind::Action(_) | FaultKind::Reset(_) | FaultKind::Stop(_) => name,
             _ if is_window || fault.lasts == Some(Span::FOREVER) || duration == Span::ZERO => name,
             _ => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
         }

@@ -63,6 +63,19 @@ fn ten_mebibytes_arrive_each_way_despite_loss_duplicates_and_reordering() {
 }
 
 #[test]
+fn split_data_arrives_complete_and_in_order() {
+    let split =
+        r#"--settle 60 --set 'faults=[{"at": "0s", "for": "ever", "fault": {"split": {"nodes": ["n0"]}}}]'"#;
+    assert_case_prints("bulk", split, &["n0: True", "n1: True"]);
+}
+
+#[test]
+fn a_reset_reaches_a_program_with_sockets() {
+    let reset = r#"--set 'faults=[{"at": "0s", "fault": {"reset": {"nodes": ["n0"]}}}]'"#;
+    assert_case_prints("first_read", reset, &["n0: ECONNRESET", "n1: ECONNRESET"]);
+}
+
+#[test]
 fn a_slow_reader_gets_all_data_of_a_peer_that_has_closed() {
     assert_case_prints(
         "slow_reader",

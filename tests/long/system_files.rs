@@ -3,10 +3,12 @@
 use crate::program::{CommandOutput, TRACING, Workspace, assert_says, skip_without};
 
 mod checks;
+mod connections;
 mod errors;
 mod faults;
 mod roles;
 mod scenarios;
+mod stops;
 mod verdicts;
 
 /// The settings of a short run.

@@ -404,8 +404,8 @@ fn advice_for(cause: NoEffectCause) -> &'static str {
         NodesIdle | MissedSyncs | NoStalls | NeverTriggered => "Try a higher rate of requests",
         NoClientPrograms => "Use --client",
         ActionFailed => "--log-stderr shows its output",
-        NoPrograms => "use a system file",
-        NoConnection | NoTcpData => "let it last longer, or name nodes that talk over TCP",
-        NoServer => "name nodes with servers, at a time when they are up",
+        NoPrograms => "Use a system file",
+        NoConnection | NoTcpData => "Try a longer run, or a higher rate of requests",
+        NoServer => "Try another seed",
     }
 }

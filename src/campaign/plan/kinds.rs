@@ -3,13 +3,19 @@
 use rumormill_core::internal::DEFAULT_KINDS;
 
 use crate::campaign::settings::{NodeKind, Settings};
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, KindName};
 use crate::sim::fault::NemesisKind;
 use crate::sim::network::Profile;
 use crate::workload::FaultClass;
 
 /// The kinds that are no faults, but say how the other kinds are combined.
 const STRATEGIES: [NemesisKind; 2] = [NemesisKind::Reactive, NemesisKind::Swarm];
+
+/// The kinds that `all` adds to the defaults. It leaves out `wipe`, which destroys synced data, and the variants of crashes and pauses.
+const FURTHER_KINDS: [NemesisKind; 6] = {
+    use NemesisKind::*;
+    [Reset, Split, Skew, ClockStep, Disk, CrashInStall]
+};
 
 pub(crate) fn is_strategy(kind: &NemesisKind) -> bool {
     STRATEGIES.contains(kind)
@@ -47,6 +53,11 @@ pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<Neme
         let is_fair = |kind: &NemesisKind| to_class(*kind).is_none_or(|class| survives.contains(&class));
         kinds.extend(list_defaults(settings).into_iter().filter(is_fair));
     }
+    with_strategy(kinds)
+}
+
+/// Adds both strategies, unless the kinds have one.
+pub(crate) fn with_strategy(mut kinds: Vec<NemesisKind>) -> Vec<NemesisKind> {
     if !kinds.iter().any(is_strategy) {
         kinds.extend(STRATEGIES);
     }
@@ -56,9 +67,22 @@ pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<Neme
 /// Returns the kinds of the scenario's nemesis.
 pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
     let mut kinds = settings.faults.kinds.clone();
-    if is_open_with_disks(settings) {
-        kinds.extend(list_defaults(settings));
-    } else if settings.profile() == Profile::Maelstrom && settings.scenario_file.is_none() {
+    let mut added = if is_open_with_disks(settings) { list_defaults(settings) } else { Vec::new() };
+    if settings.faults.has_all {
+        added.extend(list_all(settings));
+    }
+    for kind in added {
+        let is_named = kinds.contains(&kind)
+            || (kind == NemesisKind::Pause && settings.faults.kinds.contains(&NemesisKind::Suspend));
+        if !is_named {
+            kinds.push(kind);
+        }
+    }
+
+    if !is_open_with_disks(settings)
+        && settings.profile() == Profile::Maelstrom
+        && settings.scenario_file.is_none()
+    {
         // What Maelstrom's option calls a pause is called `suspend` in scenarios.
         for kind in kinds.iter_mut().filter(|kind| **kind == NemesisKind::Pause) {
             *kind = NemesisKind::Suspend;
@@ -67,9 +91,43 @@ pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
     kinds
 }
 
+/// Returns the kinds that `all` would add to a hunt of programs.
+pub(crate) fn list_untried(settings: &Settings) -> Vec<NemesisKind> {
+    if matches!(settings.nodes, NodeKind::Rust) {
+        return Vec::new();
+    }
+    let drawn = to_drawn(settings);
+    let is_drawn =
+        |kind| drawn.contains(&kind) || (kind == NemesisKind::Pause && drawn.contains(&NemesisKind::Suspend));
+    list_all(settings).into_iter().filter(|kind| !is_drawn(*kind)).collect()
+}
+
+/// Returns the kinds for which `all` stands.
+fn list_all(settings: &Settings) -> Vec<NemesisKind> {
+    let mut kinds = Vec::from_iter(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
+    let has_sockets = matches!(settings.nodes, NodeKind::Program { has_sockets: true, .. });
+    for kind in FURTHER_KINDS {
+        let is_possible = match kind {
+            NemesisKind::Reset | NemesisKind::Split => has_sockets,
+            NemesisKind::Skew => true,
+            _ => applies(kind, settings),
+        };
+        if is_possible && !kinds.contains(&kind) {
+            kinds.push(kind);
+        }
+    }
+    kinds
+}
+
 /// Returns the kinds of the system file, or else those of [`DEFAULT_KINDS`] that apply.
 fn list_defaults(settings: &Settings) -> Vec<NemesisKind> {
-    let mut kinds = settings.nodes.system_file().map(|file| file.faults.kinds.clone()).unwrap_or_default();
+    let mut kinds = Vec::new();
+    for name in settings.nodes.system_file().iter().flat_map(|file| &file.faults.kinds) {
+        match name {
+            KindName::All => kinds.extend(list_all(settings)),
+            KindName::One(kind) => kinds.push(*kind),
+        }
+    }
     kinds.retain(|kind| !is_strategy(kind));
     if kinds.is_empty() {
         kinds.extend(DEFAULT_KINDS.into_iter().filter(|kind| applies(*kind, settings)));
@@ -128,7 +186,7 @@ mod tests {
         let survives = [FaultClass::Crash, FaultClass::Pause, FaultClass::Wipe];
         assert_eq!(list_hunted(NodeKind::Rust, &[], &survives), [Crash, Pause, Reactive, Swarm]);
         assert_eq!(
-            list_hunted(NodeKind::Program { has_disks: false }, &[], &survives),
+            list_hunted(NodeKind::Program { has_disks: false, has_sockets: true }, &[], &survives),
             [Suspend, Reactive, Swarm]
         );
     }

@@ -86,6 +86,10 @@ pub(in crate::cli) fn read_size(file: &Deployment) -> Result<Option<Size>, Failu
 }
 
 impl DiskArgs {
+    pub(in crate::cli) fn model(&self) -> Option<DiskModel> {
+        self.disk
+    }
+
     pub(super) fn has_model(&self) -> bool {
         self.disk.is_some()
     }

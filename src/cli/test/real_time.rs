@@ -76,12 +76,14 @@ pub(super) fn test(
     let LoadedScenario { registry_entry, scenario, document, .. } = loaded;
     let has_skew = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Skew))
         || scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Skew(_)));
+    let has_steps = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::ClockStep));
     let reacts = scenario.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Reactive));
     let has_hold = scenario.faults.iter().any(|entry| matches!(entry.fault, FaultKind::Hold { .. }));
     let has_group_bandwidth = scenario.groups.iter().any(|group| group.up.is_some() || group.down.is_some());
     let NetworkConfig { bandwidth, longest: max_message_size, .. } = &scenario.network;
     let virtual_only = [
         (has_skew, "the clocks of real processes cannot be skewed; remove the fault `skew`"),
+        (has_steps, "clocks can step only in virtual time; add --virtual"),
         (reacts, "faults can react only in virtual time; add --virtual"),
         (has_hold, "messages can be held only in virtual time; add --virtual"),
         (has_group_bandwidth, "groups: bandwidth is not limited in real time; add --virtual"),

@@ -38,6 +38,8 @@ fn random_faults_keep_to_the_roles_and_links_of_the_file() {
         limited,
         to_set(&["action db", "crash db", "cut app cache", "cut_clients app", "kill db", "link app cache"])
     );
+    let gentle = list_targets("", limits, "reset,split,stop").unwrap();
+    assert_eq!(gentle, to_set(&["reset app", "reset app cache", "split app", "split app cache", "stop db"]));
     let spared = list_targets("spared = true", "", "partition,crash").unwrap();
     assert_eq!(spared, to_set(&["crash app", "crash db", "cut app db", "cut db", "cut_clients app"]));
 }
@@ -98,4 +100,19 @@ fn an_action_may_fail_but_then_proves_nothing() {
     };
     assert_says(&action("fails"), 0, &["no fault took effect", "its command failed, or did not end"]);
     assert_says(&action("missing"), 1, &["actions.missing exited with status 127"]);
+}
+
+#[test]
+fn clocks_step_only_on_request_and_a_pass_says_so() {
+    let role = "[roles.db]\nrun = 'a=$(date +%s); while sleep 0.5; do test $(date +%s) -gt $((a - 60)) || echo back; done'\nready = 'true'\n[logs]\nnever = ['back']\n";
+    let Some(workspace) = system(role) else { return };
+    assert_says(
+        &run(&workspace, "hunt --seeds 0..2"),
+        0,
+        &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
+    );
+    let hunt = "hunt --seeds 0..60 --fail-fast --budget 0s";
+    assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["wrong clocks"]);
+    let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
+    assert_says(&run(&with_key, hunt), 1, &["wrong clocks"]);
 }
