@@ -129,6 +129,9 @@ fn run_hunt(
     };
     let loaded = load(&settings)?;
     settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
+    if settings.faults.has_all && !settings.nodes.has_disks() {
+        super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
+    }
     let untried = args.describe_untried(&settings);
     suite.name.clone_from(&loaded.scenario.name);
 

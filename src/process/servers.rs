@@ -234,11 +234,16 @@ impl Servers {
         if !is_booting {
             self.machines.allow_stalls(me);
         }
-        let result = self.machines.run_process(&mut self.run, input, ctx);
+        let mut result = self.machines.run_process(&mut self.run, input, ctx);
         if let Some(Ok(output)) = &result {
             self.report_crashed_child(&output.child_exits, me, ctx.host_time());
         }
-        let output = match self.find_end_of_server(me).map(|_| Err(ProcessFailure::Ended)).or(result) {
+        if self.find_end_of_server(me).is_some()
+            && let Some(Ok(last_step)) = result.replace(Err(ProcessFailure::Ended))
+        {
+            self.send_packets(last_step.packets, ctx);
+        }
+        let output = match result {
             Some(Ok(mut output)) => {
                 output.child_exits = self.sift_exits(output.child_exits, me, ctx.host_time());
                 let output = self.machines.end_step(output, ctx);
@@ -254,16 +259,20 @@ impl Servers {
             }
             None => self.machines.step_orphans(&self.run, input, ctx),
         };
-        for (receiver, packet) in output.packets {
-            self.run.record_packet(&packet, ctx);
-            if !is_booting && receiver.index() < self.nodes.len() {
-                ctx.send(receiver, packet);
-            } else {
-                self.schedule_packet(me, receiver, packet, ctx.host_time());
-            }
-        }
+        self.send_packets(output.packets, ctx);
         output.timer_updates.apply(ctx);
         self.stop_remaining_processes(ctx);
+    }
+
+    fn send_packets(&mut self, packets: Vec<(NodeId, Body)>, ctx: &mut NodeContext<'_>) {
+        for (receiver, packet) in packets {
+            self.run.record_packet(&packet, ctx);
+            if self.run.boot_time.is_some() && receiver.index() < self.nodes.len() {
+                ctx.send(receiver, packet);
+            } else {
+                self.schedule_packet(ctx.me(), receiver, packet, ctx.host_time());
+            }
+        }
     }
 
     fn run_task(&mut self, task: Task, ctx: &mut NodeContext<'_>) {

@@ -61,6 +61,8 @@ impl Moments {
     pub(super) fn times_for(&self, scenario: &Scenario, fault: &Fault) -> Vec<Time> {
         let (nodes, latest_start) = match &fault.fault {
             FaultKind::Aimed(aimed) => (Some(&aimed.nodes), end_of(fault).unwrap_or(Time::MAX)),
+            FaultKind::Stop(stop) => (Some(&stop.nodes), fault.at),
+            FaultKind::Reset(tcp) => (Some(&tcp.nodes), fault.at),
             _ => (fault.hosts(), fault.at),
         };
         // Any node may answer for the work of another, so a node without work of its own still has moments.
@@ -101,11 +103,14 @@ pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     extend_storm(scenario, |_| end);
 }
 
-/// Returns the scenario with stalls and aimed faults that last at least until `end`. They do nothing while the program is idle.
+/// Returns the scenario with stalls, splits, resets and aimed faults that last at least until `end`. They only wait for their chance.
 pub(super) fn with_longer_waits(mut scenario: Scenario, end: Time) -> Scenario {
     for index in 0..scenario.faults.len() {
         let Fault { at, lasts, fault } = &mut scenario.faults[index];
-        if matches!(fault, FaultKind::Stall(_) | FaultKind::Aimed(_)) {
+        if matches!(
+            fault,
+            FaultKind::Stall(_) | FaultKind::Aimed(_) | FaultKind::Reset(_) | FaultKind::Split(_)
+        ) {
             *lasts = lasts.map(|lasts| lasts.max(end.since(*at)));
             extend_storm(&mut scenario, |_| end);
         }

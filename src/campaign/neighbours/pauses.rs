@@ -73,7 +73,14 @@ pub(super) fn list_steps(scenario: &Scenario) -> Vec<(Time, Step)> {
 
 /// Returns whether nodes restart after the fault.
 pub(super) fn is_outage(kind: &FaultKind) -> bool {
-    matches!(kind, FaultKind::Crash(_) | FaultKind::Kill(_) | FaultKind::Wipe(_) | FaultKind::Aimed(_))
+    matches!(
+        kind,
+        FaultKind::Crash(_)
+            | FaultKind::Kill(_)
+            | FaultKind::Wipe(_)
+            | FaultKind::Aimed(_)
+            | FaultKind::Stop(_)
+    )
 }
 
 /// Returns the time at which a fault ends, if it has a duration.

@@ -142,7 +142,7 @@ impl Servers {
         let may_leave = self.may_leave(me, end);
         let (start_count, server) = (self.run.startups[me.index()].start_count, &mut self.nodes[me.index()]);
         if server.is_stopping {
-            self.schedule_start_after_stop(me, now);
+            self.end_stop(me, end, now);
         } else if role.restart {
             let was_ready = server.has_done_a_round || (server.is_ready && now >= self.storm_end);
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);

@@ -1,13 +1,14 @@
 //! Graceful stops of servers, for the fault `stop` and for rolling upgrades: SIGTERM, SIGKILL after a time of grace, and a new start.
 //!
 //! SIGTERM goes to the first process of the server. Once that has ended, all processes that it has left get it. So the signal reaches a
-//! server below a script, and a server that manages its own workers stops them in its own order.
+//! server below a script, and a server that is the first process stops its workers in its own order.
 
-use rumormill_core::internal::Stop;
+use rumormill_core::internal::{ProcessEnd, Stop};
+use signal_hook::consts::SIGTERM;
 
 use super::{Event, Servers, scripts};
 use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
+use crate::base::rounded::{format_span, format_time};
 use crate::base::time::{Span, Time};
 use crate::deployment::UPGRADE;
 use crate::process::external_node::{NodeContext, Timer};
@@ -110,13 +111,32 @@ impl Servers {
                 format_span(grace)
             );
             self.write_remark(&"rumormill", &text, ctx);
+            let at = format_time(ctx.host_time());
+            self.outcomes.overdue_stop.get_or_insert(format!(
+                "at {at}, {me} was killed, because it still ran {} after SIGTERM",
+                format_span(grace)
+            ));
             self.machines.kill(me);
             self.step(StepInput::Time, ctx);
             self.schedule_start_after_stop(me, ctx.host_time());
         }
     }
 
-    pub(super) fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
+    /// Handles the exit of a server that was asked to stop.
+    pub(super) fn end_stop(&mut self, node: NodeId, end: ProcessEnd, now: Time) {
+        // Shells and the JVM report a signal as 128 plus its number.
+        if let ProcessEnd::Exited(status) = end
+            && ![0, 128 + SIGTERM].contains(&status)
+        {
+            self.outcomes.failed_stop.get_or_insert(format!(
+                "at {}, {node} exited with status {status} after SIGTERM",
+                format_time(now)
+            ));
+        }
+        self.schedule_start_after_stop(node, now);
+    }
+
+    fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
         let at = self.nodes[node.index()].shutdown.map_or(now, |shutdown| shutdown.down_until.max(now));
         self.agenda.add(at, Event::Start(node, self.run.startups[node.index()].start_count));
     }

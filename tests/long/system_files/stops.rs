@@ -15,7 +15,7 @@ fn server(command: &str, handler: &str, rest: &str) -> Option<Workspace> {
 }
 
 #[test]
-fn sigterm_reaches_a_server_once_whatever_has_started_it() {
+fn sigterm_reaches_a_server_below_a_script_and_a_daemon() {
     for command in
         ["sh server.sh", "sh server.sh; true", "sh server.sh &", r#"trap "exit 3" TERM; sh server.sh & wait"#]
     {
@@ -38,7 +38,7 @@ fn sigterm_reaches_a_server_once_whatever_has_started_it() {
 fn a_server_that_ignores_sigterm_is_killed_after_its_grace() {
     let Some(workspace) = server("sh server.sh", ":", "") else { return };
     let output = run_faults(&workspace, STOP);
-    assert_says(&output, 0, &["SIGKILL, because it still runs 2 s after SIGTERM"]);
+    assert_says(&output, 0, &["gets SIGKILL", "db was killed, because it still ran 2 s"]);
     assert!(
         output.stderr.lines().any(|line| line.contains("2.500") && line.ends_with("started")),
         "{output:?}"
@@ -64,4 +64,21 @@ fn a_plain_hunt_finds_a_bad_shutdown() {
         return;
     };
     assert_says(&run(&workspace, "hunt --seeds 0..10 --fail-fast"), 1, &["needs stops"]);
+}
+
+#[test]
+fn an_error_during_the_shutdown_gives_a_warning() {
+    let Some(workspace) = server("sh server.sh", "exit 2", "") else { return };
+    assert_says(&run_faults(&workspace, STOP), 0, &["db exited with status 2 after SIGTERM"]);
+}
+
+#[test]
+fn what_a_server_sends_as_it_exits_arrives() {
+    let peer = "[roles.peer]\nrun = 'python3 -S leave.py'";
+    let Some(workspace) = server("python3 -S leave.py", "", peer) else { return };
+    let program = "import os, signal, socket\nown = socket.socket(type=socket.SOCK_DGRAM)\nown.bind(('', 80))\n\
+                   signal.signal(15, lambda *_: (own.sendto(b'goodbye', ('10.0.1.1', 80)), os._exit(0)))\n\
+                   while True: print(own.recv(9).decode())";
+    workspace.write("leave.py", program);
+    assert_says(&run_faults(&workspace, STOP), 0, &["peer: goodbye"]);
 }
