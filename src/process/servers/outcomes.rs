@@ -41,8 +41,6 @@ enum Concern {
     ClientExits,
     ServerErrors,
     UnfinishedUpgrade,
-    FailedStop,
-    OverdueStop,
     ErrorInSuccess,
     NoNetwork,
 }
@@ -74,9 +72,6 @@ pub(super) struct Outcomes {
     first_exit: String,
     /// The number of servers that a role has let end with an error, for good or without a fault, and the first of them.
     server_errors: Option<(u64, String)>,
-    /// Describes the first server that has ended with an error after SIGTERM, and the first that had to be killed.
-    pub(super) failed_stop: Option<String>,
-    pub(super) overdue_stop: Option<String>,
     pub(super) warnings: Vec<String>,
     /// Logs with their headings, to be quoted if the run fails.
     pub(super) logs_of_failure: Vec<(String, Vec<String>)>,
@@ -223,8 +218,6 @@ impl Servers {
             let text = format!("{} ended with an error, first {first}", format_count(*count, "server"));
             warnings.push((text, Concern::ServerErrors));
         }
-        warnings.extend(self.outcomes.failed_stop.clone().map(|text| (text, Concern::FailedStop)));
-        warnings.extend(self.outcomes.overdue_stop.clone().map(|text| (text, Concern::OverdueStop)));
         if let Some(node) = self.upgrades.front() {
             warnings.push((format!("the upgrade never reached {node}"), Concern::UnfinishedUpgrade));
         }

@@ -3,7 +3,7 @@
 //! SIGTERM goes to the first process of the server. Once that has ended, all processes that it has left get it. So the signal reaches a
 //! server below a script, and a server that is the first process stops its workers in its own order.
 
-use rumormill_core::internal::{ProcessEnd, Stop};
+use rumormill_core::internal::{ProcessEnd, Stop, WarningKind};
 use signal_hook::consts::SIGTERM;
 
 use super::{Event, Servers, scripts};
@@ -25,6 +25,13 @@ pub(super) struct Shutdown {
     down_until: Time,
     /// Whether the processes that the first one has left have got SIGTERM, too.
     has_reached_all: bool,
+}
+
+/// What a warning about a stop is about.
+#[derive(Hash)]
+enum BadStop {
+    Failed,
+    Overdue,
 }
 
 impl Servers {
@@ -112,10 +119,13 @@ impl Servers {
             );
             self.write_remark(&"rumormill", &text, ctx);
             let at = format_time(ctx.host_time());
-            self.outcomes.overdue_stop.get_or_insert(format!(
-                "at {at}, {me} was killed, because it still ran {} after SIGTERM",
-                format_span(grace)
-            ));
+            self.warn_once(
+                BadStop::Overdue,
+                format!(
+                    "at {at}, {me} was killed, because it still ran {} after SIGTERM",
+                    format_span(grace)
+                ),
+            );
             self.machines.kill(me);
             self.step(StepInput::Time, ctx);
             self.schedule_start_after_stop(me, ctx.host_time());
@@ -128,12 +138,20 @@ impl Servers {
         if let ProcessEnd::Exited(status) = end
             && ![0, 128 + SIGTERM].contains(&status)
         {
-            self.outcomes.failed_stop.get_or_insert(format!(
-                "at {}, {node} exited with status {status} after SIGTERM",
-                format_time(now)
-            ));
+            self.warn_once(
+                BadStop::Failed,
+                format!("at {}, {node} exited with status {status} after SIGTERM", format_time(now)),
+            );
         }
         self.schedule_start_after_stop(node, now);
+    }
+
+    /// A stop may last until the checks, so its warning is kept with theirs.
+    fn warn_once(&mut self, concern: BadStop, text: String) {
+        let kind = WarningKind::of(&concern);
+        if self.run.check_warnings.iter().all(|(_, known)| *known != kind) {
+            self.run.check_warnings.push((text, kind));
+        }
     }
 
     fn schedule_start_after_stop(&mut self, node: NodeId, now: Time) {
