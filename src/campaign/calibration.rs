@@ -210,6 +210,7 @@ impl Calibration<'_> {
         let stress = capacity.and_then(|capacity| Stress::new(capacity, time_limit.as_secs_f64(), rate));
 
         let mut plan = Plan::new(usual);
+        plan.add_clock_runs();
         if self.settings.faults.delay.is_none() && Time::ZERO + time_limit > OUTAGE_START {
             // Faults end with the load, and a written one that would outlast it gets a warning.
             let room = (Time::ZERO + time_limit).since(OUTAGE_START);

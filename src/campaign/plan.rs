@@ -4,7 +4,7 @@
 
 use crate::base::hash::stable_hash;
 use crate::scenario::Scenario;
-use crate::sim::fault::Fault;
+use crate::sim::fault::{Fault, NemesisKind};
 
 pub(crate) mod kinds;
 
@@ -17,6 +17,8 @@ pub(crate) enum Strategy {
     AfterFailover,
     /// No faults, but all clients busy. Races between requests and lagging replicas need many requests that overlap.
     Stress,
+    /// A swarm of only the faults of clocks. Among twenty kinds they are rare, and restarts erase their damage.
+    WrongClocks,
 }
 
 /// The strategies of consecutive seeds. A seed whose strategy the plan lacks gets the usual one.
@@ -31,16 +33,28 @@ pub(crate) struct Plan {
     pub(super) opening: Option<Fault>,
     /// The scenario of [`Strategy::Stress`].
     pub(super) stress: Option<Scenario>,
+    /// Whether [`Strategy::WrongClocks`] takes the last place of the rotation.
+    has_clock_runs: bool,
 }
 
 impl Plan {
     /// Returns the plan that gives every seed this scenario.
     pub(crate) fn new(scenario: Scenario) -> Plan {
-        Plan { usual: scenario, opening: None, stress: None }
+        Plan { usual: scenario, opening: None, stress: None, has_clock_runs: false }
+    }
+
+    /// Gives some seeds only wrong clocks, if the swarm has steps of clocks.
+    pub(super) fn add_clock_runs(&mut self) {
+        let has = |kind| self.usual.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&kind));
+        self.has_clock_runs = has(NemesisKind::Swarm) && has(NemesisKind::ClockStep);
     }
 
     pub(super) fn strategy_of(&self, seed: u64) -> Strategy {
-        match ROTATION[(seed % ROTATION.len() as u64) as usize] {
+        let place = (seed % ROTATION.len() as u64) as usize;
+        if self.has_clock_runs && place == ROTATION.len() - 1 {
+            return Strategy::WrongClocks;
+        }
+        match ROTATION[place] {
             Strategy::AfterFailover if self.opening.is_none() => Strategy::Usual,
             Strategy::Stress if self.stress.is_none() => Strategy::Usual,
             strategy => strategy,
@@ -53,6 +67,15 @@ impl Plan {
             Strategy::AfterFailover => {
                 let mut scenario = self.usual.clone();
                 scenario.faults.extend(self.opening.clone());
+                scenario
+            }
+            Strategy::WrongClocks => {
+                use NemesisKind::{ClockStep, Skew, Swarm};
+                let mut scenario = self.usual.clone();
+                if let Some(nemesis) = &mut scenario.nemesis {
+                    nemesis.kinds.retain(|kind| matches!(kind, Swarm | Skew | ClockStep));
+                    nemesis.churn = None;
+                }
                 scenario
             }
             Strategy::Stress => self.stress.clone().expect("only a plan with stress runs has this strategy"),

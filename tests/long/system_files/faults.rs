@@ -111,7 +111,7 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
         0,
         &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
     );
-    let hunt = "hunt --seeds 0..60 --fail-fast --budget 0s";
+    let hunt = "hunt --seeds 0..16 --fail-fast --budget 0s";
     assert_says(&run(&workspace, &format!("{hunt} --nemesis all")), 1, &["wrong clocks"]);
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
     assert_says(&run(&with_key, hunt), 1, &["wrong clocks"]);
