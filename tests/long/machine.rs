@@ -26,7 +26,7 @@ const TEST: &str = "\"$RUMORMILL\" test --log-stderr";
 /// Runs a script as root, with its own mounts, host name, System V objects and network.
 fn in_namespaces(workspace: &Workspace, script: &str) -> Option<CommandOutput> {
     workspace.write("outer.sh", script);
-    (!skip_without(&[NAMESPACES])).then(|| workspace.shell("unshare -rmuin sh -e outer.sh"))
+    (!skip_without(&["mount", NAMESPACES])).then(|| workspace.shell("unshare -rmuin sh -e outer.sh"))
 }
 
 #[test]
