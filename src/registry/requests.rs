@@ -3,6 +3,7 @@
 //! So this module draws no request, and knows what none of them means. It only demands that the final requests succeed,
 //! and some of the others.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use rumormill_core::internal::{ProblemKind, RecoveryPlan, describe_payload};
@@ -134,7 +135,8 @@ impl Workload for Requests {
 
 /// Describes a load that has stopped succeeding for good, if several of its failures came before the first fault.
 ///
-/// After a success, a refusal may be right, as when a shop is sold out. So then only requests with an unknown outcome count.
+/// After a success, a refusal may be right, as when a shop is sold out. So then only requests with an unknown outcome count,
+/// and only at nodes that have served: a follower may fail every request.
 fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) -> Option<String> {
     // The log of faults lacks the outages that deviations cause.
     let outages = run_context.crashes.iter().chain(run_context.wipes).map(|(_, at)| *at);
@@ -142,7 +144,10 @@ fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) 
     let first_fault = starts.chain(outages).min().unwrap_or(Time::MAX);
     let load = Vec::from_iter(history.iter().filter(|entry| entry.phase == Phase::Storm));
     let last_success = load.iter().rposition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+    let successes = load.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+    let servers = BTreeSet::from_iter(successes.map(|entry| entry.node));
     let counts = |entry: &&&EntryOf<Requests>| match entry.outcome {
+        _ if last_success.is_some() && !servers.contains(&entry.node) => false,
         Outcome::Info(_) => entry.completed.at < first_fault,
         Outcome::Fail(_) => entry.completed.at < first_fault && last_success.is_none(),
         Outcome::Ok(_) | Outcome::Open => false,

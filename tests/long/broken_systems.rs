@@ -151,11 +151,19 @@ impl Cell {
             Place::Last => (self.node_count - 1).to_string(),
             Place::All => "0 1 2 3 4".to_owned(),
         };
-        let workspace = system(self.behaviour, &affected, self.node_count, self.load)?;
-        let output = workspace.shell(&format!("FAULTS='{FAULTS}' SEED={seed}; {}", self.command));
+        let run = |seed: u64| {
+            let workspace = system(self.behaviour, &affected, self.node_count, self.load)?;
+            Some(workspace.shell(&format!("FAULTS='{FAULTS}' SEED={seed}; {}", self.command)))
+        };
+        let mut output = run(seed)?;
 
         let is_broken =
             self.nature == Nature::Broken || (self.nature == Nature::Follower && self.place == Place::All);
+        // So short a load may draw no write while a server is up. The next seed must then do better.
+        if output.code == 2 && output.contains("no value from a client was acknowledged") {
+            output = run(seed + 1)?;
+        }
+
         // A warning about something else, such as few results, would hide a false pass.
         let has_warned = ["in the end, ", "work again", "works again on", "did not answer"]
             .iter()
@@ -196,4 +204,11 @@ fn no_correct_system_fails() {
 #[test]
 fn nodes_may_refuse_as_long_as_one_serves() {
     assert_verdicts(Nature::Follower);
+}
+
+#[test]
+fn a_load_that_ends_with_requests_to_followers_has_not_stalled() {
+    let Some(workspace) = system("only-leader-answers", "", 5, OWN_LOAD) else { return };
+    let output = workspace.shell("$RUMORMILL test --seeds 0..4 --jobs 1");
+    assert_eq!(output.code, 0, "{}", output.stdout);
 }

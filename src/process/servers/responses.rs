@@ -81,7 +81,8 @@ impl Servers {
                 match &result {
                     Err(rejection) if !describes_state(rejection.code) => {
                         let text = shorten_line(rejection.text.as_bytes());
-                        let words = format!("answered with error {}: {text}", rejection.code.number());
+                        let colon = if text.is_empty() { "" } else { ": " };
+                        let words = format!("answered with error {}{colon}{text}", rejection.code.number());
                         let log = log(client).unwrap_or_default();
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
