@@ -59,7 +59,7 @@ pub(super) struct Args {
     /// Kinds of deviations: a message is lost, delayed or duplicated; a node crashes, crashes and loses its disk, or pauses.
     #[arg(long, value_name = "KIND,KIND", value_delimiter = ',', default_value = KINDS)]
     kinds: Vec<Kind>,
-    /// Only deviations from A on and before B, such as 0s..2s (default: the whole storm, which is the time before
+    /// Only deviations from A on and before B, such as 0s..2s (default: the whole time before
     /// the cluster settles).
     #[arg(long, value_name = "A..B", value_parser = parse_time_range)]
     within: Option<Range<Time>>,

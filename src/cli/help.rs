@@ -6,12 +6,11 @@ use std::fmt::Write as _;
 use clap::{Arg, Command};
 
 /// What the program is, in one sentence.
-pub(super) const ABOUT: &str =
-    "Finds out why a distributed program fails: runs a whole cluster with faults, the same way every time";
+pub(super) const ABOUT: &str = "A deterministic cluster simulator: it runs your nodes or servers with faults, checks the results, and repeats any failure exactly";
 
 /// The groups of commands: a heading and the names of its commands.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Test and see", &["hunt", "test", "regress", "run", "view", "replay", "judge"]),
+    ("Test and inspect", &["hunt", "test", "regress", "run", "view", "replay", "judge"]),
     ("Find out why a run fails", &["shrink", "why", "explore"]),
     ("Many runs", &["sweep", "merge", "compare"]),
     ("Choose a fanout", &["fanout", "spread", "exercise"]),
@@ -20,21 +19,16 @@ const GROUPS: [(&str, &[&str]); 6] = [
 ];
 
 const AFTER_HELP: &str = "\
-Examples:
-  rumormill new --system       a file for your servers, clients and checks
-  rumormill test -w broadcast --bin ./node.py --virtual    your own node
-  rumormill run quickstart     25 nodes, lost messages, one partition
-  rumormill view quickstart    the same run in your browser
-
 `rumormill COMMAND -h` lists the main options, and `--help` explains all.
 
 Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 3 not deterministic; 64 wrong usage; 65 bad scenario; 70 internal error;
 74 input or output failed; 130 interrupted";
 
-/// The options that `-h` lists for each command with many options, in this order. For other commands it lists all.
+/// The options that most people need, for each command with many options. `--help` begins with them, and `-h`
+/// lists no others.
 const MAIN_OPTIONS: [(&str, &str); 12] = [
-    ("hunt", "system for fail-fast jobs junit json shard out workload bin virtual node-count nemesis"),
+    ("hunt", "for fail-fast nemesis system workload bin virtual node-count jobs junit json shard out"),
     (
         "test",
         "system nemesis seeds for shrink time-limit log-stderr html workload bin virtual sockets disk verbose",
@@ -54,9 +48,23 @@ const MAIN_OPTIONS: [(&str, &str); 12] = [
 /// Width of the page of `-h`, in columns.
 const SHORT_PAGE_WIDTH: usize = 100;
 
+/// Returns a first command, and the three ways to test a program of one's own, in the order of the README.
+pub(super) fn format_first_steps(program: &str) -> String {
+    format!(
+        "\
+Start here:
+  {program} run quickstart           simulate 25 nodes with a partition
+  {program} new --crate my-node      write and test a node in Rust
+  {program} hunt -w broadcast --bin ./node.py --virtual
+                                     test a Maelstrom node in any language
+  {program} new --system my-service  test a service, with `hunt` in that folder
+"
+    )
+}
+
 /// Replaces clap's list of commands with the grouped list.
 pub(super) fn group_commands(command: Command) -> Command {
-    let mut page = String::from("{about}\n\n{usage-heading} {usage}\n");
+    let mut page = format!("{{about}}\n\n{{usage-heading}} {{usage}}\n\n{}", format_first_steps("rumormill"));
     for (title, names) in GROUPS {
         _ = writeln!(page, "\n{title}:");
         for name in names {
@@ -67,6 +75,22 @@ pub(super) fn group_commands(command: Command) -> Command {
     // clap's `{all-args}` would list the commands a second time.
     page.push_str("\nOptions:\n{options}{after-help}");
     command.help_template(page).after_help(AFTER_HELP)
+}
+
+/// Moves the main options of each command out of their groups, to the top of its page.
+pub(super) fn list_main_options_first(program: Command) -> Command {
+    program.mut_subcommands(|command| {
+        let Some((_, options)) = MAIN_OPTIONS.iter().find(|(name, _)| *name == command.get_name()) else {
+            return command;
+        };
+        command.mut_args(|arg| match options.split(' ').position(|name| arg.get_long() == Some(name)) {
+            Some(position) => arg.help_heading(None).display_order(position),
+            None => {
+                let position = options.split(' ').count() + arg.get_display_order();
+                arg.display_order(position)
+            }
+        })
+    })
 }
 
 /// Hides the options for programs of the user where none can be run.
@@ -134,6 +158,17 @@ mod tests {
         let listed: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         assert_eq!(listed.len(), all.len());
         assert_eq!(listed.into_iter().collect::<BTreeSet<_>>(), all);
+    }
+
+    #[test]
+    fn long_pages_begin_with_the_main_options() {
+        let mut program = super::super::command();
+        for (name, options) in MAIN_OPTIONS {
+            let page = program.find_subcommand_mut(name).unwrap().render_long_help().to_string();
+            let (_, rest) = page.split_once("\nOptions:\n").unwrap();
+            let first = rest.split_whitespace().find_map(|word| word.strip_prefix("--"));
+            assert_eq!(first, options.split(' ').next(), "{page}");
+        }
     }
 
     #[test]

@@ -72,7 +72,8 @@ pub(super) struct Args {
     /// Number of threads (default: number of cores).
     #[arg(long, value_name = "N", value_parser = load::parse_jobs, help_heading = SEEDS)]
     jobs: Option<usize>,
-    /// Time, or number of runs such as 200runs, for shrinking each different failure, in addition to --for. With 0s none is shrunk.
+    /// How long to shrink each different failure: a time, or a number of runs such as 200runs. This comes on
+    /// top of --for. 0s turns shrinking off.
     #[arg(long, value_name = "LENGTH", default_value = DEFAULT_BUDGET, help_heading = FAILURES)]
     budget: Budget,
     /// Also write the result and the failures to this folder.
@@ -88,13 +89,13 @@ pub(super) struct Args {
 /// Describes the options that have another default than in `test`.
 fn describe_option(arg: clap::Arg) -> clap::Arg {
     match arg.get_id().as_str() {
-        "for" => arg.default_value_if("seed", RANDOM_SEED, "5m").help("Begin runs for this long (default: 5m, unless seeds are given)"),
+        "for" => arg.default_value_if("seed", RANDOM_SEED, "5m").help("How long to search, in real time (default: 5m, unless seeds are given)"),
         "seed" => arg.help("Run a single seed; with --for or --shard, begin there (default: 0). With `random`, each hunt begins at a new seed").help_heading(SEEDS).conflicts_with("seeds"),
-        "nemesis" => arg.help("Use only these kinds of faults, such as partition,kill (default: all that the nodes must survive)"),
-        "nemesis_interval" => arg.help("The unit of time of the faults (default: what the file says, or about three times a failover, as measured)"),
-        "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half a unit)"),
-        "time_limit" => arg.help("How long clients send requests in each run (default: five to ten units)"),
-        "rate" => arg.help("Requests per second (default: what the system file says, or 150 to 600 in a run)"),
+        "nemesis" => arg.help("Kinds of faults to use, such as partition,kill, or all. By default the hunt uses those that every correct program must survive"),
+        "nemesis_interval" => arg.help("Typical length of a fault. Unless the file sets it, the hunt measures how long a failover takes, and uses about three times that"),
+        "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half of --nemesis-interval)"),
+        "time_limit" => arg.help("How long clients send requests in each run (default: five to ten times --nemesis-interval)"),
+        "rate" => arg.help("Requests per second. Unless the system file sets it, the hunt picks a rate that gives each run 150 to 600 requests in total"),
         "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),

@@ -83,13 +83,8 @@ type CliResult = Result<u8, Failure>;
 
 fn format_welcome(program: &str) -> String {
     format!(
-        "rumormill finds out why a distributed program fails.\n\n  \
-         {program} new --system       describe your servers and checks in one file\n  \
-         {program} hunt -h            search for failures of your own program\n  \
-         {program} run quickstart     run a scenario: 25 nodes, lost messages, one partition\n  \
-         {program} list               the workloads, protocols and scenarios\n  \
-         {program} new my-scenario    write a scenario file to start from\n\n\
-         `{program} --help` lists all commands.\n"
+        "rumormill is a deterministic cluster simulator.\n\n{}\n`{program} --help` lists all commands.\n",
+        help::format_first_steps(program)
     )
 }
 
@@ -128,9 +123,9 @@ enum Colour {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run a scenario and judge it.
+    /// Run one scenario, and check the result.
     Run(run::Args),
-    /// Judge a recorded history, such as one of Jepsen.
+    /// Check a history that Jepsen or another tool has recorded.
     Judge(judge::Args),
     /// Print a run event by event.
     Replay(replay::Args),
@@ -141,16 +136,17 @@ enum Command {
     /// It repeats the run many times. Each time, all random draws after some instant are replaced by new ones. The later that
     /// instant, the more of these runs still fail for the same reason.
     Why(why::Args),
-    /// Search for failures, with faults that it chooses itself.
+    /// Search for failures, choosing faults and load automatically.
     ///
     /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do, and shrinks each different
     /// failure.
     Hunt(Box<hunt::Args>),
-    /// Test your program, or a protocol, with random requests and faults.
+    /// Test a program with the faults and load that you choose.
     Test(Box<test::Args>),
-    /// Run saved failures, and fail until all of them pass.
+    /// Run saved failures as regression tests.
     ///
-    /// Unlike `run`, it ignores that a file expects a failure or a digest. Bounds in `expect` must hold, unless they describe the failure.
+    /// Every file must pass, even though it was saved from a failing run. Bounds in its `expect` still apply,
+    /// unless they only describe the failure.
     Regress(Box<regress::Args>),
     /// Run a scenario with many seeds and settings, and choose a setting.
     ///
@@ -222,7 +218,8 @@ pub fn main(protocols: Protocols) -> ExitCode {
 /// Returns clap's definition of the command line, for the test that compares it with earlier releases.
 #[doc(hidden)]
 pub fn command() -> clap::Command {
-    load::allow_non_utf8_arguments(help::group_commands(help::hide_unsupported(Args::command())))
+    let command = help::list_main_options_first(help::hide_unsupported(Args::command()));
+    load::allow_non_utf8_arguments(help::group_commands(command))
 }
 
 /// Parses the arguments, runs the command, and returns the exit code.

@@ -33,8 +33,9 @@ use environment::EnvironmentArgs;
 #[derive(Clone, Debug, Default, clap::Args)]
 #[command(group = clap::ArgGroup::new("in_virtual_time").args(["system", "virtual", "client"]).multiple(true))]
 pub(super) struct ExternalProgramArgs {
-    /// The file that describes your servers, clients and checks (default: ./rumormill.toml). The default applies if no other option
-    /// names a program, a protocol or a workload, and to scenarios that were saved from such a file or name no protocol.
+    /// The file that describes your servers, clients and checks (default: ./rumormill.toml). The default is
+    /// not used if an option or the scenario names something else to test, such as --bin or a built-in
+    /// protocol.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["bin", "virtual", "server", "ready", "setup", "client"], help_heading = PROGRAM)]
     pub(super) system: Option<PathBuf>,
     /// Run this program as every node instead of the scenario's protocol. This needs --virtual. Arguments for the program come
@@ -51,13 +52,14 @@ pub(super) struct ExternalProgramArgs {
     pub(super) sockets: bool,
     #[command(flatten)]
     pub(super) disk: DiskArgs,
-    /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z (default: `start_date` of the
-    /// scenario; else 2037-01-01, or with --sockets the coming midnight, so that certificates are valid). This needs --virtual.
+    /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z.
+    /// Unless the scenario sets `start_date`, it is 2037-01-01. With --sockets it is the coming midnight, so
+    /// that today's certificates are valid. This needs --virtual.
     #[arg(long, value_name = "DATE", requires = "in_virtual_time", help_heading = PROGRAM)]
     start_date: Option<Date>,
-    /// Run this shell command as a server on every node. It speaks its own protocol, and its output is its log. It finds its place in
-    /// RUMORMILL_NODE, RUMORMILL_ADDRESS, RUMORMILL_NODES and RUMORMILL_DATA (docs/guides/servers.md). This needs --client, and
-    /// implies --virtual --sockets --disk.
+    /// Run this shell command as a server on every node. It speaks its own protocol, and its output is its
+    /// log. Variables such as RUMORMILL_NODE tell it which node it is (docs/reference/system-file.md). This
+    /// needs --client, and implies --virtual --sockets --disk.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command, requires = "client", conflicts_with = "bin", help_heading = PROGRAM)]
     pub(super) server: Option<String>,
     /// Repeat this shell command on each node until it succeeds. Requests and faults begin after that (default: 1 s after every server

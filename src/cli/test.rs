@@ -60,7 +60,7 @@ milliseconds. docs/reference/maelstrom.md lists what differs from Maelstrom.";
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("logs", |arg| arg.alias("out")))]
 #[command(mut_arg("for", |arg| arg.conflicts_with_all(["trace", "edn"])))]
-#[command(mut_args(describe_seed), mut_args(ExternalProgramArgs::allow_real_time), mut_args(list_first))]
+#[command(mut_args(describe_seed), mut_args(ExternalProgramArgs::allow_real_time))]
 pub(super) struct Args {
     #[command(flatten)]
     program: ExternalProgramArgs,
@@ -112,27 +112,6 @@ pub(super) struct Args {
     /// First repeat the run of the first seed, in this process and in a new one, and compare all events. Exit with 3 if any event differs.
     #[arg(long, help_heading = SEEDS)]
     check_determinism: bool,
-}
-
-/// The options with which `--help` begins, in this order.
-const FIRST_OPTIONS: [&str; 10] = [
-    "system",
-    "nemesis",
-    "seeds",
-    "shrink",
-    "time-limit",
-    "log-stderr",
-    "html",
-    "workload",
-    "bin",
-    "virtual",
-];
-
-fn list_first(arg: clap::Arg) -> clap::Arg {
-    match FIRST_OPTIONS.iter().position(|name| arg.get_long() == Some(name)) {
-        Some(position) => arg.help_heading(None).display_order(position),
-        None => arg,
-    }
 }
 
 /// Lists `--seed` with the other options for seeds: `test` has no scenario file whose seed it would replace.

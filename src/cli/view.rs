@@ -37,7 +37,7 @@ const EXAMPLES: &str = "\
 Examples:
   rumormill view quickstart
   rumormill view quickstart --live
-  rumormill view quickstart --from 5s --until 9s --svg storm.svg";
+  rumormill view quickstart --from 5s --until 9s --svg partition.svg";
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -58,7 +58,7 @@ impl Miss<'_> {
                 format!("{UNEXPECTED_VERDICT} {}", compare_verdicts(expected, summary.verdict))
             }
             Miss::Bound(..) | Miss::Digest(_) => format!("expected {}", words()),
-            Miss::StormBound(..) => format!("the storm: expected {}", words()),
+            Miss::StormBound(..) => format!("in `expect.storm`: expected {}", words()),
         }
     }
 

@@ -91,7 +91,7 @@ impl Report<'_> {
             load::AchievedLoad::new(self.scenario, self.summary).map(|load| row("load", &load.describe())),
         );
         text += &row("messages", &describe_traffic(self.summary));
-        text += &row("storm", &storm::summarize_faults(faults, &self.scenario.deviations, counters));
+        text += &row("faults", &storm::summarize_faults(faults, &self.scenario.deviations, counters));
         for fault in storm::describe_faults(self.summary) {
             text += &paragraph(&format!("{:15} {}", "", self.name_regions(fault)), 18);
         }

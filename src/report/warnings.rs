@@ -6,8 +6,8 @@ use crate::base::hash::IndexMap;
 use crate::run::Summary;
 use crate::workload::Verdict;
 
-/// Maximum number of kinds of warnings in the text report. The JSON report has all warnings.
-const MAX_KINDS: usize = 10;
+/// Maximum number of kinds of warnings in the text report. It only stops a flood, since warnings can quote a node.
+const MAX_KINDS: usize = 100;
 
 /// The warnings of a run that are of one kind.
 #[derive(Clone, Debug)]

@@ -36,16 +36,16 @@ fn workspace_expecting(expect: &str) -> Workspace {
 }
 
 #[test]
-fn without_arguments_it_prints_five_hints() {
+fn without_arguments_it_says_where_to_start() {
     let output = Workspace::new().run::<&str>([]);
     assert_eq!((output.code, output.stdout.as_str()), (64, ""));
     let program = program().to_str().unwrap();
     assert_eq!(
         output.stderr.matches(&format!("\n  {program} ")).count(),
-        5,
+        4,
         "what can be pasted: {output:?}"
     );
-    for hint in ["rumormill run quickstart", "rumormill list", "rumormill new "] {
+    for hint in ["rumormill run quickstart", "rumormill hunt ", "rumormill new "] {
         assert!(output.stderr.contains(hint), "{hint}: {output:?}");
     }
 }

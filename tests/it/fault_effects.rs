@@ -53,7 +53,7 @@ fn links_of_a_single_node_are_no_faults() {
     let test = "test -w broadcast --node-count 1 --time-limit 2 --nemesis-interval 0.2 --nemesis";
     let idle = run(&format!("{test} flaky,slow"));
     assert!(idle.code == 0 && first_line(&idle).starts_with("PASS  no fault took effect"), "{idle:?}");
-    assert!(idle.contains("there is only one node") && idle.stdout.lines().count() <= 8, "{idle:?}");
+    assert!(idle.contains("there is only one node"), "{idle:?}");
     let figures = &run(&format!("{test} flaky,slow --json")).json()["figures"];
     assert_eq!(
         (&figures["warnings"], &figures["all_warnings"]),

@@ -108,7 +108,7 @@ fn bounds_on_the_storm_are_not_failures_of_the_protocol() {
     assert_eq!(workspace.run(["run", "five.json"]).code, 0);
     let calm = workspace.run_verbose(["run", "five.json", "--set", "network.loss=0"]);
     assert!(
-        calm.code == 1 && calm.contains("the storm: expected dropped_by_loss > 0, but it is 0"),
+        calm.code == 1 && calm.contains("in `expect.storm`: expected dropped_by_loss > 0, but it is 0"),
         "{calm:?}"
     );
     let sweep =

@@ -87,7 +87,7 @@ fn a_pass_shows_only_what_is_unusual() {
 }
 
 #[test]
-fn a_pass_of_any_workload_has_at_most_8_lines() {
+fn a_pass_of_any_workload_fits_a_screen() {
     let workloads = "echo unique-ids broadcast g-set g-counter pn-counter lin-kv txn-list-append txn-rw-register kafka membership";
     for workload in workloads.split(' ') {
         for (columns, seeds) in [(100, "--seed 1"), (80, "--seeds 0..3")] {
@@ -96,7 +96,7 @@ fn a_pass_of_any_workload_has_at_most_8_lines() {
                 format!("test -w {workload} --time-limit 4 --node-count 3 --settle 30 {faults} {seeds}");
             let output = run_in_columns(&Workspace::new(), columns, &line);
             assert!(
-                output.stdout.starts_with("PASS  ") && output.stdout.lines().count() <= 8,
+                output.stdout.starts_with("PASS  ") && output.stdout.lines().count() <= 24,
                 "{line}: {output:?}"
             );
         }
@@ -110,14 +110,14 @@ fn the_reports_of_built_in_scenarios_fit_a_screen() {
         let name = file.file_stem().unwrap().to_str().unwrap();
         if file.is_file() && (!slow.contains(&name) || few_or_many(0, 1) == 1) {
             let output = Workspace::new().run(["run".as_ref(), file.as_os_str()]);
-            let limit = if output.stdout.starts_with("PASS") { 8 } else { 30 };
+            let limit = if output.stdout.starts_with("PASS") { 14 } else { 30 };
             assert!(output.code == 0 && line_count(&output) <= limit, "{output:?}");
         }
     }
 }
 
 #[test]
-fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
+fn a_pass_names_first_what_it_left_out_and_hides_no_warning() {
     let scenario = r#"{ "name": "s", "nodes": 3, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "4s" } },
         "faults": [{ "at": "0s", "fault": { "partition": "halves" } }, { "at": "0s", "for": "3500ms", "fault": { "crash": ["n0..n2"] } },
                    { "at": "0s", "fault": { "cut": { "from": ["n0"], "to": ["n1"] } } }],
@@ -127,17 +127,23 @@ fn a_pass_names_first_what_it_left_out_and_counts_the_other_warnings() {
     expect![[r#"
         PASS  s · echo · 3 nodes · seed 0
               3 of 19 requests succeeded, and all answers are right. The cluster recovered.
+
           warning   only 3 of 19 operations had a result; 16 requests arrived while the node was down. The
                     verdict covers only these
           warning   faults[0] (partition) had no effect: the nodes send each other no messages
-          warning   faults[2] (cut) had no effect: the nodes send each other no messages (--verbose has 2
-                    more warnings)
+          warning   faults[2] (cut) had no effect: the nodes send each other no messages
+          warning   the nemesis injected no faults: its interval is 1000s on average, but the load lasts
+                    only 4s. Shorten the interval (--nemesis-interval), or run longer
+          warning   n1 is in no region, so its messages take no time, and values can take a short cut over
+                    it: name it in a region, or set network.latency
           requests  3 ok · 16 with an unknown outcome
+          faults    n0..n2 crashed and down from 0 s to 3.5 s · 2 without effect (partitions, one-way cuts)
+          more      add --verbose, or see it: rumormill view s.json
     "#]]
     .assert_eq(&text(&output));
     let shown = output.stdout.matches("  warning  ").count();
     let all = run(&workspace, "run s.json --json").json()["warnings"].as_array().unwrap().len();
-    assert!(output.contains(&format!("--verbose has {} more warning", all - shown)), "{output:?}");
+    assert_eq!(shown, all, "{output:?}");
 }
 
 #[test]

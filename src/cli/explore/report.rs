@@ -239,14 +239,14 @@ pub(super) fn format_conclusion(
 fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let ExploreScope { base, bounds, .. } = scope;
     let kinds: Vec<&str> = bounds.kinds.iter().map(|kind| kind.name()).collect();
-    let until = bounds.until.map_or("the end of the storm".to_owned(), |until| until.to_string());
+    let until = bounds.until.map_or("the end of the load".to_owned(), |until| until.to_string());
     let node_filter = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
     row("deviations", &format!("{}; from {} until {until}{node_filter}", kinds.join(", "), bounds.from));
     if bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind)) {
         let (lasting, settle) = (bounds.lasting, base.settle);
-        row("outages", &format!("last {lasting}; the cluster settles for {settle} after the storm"));
+        row("outages", &format!("last {lasting}; the cluster settles for {settle} after the load"));
     } else {
-        row("settle", &format!("{} after the storm", base.settle));
+        row("settle", &format!("{} after the load", base.settle));
     }
 }
 

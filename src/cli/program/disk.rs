@@ -29,8 +29,9 @@ const UNITS: [(&str, u64); 6] = [
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(in crate::cli) struct DiskArgs {
-    /// Give each node a disk of its own, which a crash treats like a power loss. The node finds it at $RUMORMILL_DATA and behind
-    /// all relative paths. It loses what ext4 may lose or, with --disk=strict, all that POSIX permits. This needs --virtual, on x86-64 Linux.
+    /// Give each node a simulated disk, on which a crash acts like a power loss. The disk holds
+    /// $RUMORMILL_DATA and all relative paths. It loses the unsynced data that ext4 may lose or, with
+    /// --disk=strict, all that POSIX permits. This needs --virtual, on x86-64 Linux.
     #[arg(long, value_name = "MODEL", value_parser = parse_model, num_args = 0..=1, require_equals = true, default_missing_value = "ordered", requires = "in_virtual_time", help_heading = PROGRAM)]
     disk: Option<DiskModel>,
     /// The size of each disk, such as 50MB. Beyond it, writes fail with ENOSPC (default: 1GiB).
@@ -42,8 +43,9 @@ pub(in crate::cli) struct DiskArgs {
     /// If a run fails, copy the files of its nodes to DIR/seed-N/NODE, in place of what is there.
     #[arg(long, value_name = "DIR", help_heading = PROGRAM)]
     keep_disks: Option<PathBuf>,
-    /// With --disk or --client: accept the loss of writes that were acknowledged at most this long before a power loss (default: none).
-    /// In real time: before a crash or wipe of their node, which may not have sent them to another node yet (default: 1s).
+    /// Accept the loss of writes that were acknowledged at most this long before a crash. With --disk or
+    /// --client, use it for a store that syncs periodically; by default no loss is accepted. In real time the
+    /// default is 1s, because the node may not yet have sent the write to another node.
     #[arg(long, value_name = "TIME", value_parser = parse_grace, allow_hyphen_values = true, help_heading = PROGRAM)]
     pub(in crate::cli) grace: Option<Span>,
 }

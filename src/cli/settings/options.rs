@@ -8,7 +8,8 @@ use crate::cli::load;
 // Doc comments on these structs would become the text of the command.
 #[derive(Clone, clap::Args)]
 pub(in crate::cli) struct ScenarioArgs {
-    /// The workload, such as broadcast. `list` shows all of them. A system file, and a protocol, have their own.
+    /// The workload, such as broadcast. It decides which requests clients send, and how the responses are
+    /// checked. `list` shows all workloads. You need none with a system file or --protocol.
     #[arg(short, long, value_name = "NAME")]
     pub(in crate::cli) workload: Option<String>,
     /// The protocol to test, such as gossip or gossip:fanout=3 (default: your own node, or else the first one of the workload).
@@ -65,12 +66,13 @@ pub(in crate::cli) struct ClientArgs {
     /// Size of each value of broadcast and g-set, such as 10kB. Programs get texts of this length.
     #[arg(long, value_name = "SIZE")]
     pub(in crate::cli) size: Option<ByteSize>,
-    /// Number of clients: a number, or "4n" for four times the number of nodes (default: 1n; for the workload command 1). In the profile maelstrom a client waits for each
-    /// response before its next request, so slow nodes can keep the rate below --rate.
+    /// Number of clients, such as 10, or 4n for four per node. The default is one per node, or a single
+    /// client for the workload `command`. With --profile maelstrom a client waits for each response before
+    /// its next request, so slow nodes can keep the rate below --rate.
     #[arg(long, value_name = "N")]
     pub(in crate::cli) concurrency: Option<String>,
-    /// Let each seed draw the settings of the load that no option sets: rate, clients, and the keys and lengths of transactions.
-    /// --set 'load_ranges.rate=[10,400]' changes a range.
+    /// Give each seed a different load: rate, number of clients, and the keys and lengths of transactions.
+    /// Options that you set stay fixed. --set 'load_ranges.rate=[10,400]' changes a range.
     #[arg(long)]
     pub(in crate::cli) vary_load: bool,
     /// Share of the operations that must succeed: a number from 0 to 1, or "total" for all.
@@ -79,8 +81,8 @@ pub(in crate::cli) struct ClientArgs {
     /// Time without faults and requests before the final reads: 10 or 10s (default: 10s).
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
     pub(in crate::cli) settle: Option<f64>,
-    /// How long a client waits for a response: 5 or 5s (default: 5s; for lin-kv without --client ten times --latency, and at least 1s;
-    /// for the workload command a minute more than --time-limit).
+    /// How long a client waits for a response (default: 5s). For lin-kv without --client, the default is ten
+    /// times --latency, and at least 1s. For the workload `command`, it is --time-limit plus a minute.
     #[arg(long, value_name = "TIME", value_parser = load::parse_seconds, allow_hyphen_values = true)]
     pub(in crate::cli) timeout: Option<f64>,
     /// Which client sends the next request: in-turn, rotating (as in recent versions of Maelstrom) or random (as in Maelstrom of

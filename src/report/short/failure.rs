@@ -34,7 +34,7 @@ const MAX_SMALL_RUN_REQUESTS: usize = 12;
 const MAX_PROBLEM_CHARS: usize = 600;
 /// Maximum number of steps of a cycle that are listed. Shrunk cycles have two to four.
 pub(super) const MAX_STEPS: usize = 8;
-/// Maximum number of warnings, of missed expectations, and of other kinds of problems.
+/// Maximum number of missed expectations, and of other kinds of problems.
 pub(super) const MAX_ITEMS: usize = 3;
 
 /// What a command knows about a failure, besides the report of the run.
@@ -222,7 +222,7 @@ impl Report<'_> {
         screen.add_rows(others.or_else(|| self.other_crash_row()));
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
         screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
-        screen.add_rows(warning_rows(&self.relevant_warnings(), MAX_ITEMS));
+        screen.add_rows(warning_rows(&self.relevant_warnings()));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());
         screen.add_rows(self.damaged_files_row());

@@ -4,8 +4,8 @@ use rumormill_core::internal::{Focus, Timeline};
 use serde::Serialize;
 
 use super::failure::{
-    LARGE_RUN_LINES, MAX_ITEMS, MAX_STEPS, MIN_DIAGRAM_LINES, describe_problem, name_problem,
-    other_problems_row, steps_of_first_problem,
+    LARGE_RUN_LINES, MAX_STEPS, MIN_DIAGRAM_LINES, describe_problem, name_problem, other_problems_row,
+    steps_of_first_problem,
 };
 use super::pass::warning_rows;
 use crate::base::hash::IndexSet;
@@ -187,7 +187,7 @@ impl HistoryReport<'_> {
     }
 
     fn rows(&self, terminal: Terminal) -> Vec<Row> {
-        let (summary, warnings) = (&self.judgement.summary, self.warnings());
+        let summary = &self.judgement.summary;
         let steps = steps_of_first_problem(summary);
         let mut rows: Vec<Row> =
             steps.iter().take(MAX_STEPS).map(|step| Row::text("because", &step.text)).collect();
@@ -199,11 +199,10 @@ impl HistoryReport<'_> {
             if let hidden @ 1.. = others.len().saturating_sub(MAX_LISTED_PROBLEMS) {
                 rows.push(Row::text("also", &format!("{hidden} more (--json lists them)")));
             }
-            rows.extend(warnings.iter().map(|warning| Row::warning(warning)));
         } else {
             rows.extend(other_problems_row(summary));
-            rows.extend(warning_rows(&warnings, MAX_ITEMS));
         }
+        rows.extend(warning_rows(&self.warnings()));
         rows.extend(self.places_row());
         if summary.verdict != Verdict::Fail || terminal.is_verbose() {
             rows.push(self.operations_row());

@@ -31,8 +31,8 @@ fn it_reports_the_fewest_deviations_and_saves_the_first_failure() {
         fewest          2: broadcast: never arrived
                           lose n0 -> n1 at 0.000s
                           lose n0 -> n2 at 0.000s
-        deviations      lose; from 0.000s until the end of the storm
-        settle          1s after the storm
+        deviations      lose; from 0.000s until the end of the load
+        settle          1s after the load
     "#]]
     .assert_eq(&output.stdout[..output.stdout.find("written").unwrap()]);
     let again = workspace.run_verbose(output.row("replay").split(' ').skip(1));
