@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::hunt_result::Finding;
 use super::progress::ProgressOutput;
@@ -26,7 +27,7 @@ pub(crate) mod failing_run;
 pub(crate) mod save;
 pub(crate) mod shrink;
 
-use failing_run::FailingRun;
+use failing_run::{FailingRun, ObservedRun};
 use save::save_failing_scenario;
 use shrink::{ScenarioRun, SearchLimits};
 
@@ -36,6 +37,9 @@ const MAX_SEARCHES: usize = 8;
 
 /// Maximum number of identities that are told apart under one title. A check may print a new sentence in every run.
 const MAX_IDENTITIES_OF_A_TITLE: usize = 16;
+
+/// Maximum number of failed runs whose observations stay in memory.
+const MAX_OBSERVED_RUNS: usize = 32;
 
 /// Maximum number of files that a hunt saves before it ends.
 pub(super) const MAX_DIFFERENT_FAILURES: usize = 256;
@@ -49,6 +53,8 @@ pub(crate) struct FailedRun {
     pub(super) count: u64,
     /// With all requests and faults.
     pub(super) scenario: Scenario,
+    /// What the shrinker needs of the run. Without it, the run is repeated.
+    pub(super) observed: Option<Arc<ObservedRun>>,
 }
 
 impl FailedRun {
@@ -100,6 +106,9 @@ impl FailedRuns {
             run.cause.identity.clone_from(&run.cause.title);
         }
 
+        if self.smallest.len() >= MAX_OBSERVED_RUNS {
+            run.observed = None;
+        }
         let key = (run.cause.identity.clone(), run.faults.clone());
         match self.smallest.get_mut(&key) {
             Some(known) if run.size() < known.size() => *known = FailedRun { count: known.count + 1, ..run },
@@ -179,7 +188,10 @@ impl Examiner<'_> {
 
     fn shrink(&self, run: &FailedRun, file: &Path) -> Result<Finding, Failure> {
         let path = file.with_extension("small.json");
-        let mut failing = FailingRun::new(self.subject, &run.scenario, self.progress);
+        let mut failing = match &run.observed {
+            Some(observed) => FailingRun::after_run(self.subject, observed, self.progress),
+            None => FailingRun::new(self.subject, &run.scenario, self.progress),
+        };
         let shrunk = shrink::search(self.built_in, &mut failing, &path, self.limits, self.interrupt)?;
         shrunk.write_result?;
 

@@ -56,7 +56,7 @@ impl ExplicitRecorder {
         ExplicitRecorder {
             resolved,
             reacts: scenario.reacts(),
-            record: RunRecord::default(),
+            record: RunRecord::new(scenario),
             schedule,
             sent: Vec::new(),
         }

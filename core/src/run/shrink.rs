@@ -16,9 +16,11 @@ use crate::base::topology::Topology;
 use crate::scenario::Scenario;
 use crate::sim::network::NetworkConfig;
 
+mod activity;
 mod clues;
 mod controls;
 mod cuts;
+mod episode;
 mod landmarks;
 mod lists;
 mod plan;

@@ -30,7 +30,7 @@ pub(crate) struct FailingRun {
     /// `None` until a run has been observed.
     observed: Option<ObservedRun>,
     /// Whether two runs had the same digest. `None` until there have been two.
-    is_repeatable: Option<bool>,
+    pub(super) is_repeatable: Option<bool>,
 }
 
 /// The summary of a run, with the explicit scenario that repeats it.
@@ -67,6 +67,13 @@ impl FailingRun {
             first: scenario.program.is_some().then_some(first),
             ..FailingRun::new(subject, scenario, progress)
         }
+    }
+
+    /// Begins with a run that has been observed.
+    pub(crate) fn after_run(subject: Subject, run: &ObservedRun, progress: ProgressOutput) -> FailingRun {
+        let mut failing = FailingRun::new(subject, &run.explicit.scenario, progress);
+        failing.add(run.clone());
+        failing
     }
 
     /// Runs the scenario as [`tracing::run`] does, and keeps what is needed if the run fails. A second run also shows whether it repeats.
@@ -134,14 +141,18 @@ impl FailingRun {
         }
     }
 
-    /// Returns a run, and whether it is repeatable. Returns `None` if a signal comes before that is known.
-    pub(crate) fn observe(
+    /// Returns a run, or `None` if a signal comes first. A run of a system is too large to be repeated only for a comparison.
+    pub(super) fn observe(
         &mut self,
         jobs: usize,
         interrupt: &Interrupt,
-    ) -> Result<Option<(&ObservedRun, bool)>, Failure> {
-        self.make_missing_runs(jobs, interrupt)?;
-        Ok(self.observed.as_ref().zip(self.is_repeatable))
+    ) -> Result<Option<ObservedRun>, Failure> {
+        if self.scenario.system.is_none() {
+            self.make_missing_runs(jobs, interrupt)?;
+        } else if self.observed.is_none() {
+            self.make_runs(1, jobs, interrupt)?;
+        }
+        Ok(self.observed.clone())
     }
 
     /// Makes the runs that are still missing, on up to `jobs` threads: the first one, and for an external program a second one to compare it with.
@@ -150,11 +161,15 @@ impl FailingRun {
             self.is_repeatable = Some(true);
         }
         let count = usize::from(self.first.is_none()) + usize::from(self.is_repeatable.is_none());
+        self.make_runs(count, jobs, interrupt)
+    }
+
+    fn make_runs(&mut self, count: usize, jobs: usize, interrupt: &Interrupt) -> Result<(), Failure> {
         if count == 0 || interrupt.is_set() {
             return Ok(());
         }
         let status = StatusLine::new(self.progress);
-        if self.is_repeatable.is_none() {
+        if self.first.is_some() || count > 1 {
             status.show(REPEATING);
         }
         let protocol = self.subject.protocol;

@@ -121,8 +121,10 @@ pub(crate) fn search(
     let protocol = subject.protocol;
     let jobs = limits.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
-    let (observed, is_repeatable) = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
+    let observed = &failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
     let ObservedRun { explicit, summary: before } = observed;
+    let is_unchecked = failing.is_repeatable.is_none();
+    let mut is_repeatable = failing.is_repeatable.unwrap_or(true);
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
@@ -144,8 +146,20 @@ pub(crate) fn search(
         ));
         elapsed < max_time && !interrupt.is_set()
     };
-    let shrunk = Search { protocol, reference, is_repeatable, jobs, max_candidates, start: limits.start }
-        .run(explicit, before, &mut keep_going);
+    let search = Search { protocol, reference, is_repeatable, jobs, max_candidates, start: limits.start };
+    let mut shrunk = search.run(explicit, before, &mut keep_going);
+    // The result is much cheaper to check for determinism than the original.
+    if is_unchecked {
+        match &shrunk {
+            Ok(result) if result.summary.digest == before.digest => {}
+            Ok(result) => is_repeatable = !interrupt.is_set() && is_repeated(protocol, result),
+            Err(SearchError::NotDeterministic(_)) => {
+                is_repeatable = false;
+                shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
+            }
+            Err(SearchError::NoFailure | SearchError::Unreadable(_)) => {}
+        }
+    }
     drop(status);
     let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
@@ -184,6 +198,11 @@ pub(crate) fn search(
     result.write_result = atomic_file::write(path, result.to_json().as_bytes())
         .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error));
     Ok(result)
+}
+
+/// Returns whether another run of the result has the same digest.
+fn is_repeated(protocol: &dyn Protocol, result: &Shrunk) -> bool {
+    protocol.run(&result.scenario, None, None).digest == result.summary.digest
 }
 
 /// Returns the command that shrinks a file further, with five times the budget. `file` is quoted for a shell.

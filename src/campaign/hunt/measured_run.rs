@@ -1,9 +1,12 @@
 //! One run of a hunt, with the observers that count what it reaches and write out its scenario.
 
+use std::sync::Arc;
+
 use rumormill_core::internal::ExplicitRecorder;
 
 use crate::base::id::NodeId;
 use crate::campaign::findings::FailedRun;
+use crate::campaign::findings::failing_run::ObservedRun;
 use crate::campaign::findings::save::with_identity;
 use crate::campaign::pace::RequestLog;
 use crate::campaign::plan::{Plan, Strategy};
@@ -74,9 +77,20 @@ fn measure(
         Verdict::Pass => {}
         Verdict::Unknown => outcome.cause.message += &format!(" ({name})"),
         Verdict::Fail => {
-            let scenario = with_identity(recorder.finish(scenario, Some(&summary)).scenario, &summary);
+            let explicit = recorder.finish(scenario, Some(&summary));
+            let scenario = with_identity(explicit.scenario.clone(), &summary);
+            let observed = scenario
+                .system
+                .is_some()
+                .then(|| Arc::new(ObservedRun { explicit, summary: summary.clone() }));
             let faults = reach.faults.keys().copied().collect();
-            failure = Some(Box::new(FailedRun { cause: outcome.cause.clone(), faults, count: 1, scenario }));
+            failure = Some(Box::new(FailedRun {
+                cause: outcome.cause.clone(),
+                faults,
+                count: 1,
+                scenario,
+                observed,
+            }));
         }
     }
 

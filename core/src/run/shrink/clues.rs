@@ -1,5 +1,6 @@
 //! What the evidence of a failing run says about the parts of its scenario that matter.
 
+use super::activity::Activity;
 use super::record::RunRecord;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -27,6 +28,8 @@ pub(super) struct Clues {
     pub(super) aimed_hits: Vec<AimedHit>,
     /// It is empty unless the nodes are external programs.
     pub(super) record: RunRecord,
+    /// What the nodes did in the last candidate without faults.
+    pub(super) probe: Option<Activity>,
 }
 
 impl Clues {
@@ -57,6 +60,7 @@ impl Clues {
             has_citations: !cited.is_empty(),
             aimed_hits,
             record: RunRecord::default(),
+            probe: None,
         }
     }
 

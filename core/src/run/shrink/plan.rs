@@ -1,6 +1,7 @@
 //! The order in which a round tries cuts and removes entries from lists. The settings follow.
 
 use super::cuts::Cut;
+use super::episode::Extent::{Narrow, Wide};
 use super::lists::Entries::{self, Cited, Uncited};
 use super::lists::Grain::{self, Coarse, Fine};
 use super::lists::List::{self, Deviations, Faults, Nodes, Operations};
@@ -61,6 +62,13 @@ const FOR_RUST_NODES: &[Step] = &[
 /// A run of a program takes seconds, so a budget holds only dozens. The few faults go first, and then tell which requests and times matter.
 const FOR_PROGRAMS: &[Step] = &[
     Step::Cut(Cut::Aims),
+    Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Probe(Narrow)),
+    Step::Cut(Cut::AimedEpisode(Narrow, 0)),
+    Step::Cut(Cut::AimedEpisode(Narrow, 1)),
+    Step::Cut(Cut::Episode(Wide)),
+    Step::Cut(Cut::Probe(Wide)),
+    Step::Cut(Cut::AimedEpisode(Wide, 0)),
     Step::Cut(Cut::CitedAndShort),
     Step::Cut(Cut::Beginning(16)),
     Step::Cut(Cut::Cited),
@@ -74,6 +82,15 @@ const FOR_PROGRAMS: &[Step] = &[
     Step::Cut(Cut::End(2)),
     remove(Faults, Uncited, Coarse),
     remove(Faults, Uncited, Fine),
+    Step::Cut(Cut::Episode(Narrow)),
+    Step::Cut(Cut::Probe(Narrow)),
+    Step::Cut(Cut::AimedEpisode(Narrow, 0)),
+    Step::Cut(Cut::AimedEpisode(Narrow, 1)),
+    Step::Cut(Cut::AimedEpisode(Narrow, 2)),
+    Step::Cut(Cut::Episode(Wide)),
+    Step::Cut(Cut::Probe(Wide)),
+    Step::Cut(Cut::AimedEpisode(Wide, 0)),
+    Step::Cut(Cut::AimedEpisode(Wide, 1)),
     Step::Cut(Cut::Cited),
     Step::Cut(Cut::Earlier { count: 1, skipped: 0 }),
     Step::Cut(Cut::Earlier { count: 2, skipped: 0 }),

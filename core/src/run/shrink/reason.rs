@@ -59,7 +59,7 @@ impl Symptom {
         protocol: &dyn Protocol,
         scenario: &Scenario,
     ) -> (Summary, RunRecord) {
-        let mut record = RunRecord::default();
+        let mut record = RunRecord::new(scenario);
         if scenario.program.is_none() {
             return (self.run(protocol, scenario), record);
         }

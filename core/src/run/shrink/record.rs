@@ -1,7 +1,10 @@
-//! Records what the shrinker needs of the run of a program: the fate of each request, and the rare file operations.
+//! Records what the shrinker needs of the run of a program: the fate of each request, the rare file operations, and the steps of
+//! the nodes of a system.
 
+use super::activity::Activity;
 use super::landmarks::Landmarks;
 use crate::base::time::Time;
+use crate::scenario::Scenario;
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
@@ -9,6 +12,8 @@ use crate::workload::ReadOrWrite;
 pub(in crate::run) struct Fate {
     /// This is later than planned if the client was busy.
     pub(super) sent: Time,
+    /// When the client had its response or gave up.
+    pub(super) ended: Time,
     /// Whether it is a write that has not definitely failed.
     pub(super) may_have_effect: bool,
 }
@@ -18,9 +23,15 @@ pub(in crate::run) struct RunRecord {
     /// By the index of their operation.
     fates: Vec<Option<Fate>>,
     pub(super) landmarks: Landmarks,
+    /// `None` unless the scenario has a system.
+    pub(super) activity: Option<Activity>,
 }
 
 impl RunRecord {
+    pub(in crate::run) fn new(scenario: &Scenario) -> RunRecord {
+        RunRecord { activity: scenario.system.is_some().then(Activity::default), ..RunRecord::default() }
+    }
+
     /// Returns `None` if the request was not sent, or the run was not observed.
     pub(in crate::run) fn fate_of(&self, operation: usize) -> Option<Fate> {
         *self.fates.get(operation)?
@@ -29,7 +40,7 @@ impl RunRecord {
     /// Returns the record with only these operations, numbered from 0.
     pub(super) fn select(&self, operations: impl Iterator<Item = usize>) -> RunRecord {
         let fates = operations.map(|operation| self.fate_of(operation)).collect();
-        RunRecord { fates, landmarks: self.landmarks.clone() }
+        RunRecord { fates, landmarks: self.landmarks.clone(), activity: self.activity.clone() }
     }
 }
 
@@ -39,16 +50,28 @@ impl Observer for RunRecord {
     }
 
     fn reset(&mut self) -> bool {
-        *self = RunRecord::default();
+        *self =
+            RunRecord { activity: self.activity.is_some().then(Activity::default), ..RunRecord::default() };
         true
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if let Some(activity) = &mut self.activity {
+            activity.see(now, event);
+        }
+        if let TraceEvent::Response(operation, ..) | TraceEvent::TimedOut(operation, ..) = *event
+            && let Some(Some(fate)) = self.fates.get_mut(operation)
+        {
+            fate.ended = now;
+        }
         match *event {
             TraceEvent::Invoke(operation, .., effect) if self.fate_of(operation).is_none() => {
                 self.fates.resize(self.fates.len().max(operation + 1), None);
-                self.fates[operation] =
-                    Some(Fate { sent: now, may_have_effect: effect == ReadOrWrite::Changes });
+                self.fates[operation] = Some(Fate {
+                    sent: now,
+                    ended: Time::MAX,
+                    may_have_effect: effect == ReadOrWrite::Changes,
+                });
             }
             TraceEvent::Response(operation, _, _, Err(error)) if error.code.is_definite() => {
                 if let Some(Some(fate)) = self.fates.get_mut(operation) {

@@ -246,7 +246,12 @@ impl SearchState<'_> {
                 if self.streak.is_accepting == failed.is_some() { self.streak.length + 1 } else { 1 };
             self.streak = Streak { is_accepting: failed.is_some(), length };
         }
-        let Some(Failed { clues, lost_after_wipes }) = failed else { return self.shrinker.reject() };
+        let Some(Failed { clues, lost_after_wipes }) = failed else {
+            if let Some(probe) = self.trials.find_probe(key) {
+                self.shrinker.clues.probe = Some(probe);
+            }
+            return self.shrinker.reject();
+        };
         let clues = clues.with_keys(self.search.protocol, candidate);
         self.shrinker.accept_with(clues);
         self.accepted.push(Checkpoint { shrinker: self.shrinker.clone(), lost_after_wipes });
@@ -290,7 +295,7 @@ impl SearchState<'_> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
         let (subject, is_original) = (checkpoint.subject(), self.accepted.len() == 1);
         let controls = Control::ALL.into_iter().filter(|_| !is_original);
-        // A program was checked for determinism before the search. If it failed that check, one of two runs has to fail.
+        // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
         let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
         let tasks: Vec<_> = controls.map(Task::Control).chain((0..run_count).map(Task::Run)).collect();
         let check = |(): &mut (), task: &Task| match *task {

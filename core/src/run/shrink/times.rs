@@ -116,7 +116,7 @@ pub(super) fn with_gaps(scenario: &Scenario, new_length: impl Fn(usize, Span) ->
 }
 
 /// Moves every step and the end of the storm to `map(time)`. `map` must keep the order of times.
-fn map_times(scenario: &Scenario, map: impl Fn(Time) -> Time) -> Scenario {
+pub(super) fn map_times(scenario: &Scenario, map: impl Fn(Time) -> Time) -> Scenario {
     let mut copy = scenario.clone();
     for operation in copy.operations.iter_mut().flatten() {
         operation.at = map(operation.at);

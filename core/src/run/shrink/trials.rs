@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Mutex;
 
+use super::activity::Activity;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
@@ -53,6 +54,8 @@ pub(super) struct Trials<'a> {
     short_settle: Option<Span>,
     /// The result of each candidate that was run, by its key. `None` if it did not reproduce the failure.
     outcomes: IndexMap<u64, Option<Failed>>,
+    /// What the nodes of a system did in each candidate without faults, by its key.
+    probes: Mutex<IndexMap<u64, Activity>>,
 }
 
 impl<'a> Trials<'a> {
@@ -76,10 +79,18 @@ impl<'a> Trials<'a> {
             is_independent_of_settling(summary).then_some(Span::ZERO)
         };
         // The checks of a system judge it when it has settled.
-        let has_checks = failing.system.as_ref().is_some_and(|system| !system.checks.is_empty());
-        let short_settle = short_settle.filter(|settle| *settle < failing.settle && !has_checks);
-        let (is_connected, outcomes) = (is_connected(failing), IndexMap::default());
-        Trials { protocol, symptom, fault_free, required_failures, is_connected, short_settle, outcomes }
+        let is_of_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+        let short_settle = short_settle.filter(|settle| *settle < failing.settle && !is_of_check);
+        Trials {
+            protocol,
+            symptom,
+            fault_free,
+            required_failures,
+            is_connected: is_connected(failing),
+            short_settle,
+            outcomes: IndexMap::default(),
+            probes: Mutex::default(),
+        }
     }
 
     /// From now on, runs candidates with their whole time to settle. Returns `false` if they were already run so.
@@ -94,6 +105,11 @@ impl<'a> Trials<'a> {
     /// Returns the outcome of a candidate, or `None` if it has not been tried.
     pub(super) fn outcome(&self, key: u64) -> Option<Option<&Failed>> {
         self.outcomes.get(&key).map(Option::as_ref)
+    }
+
+    /// Returns what the nodes of a system did in a candidate without faults.
+    pub(super) fn find_probe(&self, key: u64) -> Option<Activity> {
+        lock(&self.probes).get(&key).cloned()
     }
 
     /// Runs the candidates in parallel. Each comes with its key.
@@ -123,6 +139,11 @@ impl<'a> Trials<'a> {
             }
             if shortened.is_none() && !has_faults(candidate) {
                 lock(self.fault_free).insert(key, summary.fingerprint(candidate).is_none());
+            }
+            if candidate.faults.is_empty()
+                && let Some(activity) = &record.activity
+            {
+                lock(&self.probes).insert(key, activity.clone());
             }
             let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
             if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
