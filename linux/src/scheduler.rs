@@ -22,6 +22,7 @@ mod fifos;
 mod forecast;
 mod futex;
 pub(crate) mod futex_calls;
+mod go_runtime;
 mod jobs;
 mod locks;
 pub(crate) mod long_calls;

@@ -62,3 +62,14 @@ fn copies_of_files_save_futile_stops_and_do_not_change_the_run() {
         assert!(run.futile_stops > 0.2 * run.stops, "{} of {}", run.futile_stops, run.stops);
     }
 }
+
+#[test]
+fn the_monitor_of_go_wakes_when_a_thread_is_stuck_in_a_call() {
+    if skip_without(&["go", TRACING]) {
+        return;
+    }
+    let workspace = Workspace::with("main.go", include_str!("../fixtures/go_timers/main.go"));
+    workspace.write("rumormill.toml", "time_limit = '2s'\nsettle = '1s'\nroles.app = { run = './main', ready = 'true' }\nchecks.any = 'true'");
+    let output = workspace.shell("go build main.go && $RUMORMILL test --log-stderr");
+    assert!(output.code == 0 && output.stderr.contains("done"), "{output:?}");
+}

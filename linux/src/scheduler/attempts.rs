@@ -22,7 +22,9 @@ pub(super) fn begin_call(node: &mut Node, id: ThreadId, call: Syscall) -> Pendin
     if let Some(pending) = node.scheduler.thread(id).pending {
         return pending;
     }
-    let deadline = node.process(id).call_deadline(&call);
+    let process = node.process(id);
+    let rounded = if process.is_go { super::go_runtime::count_rounded_nanos(&call) } else { 0 };
+    let deadline = process.call_deadline(&call).map(|deadline| deadline.saturating_add(rounded));
     let pending = PendingCall::new(call, deadline);
     *node.scheduler.thread(id).pending.insert(pending)
 }

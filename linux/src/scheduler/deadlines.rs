@@ -21,6 +21,7 @@ pub(crate) fn sleep(caller: &mut Caller<'_>, clock_id: i32) -> Action {
         return fail(errno);
     }
     begin_call(caller.node, caller.id, caller.call);
+    super::go_runtime::extend_nap(caller.node, caller.id, &caller.call);
     caller.node.scheduler.wait_in_call(caller.id, WaitKind::Parked)
 }
 

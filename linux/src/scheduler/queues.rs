@@ -30,6 +30,8 @@ pub(crate) struct Scheduler {
     pub(super) watches: Watches,
     /// The processes and descriptors to which files were moved for calls that have ended since.
     pub(super) unused_moved_fds: Vec<(i32, u32)>,
+    /// For each process in Go, its monitor thread if that [sleeps longer](super::go_runtime) than it has asked to.
+    pub(super) sleeping_monitors: IndexMap<i32, ThreadId>,
     next_id: ThreadId,
     ready: VecDeque<(ThreadId, Action)>,
     deadlines: BTreeSet<(u64, ThreadId)>,
@@ -172,6 +174,7 @@ impl Scheduler {
         self.watches.remove(id);
         if let Some(thread) = self.threads.swap_remove(&id).filter(|thread| thread.tracee.0 == thread.pid) {
             self.watches.forget_process(thread.pid);
+            self.sleeping_monitors.swap_remove(&thread.pid);
         }
         self.ready.retain(|(ready_id, _)| *ready_id != id);
         self.retry_blocked();
@@ -309,6 +312,7 @@ impl Scheduler {
         let (now, thread) = (self.now, self.thread(id));
         thread.wait = Some((kind, deadline));
         thread.wait_start.note_wait(thread.pending.map(|pending| pending.call), now);
+        super::go_runtime::wake_monitor(self, id);
         Action::Switch
     }
 
