@@ -91,10 +91,11 @@ impl Disk {
         if position >= END {
             return Ok(Some((Vec::new(), END)));
         }
-        self.reveal_all(folder)?;
+        let unrevealed = self.reveal_all_but_files(folder)?;
         let mut entries = vec![(0, ".".into()), (1, "..".into())];
         let (listed, mut names) = (self.list_real_paths_in(folder), sorted_names(folder)?);
         names.retain(|name| !listed.contains_key(name));
+        names.extend(unrevealed.keys().cloned());
         names.extend(listed.keys().filter(|name| listed[*name].symlink_metadata().is_ok()).cloned());
         for name in names {
             if folder != self.root() || UNLISTED.iter().all(|unlisted| name != *unlisted) {
@@ -116,19 +117,22 @@ impl Disk {
             if start + length > capacity {
                 return Ok((start > 0).then_some((records, *place)));
             }
-            let (real, inode) = match listed.get(name) {
+            let (inode, mode) = match (unrevealed.get(name), listed.get(name)) {
+                (Some(inode), _) => (*inode, nix::libc::S_IFREG),
                 // Its real number may be new in each run.
-                Some(path) => (fs::symlink_metadata(path)?, FIRST_REVEALED_INODE | place),
-                None => fs::symlink_metadata(folder.join(name)).map(|real| {
+                (None, Some(path)) => (FIRST_REVEALED_INODE | place, fs::symlink_metadata(path)?.mode()),
+                (None, None) => {
+                    let real = fs::symlink_metadata(folder.join(name))?;
                     let inode = self.inode(real.ino());
-                    (real, inode)
-                })?,
+                    let original =
+                        self.lower.original_of(inode).and_then(|original| fs::metadata(original).ok());
+                    original.map_or((inode, real.mode()), |original| (original.ino(), original.mode()))
+                }
             };
-            let original = self.lower.original_of(inode).and_then(|original| fs::metadata(original).ok());
-            records.extend(original.as_ref().map_or(inode, Metadata::ino).to_le_bytes());
+            records.extend(inode.to_le_bytes());
             records.extend(entries.get(index + 1).map_or(END, |(place, _)| *place).to_le_bytes());
             records.extend((length as u16).to_le_bytes());
-            records.push((original.unwrap_or(real).mode() >> 12) as u8);
+            records.push((mode >> 12) as u8);
             records.extend(name.as_bytes());
             records.resize(start + length, 0);
         }

@@ -8,7 +8,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, Metadata, Permissions};
 use std::io;
 use std::os::unix::ffi::OsStringExt as _;
-use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _, PermissionsExt as _, symlink};
+use std::os::unix::fs::{DirEntryExt as _, FileTypeExt as _, MetadataExt as _, PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ENOSPC, EPERM};
@@ -206,6 +206,36 @@ impl Disk {
         }
         self.lower.folders[&inode].is_listed = true;
         Ok(())
+    }
+
+    /// Prepares a listing of a real folder of the disk. Returns the machine's regular files in it that are not revealed, with their numbers.
+    ///
+    /// The plain version reveals them, too. But Python lists hundreds of modules at each start, and opens few of them.
+    pub(super) fn reveal_all_but_files(&mut self, folder: &Path) -> io::Result<IndexMap<OsString, Inode>> {
+        let mut files = IndexMap::default();
+        let inode = self.inode(fs::metadata(folder)?.ino());
+        let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
+            return Ok(files);
+        };
+        let mut entries = Vec::from_iter(fs::read_dir(&lower.original).into_iter().flatten().flatten());
+        entries.retain(|entry| !lower.decided.contains(&entry.file_name()));
+        entries.sort_by_cached_key(fs::DirEntry::file_name);
+
+        let listed = self.list_real_paths_in(folder);
+        for entry in entries {
+            let name = entry.file_name();
+            if is_name_of_disk(&name) || listed.contains_key(&name) {
+                continue;
+            }
+            if entry.file_type().is_ok_and(|kind| kind.is_file())
+                && self.stand_ins.find(&entry.path())?.is_none()
+            {
+                files.insert(name, entry.ino());
+            } else {
+                self.reveal(folder, &name)?;
+            }
+        }
+        Ok(files)
     }
 
     /// Returns whether an entry of the disk stands for one of the machine, and has no other name than that.
