@@ -1,12 +1,15 @@
 //! Searches the neighbourhood of a saved failure: the same requests and faults, with other timing and other random draws.
 //!
 //! The search first adds pauses, to find out how much time the program needs now. Then it alternates between moving one fault to something
-//! that the program does, and drawing all timing at random. It reads no clock, and its result does not depend on the number of threads.
+//! that the program does, and drawing all timing at random. The order of the neighbours depends on no clock and no number of
+//! threads. Only for a system, whose runs are slow, real time decides by default how many of them are run.
 
 use std::ops::ControlFlow;
+use std::time::{Duration, Instant};
 
 use rumormill_core::internal::{WarningKind, WarningTopic};
 
+use super::progress::{ProgressBar, ProgressOutput, now};
 use super::tally::{RunOutcome, Tally};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
@@ -32,6 +35,13 @@ const DEFAULT_COUNTS: (u64, u64) = (30, 200);
 const EVENTS_OF_PROGRAMS: u64 = 300_000;
 /// The same for nodes in Rust.
 const EVENTS_OF_RUST_NODES: u64 = 30_000_000;
+
+/// Real time after which no further neighbour of a system begins by default, and the number that are run in any case.
+const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
+const MIN_RUNS_OF_SYSTEM: u64 = 12;
+
+/// Number of places to which the faults of a system are moved before pauses are tried.
+const FIRST_MOVES: u64 = 10;
 
 /// The pauses that are tried after each start of a node, in milliseconds.
 const START_PAUSES_MS: [u64; 3] = [1_000, 5_000, 30_000];
@@ -62,6 +72,8 @@ pub(crate) struct Search<'a> {
     pub(crate) tally: Tally,
     known_warnings: Vec<WarningKind>,
     max_runs: u64,
+    deadline: Option<Instant>,
+    progress: Option<ProgressBar>,
     /// The hashes of all scenarios so far.
     known: IndexSet<u64>,
     /// The times to which a fault can move, by the hash of the scenario and the index of the fault.
@@ -77,7 +89,10 @@ impl<'a> Search<'a> {
         saved: Scenario,
         max_runs: Option<u64>,
         jobs: usize,
+        output: ProgressOutput,
     ) -> Search<'a> {
+        let time_limit = (max_runs.is_none() && saved.system.is_some()).then_some(TIME_FOR_SYSTEM);
+        let deadline = time_limit.map(|limit| now() + limit);
         let known = IndexSet::from_iter([stable_hash(&saved)]);
         let best = Trial::run(protocol, saved);
         let events = if best.scenario.program.is_some() { EVENTS_OF_PROGRAMS } else { EVENTS_OF_RUST_NODES };
@@ -92,20 +107,32 @@ impl<'a> Search<'a> {
             run_count: 0,
             tally: Tally::default(),
             max_runs,
+            deadline,
+            progress: Some(ProgressBar::with_limits(output, "runs", Some(max_runs), 0, time_limit)),
             known,
             fault_times: IndexMap::default(),
             points: IndexMap::default(),
         };
         search.try_neighbours();
+        search.progress = None;
         search
     }
 
     fn is_over(&self) -> bool {
-        self.best.finding == Finding::Fail || self.run_count >= self.max_runs
+        let is_late =
+            self.run_count >= MIN_RUNS_OF_SYSTEM && self.deadline.is_some_and(|deadline| now() >= deadline);
+        self.best.finding == Finding::Fail || self.run_count >= self.max_runs || is_late
     }
 
     fn try_neighbours(&mut self) {
         let saved = self.best.clone();
+        // A system has booted before the scenario begins, so it rarely needs pauses. More often its fault has missed the step.
+        if saved.scenario.system.is_some() && self.max_runs > FIRST_MOVES {
+            let base = with_longer_waits(saved.scenario.clone(), saved.last_answer_at + EXTRA_TIME);
+            let moved = (0..FIRST_MOVES).filter_map(|number| self.move_one(&base, number)).collect();
+            self.try_all(moved);
+        }
+
         let after_starts = |millis| {
             pauses::insert(&saved.scenario, |step| {
                 Span::from_millis(if step == Step::Start { millis } else { 0 })
@@ -144,6 +171,9 @@ impl<'a> Search<'a> {
         let run = |(): &mut (), scenario| Some(Trial::run(protocol, scenario));
         run_in_order(scenarios.into_iter(), &mut vec![(); self.jobs], run, |trial| {
             self.run_count += 1;
+            if let Some(progress) = &mut self.progress {
+                progress.show(self.run_count.min(self.max_runs), None);
+            }
             // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
             let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
             outcome.warnings.retain(|warning| {

@@ -9,6 +9,7 @@ use rumormill_core::internal::{SystemChoices, Timeline};
 
 use super::findings::save::{save_failing_scenario, with_identity};
 use super::neighbours::{Finding, Search, Trial};
+use super::progress::ProgressOutput;
 use super::subject::Subject;
 use super::tally::{RunOutcome, Tally};
 use super::tracing::{self, RecordOptions, TracedRun};
@@ -28,6 +29,7 @@ pub(crate) struct Retester {
     pub(crate) max_neighbours: Option<u64>,
     /// Number of threads for the neighbours of one failure.
     pub(crate) jobs: usize,
+    pub(crate) progress: ProgressOutput,
     pub(crate) interrupt: Interrupt,
     /// Is held while a neighbour is saved, so that no two get the same name.
     pub(crate) saving: Mutex<()>,
@@ -76,9 +78,9 @@ impl Retester {
         let max_events = saved.max_events.saturating_mul(EVENTS_FACTOR);
         let saved = Scenario { expect: Expect::default(), max_events, ..saved };
         let protocol = subject.protocol;
-        let Retester { max_neighbours, jobs, .. } = *self;
+        let Retester { max_neighbours, jobs, progress, .. } = *self;
         let search = move || {
-            let search = Search::run(protocol, explicit(protocol, &saved), max_neighbours, jobs);
+            let search = Search::run(protocol, explicit(protocol, &saved), max_neighbours, jobs, progress);
             let Trial { scenario, summary, finding, .. } = &search.best;
             let timeline =
                 (*finding == Finding::Fail).then(|| tracing::record_timeline(protocol, scenario, summary));
@@ -91,7 +93,11 @@ impl Retester {
         let Trial { scenario, summary, finding, .. } = best;
         let mut file = None;
         if finding == Finding::Fail {
-            let near = Scenario { name: format!("near-{name}"), about: String::new(), ..scenario.clone() };
+            let near = Scenario {
+                name: format!("near-{}", name.trim_start_matches("near-")),
+                about: String::new(),
+                ..scenario.clone()
+            };
             let _saving = lock(&self.saving);
             file = Some(save_failing_scenario(subject, &with_identity(near, &summary)));
         }

@@ -16,6 +16,7 @@ use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario, Overrides};
 use super::log_options::LogArgs;
 use super::program::{ExternalProgramArgs, format_options};
+use super::progress::progress_output;
 use super::system_file::{HERE, needs_system_file};
 use super::tested_program::{NEEDS_SYSTEM_FILE, program_arguments, update_to_system_file};
 use super::{CliResult, Failure, print, shell_word};
@@ -67,7 +68,8 @@ pub(super) struct Args {
     /// Stop at the first file that fails.
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
-    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its run is long).
+    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its run is long; for a system
+    /// file, at most as many as fit into a minute).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores). The output does not depend on it.
@@ -219,6 +221,7 @@ fn run_files(
         retester: Retester {
             max_neighbours: args.neighbours,
             jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
+            progress: progress_output(),
             saving: Mutex::default(),
             interrupt: Interrupt::install()?,
         },

@@ -8,6 +8,7 @@ mod errors;
 mod faults;
 mod roles;
 mod scenarios;
+mod small_failures;
 mod stops;
 mod verdicts;
 

@@ -16,6 +16,9 @@ use crate::sim::{InjectionPoint, Observer, TraceEvent};
 /// Maximum number of times to which one fault is moved.
 const MAX_TIMES: usize = 24;
 
+/// The time within which the packets of a system count as one moment.
+const BURST: Span = Span::from_millis(1);
+
 const NANOSECOND: Span = Span::from_nanos(1);
 
 /// The times of a run at which a fault is most likely to do harm, each with its node.
@@ -78,6 +81,11 @@ impl Moments {
         let mut nearest = [times_of(&self.of_work, false), times_of(&self.of_sending, false)].concat();
         nearest.sort_unstable_by_key(|at| (distance(*at, fault.at), *at));
         nearest.dedup();
+        if scenario.system.is_some() {
+            // Packets come in bursts, and two faults within one burst would mostly test the same.
+            let mut bursts = IndexSet::default();
+            nearest.retain(|at| *at >= last_request && bursts.insert(at.as_nanos() / BURST.as_nanos()));
+        }
         let pairs = (0..MAX_TIMES).flat_map(|rank| [since_request.get(rank), nearest.get(rank)]);
         pairs.flatten().copied().collect::<IndexSet<Time>>().into_iter().take(MAX_TIMES).collect()
     }
